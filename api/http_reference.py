@@ -3,6 +3,7 @@
 
 usage: http_reference.py [--check]     --check: changes nothing, exits 1 if the page is not up to date
 """
+import collections
 import difflib
 import pathlib
 import sys
@@ -25,6 +26,11 @@ class Reference:
     def __init__(self, document):
         self.document = document
         self.schemas = document['components']['schemas']
+        uses = collections.Counter(each['$ref'] for _, _, item, operation in self.operations()
+                                   for each in parameters_of(item, operation)
+                                   if '$ref' in each and self.resolve(each)['in'] != 'path')
+        # Parameters that several operations take are explained once.
+        self.common = [{'$ref': target} for target, count in uses.items() if count > 1]
 
     def resolve(self, value):
         while '$ref' in value:
@@ -35,7 +41,9 @@ class Reference:
         return value
 
     def page(self):
-        lines = [HEAD]
+        lines = [HEAD, '## Common parameters', '',
+                 'Each operation names those that it takes. `?` behind a parameter: it may be absent.', '']
+        lines += self.parameters(sorted(self.common, key=lambda each: self.resolve(each)['name'].lower()))
         operations = list(self.operations())
         for tag in self.document['tags']:
             lines += [f'## {tag["name"].capitalize()}', '', tag['description'], '']
@@ -58,11 +66,13 @@ class Reference:
         if 'description' in operation:
             lines += ['', operation['description'].strip()]
         lines.append('')
-        parameters = [self.resolve(each)
-                      for each in item.get('parameters', []) + operation.get('parameters', [])]
-        if parameters:
-            lines += ['| parameter | in | type | |', '|---|---|---|---|']
-            lines += [self.parameter(each) for each in parameters] + ['']
+        parameters = parameters_of(item, operation)
+        own = [each for each in parameters if each not in self.common]
+        common = [f'`{self.resolve(each)["name"]}`' for each in parameters if each in self.common]
+        if own:
+            lines += self.parameters(own)
+        if common:
+            lines += [f'[Common parameters](#common-parameters): {", ".join(common)}.', '']
         if 'requestBody' in operation:
             lines += self.body(self.resolve(operation['requestBody']))
         lines += ['| status | body | |', '|---|---|---|']
@@ -75,6 +85,10 @@ class Reference:
         if refusals:
             lines.append(f'| {", ".join(refusals)} | [Problem](#problem) | |')
         return lines + ['']
+
+    def parameters(self, parameters):
+        rows = [self.parameter(self.resolve(each)) for each in parameters]
+        return ['| parameter | in | type | |', '|---|---|---|---|'] + rows + ['']
 
     def parameter(self, parameter):
         name = f'`{parameter["name"]}`' + ('' if parameter.get('required') else '?')
@@ -158,6 +172,10 @@ class Reference:
         if kind == 'object' and isinstance(schema.get('additionalProperties'), dict):
             return f'map to {self.type_of(schema["additionalProperties"])}'
         return kind
+
+
+def parameters_of(item, operation):
+    return item.get('parameters', []) + operation.get('parameters', [])
 
 
 def literal(value):
