@@ -1642,7 +1642,7 @@ components:
     IdempotencyKey:
       name: Idempotency-Key
       in: header
-      description: The first outcome under this key is kept for 24 hours, or at least 10 minutes while there are very many, and answered to each repeat. A lock, key or session that it gave and that is gone by then is not said to be there.
+      description: The first outcome under this key is answered to each repeat for as long as the key is kept (docs/operating.md has the limits). A lock, key or session that it gave and that is gone by then is not said to be there.
       schema: {type: string, pattern: '^[!-~]{1,255}$'}
     AtRevision:
       name: revision
