@@ -2,6 +2,7 @@
 
 #include "api/names.h"
 #include "api/resources.h"
+#include "base/utf8.h"
 
 namespace gavel::api {
 namespace {

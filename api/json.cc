@@ -6,6 +6,8 @@
 #include <optional>
 
 #include "api/http.h"
+#include "base/hex.h"
+#include "base/utf8.h"
 
 namespace gavel::api {
 namespace {
@@ -14,7 +16,6 @@ constexpr int object_levels_max = 32;
 constexpr int value_levels_max = 512;
 
 void append_escaped(std::string& out, char c) {
-    constexpr std::string_view digits = "0123456789abcdef";
     switch (c) {
         case '"':
             out += "\\\"";
@@ -34,28 +35,7 @@ void append_escaped(std::string& out, char c) {
         default:
             break;
     }
-    out += "\\u00";
-    out += digits[static_cast<unsigned char>(c) >> 4U];
-    out += digits[static_cast<unsigned char>(c) & 15U];
-}
-
-void append_utf8(std::string& out, std::uint32_t point) {
-    const auto add = [&](std::uint32_t byte) { out += static_cast<char>(byte); };
-    if (point < 0x80) {
-        add(point);
-    } else if (point < 0x800) {
-        add(0xC0U | point >> 6U);
-        add(0x80U | (point & 0x3FU));
-    } else if (point < 0x10000) {
-        add(0xE0U | point >> 12U);
-        add(0x80U | (point >> 6U & 0x3FU));
-        add(0x80U | (point & 0x3FU));
-    } else {
-        add(0xF0U | point >> 18U);
-        add(0x80U | (point >> 12U & 0x3FU));
-        add(0x80U | (point >> 6U & 0x3FU));
-        add(0x80U | (point & 0x3FU));
-    }
+    out += "\\u" + hex(static_cast<unsigned char>(c), 4);
 }
 
 // Walks over JSON text (RFC 8259) of which it is known to be UTF-8. Each function takes what it
@@ -260,10 +240,10 @@ private:
 
     bool code_unit(std::uint32_t& unit) {
         if (text_.size() - at_ < 4) return false;
-        const char* const end = text_.data() + at_ + 4;
-        const auto parsed = std::from_chars(text_.data() + at_, end, unit, 16);
+        const auto parsed = parse_hex(text_.substr(at_, 4));
         at_ += 4;
-        return parsed.ec == std::errc() && parsed.ptr == end;
+        unit = static_cast<std::uint32_t>(parsed.value_or(0));
+        return parsed.has_value();
     }
 
     bool digits() {

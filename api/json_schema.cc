@@ -13,6 +13,7 @@
 
 #include "api/json_canonical.h"
 #include "api/json_schema_node.h"
+#include "base/hex.h"
 
 namespace gavel::api {
 namespace {

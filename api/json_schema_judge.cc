@@ -12,6 +12,7 @@
 
 #include "api/json_canonical.h"
 #include "api/json_schema_node.h"
+#include "base/utf8.h"
 
 namespace gavel::api {
 namespace {
@@ -26,11 +27,6 @@ constexpr unsigned deep_max = 512;
 struct TooMuch {
     std::string_view why{};
 };
-
-std::uint64_t length_of(const std::string& text) {
-    return static_cast<std::uint64_t>(std::ranges::count_if(
-        text, [](char c) { return (static_cast<unsigned char>(c) & 0xC0U) != 0x80U; }));
-}
 
 std::uint8_t types_of(const json& value) {
     const auto bit = [](JsonType type) { return static_cast<std::uint8_t>(type); };
@@ -60,7 +56,7 @@ constexpr std::size_t shown_max = 500;
 std::string shortened(const std::string& text) {
     if (text.size() <= shown_max) return text;
     std::size_t end = shown_max;
-    while ((static_cast<unsigned char>(text[end]) & 0xC0U) == 0x80U) --end;
+    while (!starts_character(text[end])) --end;
     return text.substr(0, end) + "…";
 }
 
@@ -171,7 +167,7 @@ private:
         spend(text.size() / 16);
         bool good = true;
         if (node.length_min || node.length_max) {
-            const std::uint64_t length = length_of(text);
+            const std::uint64_t length = count_characters(text);
             if (node.length_min && length < *node.length_min) {
                 good = no(tells,
                           [&] { return "is shorter than " + std::to_string(*node.length_min); });

@@ -1,11 +1,11 @@
 #include <algorithm>
-#include <charconv>
 
 #include "api/durations.h"
 #include "api/json.h"
 #include "api/member_plan.h"
 #include "api/names.h"
 #include "api/resources.h"
+#include "base/hex.h"
 #include "statemachine/limits.h"
 
 namespace gavel::api {
@@ -41,11 +41,8 @@ Result<Terms, Problem> terms_of(const Call& call) {
 // What is asked for.
 
 std::optional<std::uint64_t> parse_incarnation(std::string_view text) {
-    std::uint64_t incarnation = 0;
-    const auto [end, error] =
-        std::from_chars(text.data(), text.data() + text.size(), incarnation, 16);
-    const bool whole = error == std::errc{} && end == text.data() + text.size();
-    if (!whole || text.size() != 16 || incarnation == 0) return std::nullopt;
+    const auto incarnation = parse_hex(text);
+    if (text.size() != 16 || incarnation == 0U) return std::nullopt;
     return incarnation;
 }
 

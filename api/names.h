@@ -14,13 +14,6 @@ struct Unfit {
     std::string why{};
 };
 
-bool valid_utf8(std::string_view text);
-
-// Undoes percent-encoding, once. None: a '%' without two hexadecimal digits. '+' stays '+'.
-std::optional<std::string> percent_decode(std::string_view text);
-// For a path in a Location header: all but unreserved characters and '/' are encoded.
-std::string percent_encode_path(std::string_view text);
-
 // A name of a lock or a key: 1 to 400 bytes of UTF-8, segments separated by '/', none of them
 // empty, "." or "..", no control characters. Gives the name decoded.
 Result<std::string, Unfit> decode_name(std::string_view encoded);

@@ -5,22 +5,13 @@
 #include <iterator>
 #include <string>
 
+#include "base/hex.h"
+#include "base/utf8.h"
+
 namespace gavel::api {
 namespace {
 
 constexpr unsigned groups_deep_max = 64;
-
-// The next code point of valid UTF-8.
-char32_t next_of(std::string_view text, std::size_t& at) {
-    const auto first = static_cast<unsigned char>(text[at++]);
-    if (first < 0x80) return first;
-    const int more = first >= 0xF0 ? 3 : first >= 0xE0 ? 2 : 1;
-    char32_t c = first & (0x3FU >> more);
-    for (int i = 0; i < more && at < text.size(); ++i) {
-        c = c << 6U | (static_cast<unsigned char>(text[at++]) & 0x3FU);
-    }
-    return c;
-}
 
 bool is_word(char32_t c) {
     return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_';
@@ -255,7 +246,7 @@ private:
             if (take('B')) return one(Kind::no_edge);
             return one(Kind::take, set_of(escape()));
         }
-        const char32_t c = next_of(text_, at_);
+        const char32_t c = next_code_point(text_, at_);
         if (c == '*' || c == '+' || c == '?' || c == '{') {
             fail("has a quantifier with nothing before it");
         }
@@ -336,7 +327,7 @@ private:
     }
     Pattern::Set member() {
         if (!take('\\')) {
-            const char32_t c = next_of(text_, at_);
+            const char32_t c = next_code_point(text_, at_);
             return {.ranges = {{c, c}}};
         }
         if (take('b')) return {.ranges = {{'\b', '\b'}}};
@@ -349,7 +340,7 @@ private:
             fail("ends with a backslash");
             return {};
         }
-        const char32_t c = next_of(text_, at_);
+        const char32_t c = next_code_point(text_, at_);
         const auto just = [](char32_t one) { return Pattern::Set{.ranges = {{one, one}}}; };
         switch (c) {
             case 'd':
@@ -412,16 +403,12 @@ private:
     char32_t hexadecimal(int digits) {
         char32_t value = 0;
         for (int i = 0; i < digits; ++i) {
-            const char c = done() ? ' ' : text_[at_++];
-            const int digit = c >= '0' && c <= '9'   ? c - '0'
-                              : c >= 'a' && c <= 'f' ? c - 'a' + 10
-                              : c >= 'A' && c <= 'F' ? c - 'A' + 10
-                                                     : -1;
-            if (digit < 0) {
+            const auto digit = done() ? std::nullopt : parse_hex(text_.substr(at_++, 1));
+            if (!digit) {
                 fail("has \\x without two or \\u without four hexadecimal digits");
                 return 0;
             }
-            value = value << 4U | static_cast<char32_t>(digit);
+            value = value << 4U | static_cast<char32_t>(*digit);
         }
         return value;
     }
@@ -492,7 +479,7 @@ bool Pattern::is_found_in(std::string_view text) const {
     for (std::size_t at = 0;;) {
         const bool at_begin = at == 0;
         const bool at_end = at >= text.size();
-        const char32_t c = at_end ? 0 : next_of(text, at);
+        const char32_t c = at_end ? 0 : next_code_point(text, at);
         const bool word = !at_end && is_word(c);
         const Place place{at_begin, at_end, word != word_before};
         now.clear();

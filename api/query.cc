@@ -4,6 +4,8 @@
 
 #include "api/durations.h"
 #include "api/names.h"
+#include "base/hex.h"
+#include "base/utf8.h"
 
 namespace gavel::api {
 namespace {

@@ -8,6 +8,7 @@
 #include "api/judged.h"
 #include "api/names.h"
 #include "base/hash.h"
+#include "base/hex.h"
 #include "statemachine/limits.h"
 
 namespace gavel::api {
@@ -46,7 +47,7 @@ std::string_view body_of(const Request& request, const statemachine::Command& co
 std::string& append_uri(std::string& link, std::string_view text) {
     for (const char c : text) {
         if (c == '<' || c == '>' || c == '"' || static_cast<unsigned char>(c) > 0x7E) {
-            link += percent_encode_path(std::string_view(&c, 1));
+            link += percent_encode(std::string_view(&c, 1));
         } else {
             link += c;
         }

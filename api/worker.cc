@@ -7,6 +7,7 @@
 
 #include "api/durations.h"
 #include "api/router.h"
+#include "base/hex.h"
 #include "statemachine/history.h"
 
 namespace gavel::api {
@@ -41,11 +42,7 @@ Worker::Worker(std::shared_ptr<ServerShared> shared, std::uint64_t id_seed)
       work_(asio::make_work_guard(context_)),
       sweep_timer_(context_),
       task_timer_(context_) {
-    constexpr std::string_view digits = "0123456789abcdef";
-    for (unsigned shift = 64; shift > 0; shift -= 4) {
-        id_prefix_ += digits[id_seed >> (shift - 4) & 15U];
-    }
-    id_prefix_ += '-';
+    id_prefix_ = hex(id_seed) + '-';
 }
 
 Worker::~Worker() = default;

@@ -45,12 +45,6 @@ void append_u64(std::string& onto, std::uint64_t number) { append(onto, number);
 bool take_u32(std::string_view& from, std::uint32_t& number) { return take(from, number); }
 bool take_u64(std::string_view& from, std::uint64_t& number) { return take(from, number); }
 
-std::string digest_text(std::uint64_t digest) {
-    std::string text;
-    for (int shift = 60; shift >= 0; shift -= 4) text += "0123456789abcdef"[digest >> shift & 15U];
-    return text;
-}
-
 std::string FrameWriter::begin() const { return std::string(first_line); }
 
 std::string FrameWriter::frame(char kind, std::string_view content) {

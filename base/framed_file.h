@@ -69,7 +69,4 @@ void append_u64(std::string& onto, std::uint64_t number);
 bool take_u32(std::string_view& from, std::uint32_t& number);
 bool take_u64(std::string_view& from, std::uint64_t& number);
 
-// "9f86d081884c7d65", as people compare it.
-std::string digest_text(std::uint64_t digest);
-
 }  // namespace gavel

@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "base/hex.h"
 #include "cli/endpoint.h"
 #include "cli/json.h"
 #include "cli/render.h"
@@ -33,7 +34,7 @@ Result<nlohmann::json, Failure> fetch_all(Client& client, const std::string& tar
     std::string cursor;
     do {
         Call call{.target = target + "&limit=" + std::to_string(std::min(left, page_max))};
-        if (!cursor.empty()) call.target += "&cursor=" + encode_query(cursor);
+        if (!cursor.empty()) call.target += "&cursor=" + percent_encode(cursor);
         const auto page = call_json(client, call);
         if (!page) return page.error();
         const auto found = page->find(member);
@@ -51,12 +52,12 @@ Call create_session_call(const nlohmann::json& body) {
 }
 
 Call end_session_call(const std::string& session) {
-    return {.method = "DELETE", .target = "/v1/sessions/" + encode_path(session)};
+    return {.method = "DELETE", .target = "/v1/sessions/" + percent_encode(session)};
 }
 
 Call release_lock_call(const std::string& lock, const std::string& session) {
     return {.method = "DELETE",
-            .target = "/v1/locks/" + encode_path(lock) + "?session=" + encode_query(session)};
+            .target = "/v1/locks/" + percent_encode(lock) + "?session=" + percent_encode(session)};
 }
 
 }  // namespace gavel::cli

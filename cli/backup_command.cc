@@ -7,6 +7,7 @@
 #include <ostream>
 
 #include "base/framed_file.h"
+#include "base/hex.h"
 #include "cli/atomic_file.h"
 #include "cli/client.h"
 #include "cli/commands.h"
@@ -121,7 +122,7 @@ private:
         } else if (const auto complaint = file_->finish()) {
             return complain(*complaint);
         }
-        const std::string digest = digest_text(frames_.digest());
+        const std::string digest = hex(frames_.digest());
         const std::string told = "revision " + revision_ + " of cluster " + cluster_ + ", " +
                                  std::to_string(bytes_) + " bytes, digest " + digest;
         if (to_output()) {

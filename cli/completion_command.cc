@@ -9,6 +9,7 @@
 #include <optional>
 #include <ostream>
 
+#include "base/hex.h"
 #include "cli/commands.h"
 #include "cli/completion.h"
 #include "cli/completion_scripts.h"
@@ -58,7 +59,7 @@ std::string holder_of(const nlohmann::json& lock) {
 // The names that the cluster has. What this member knows will do: `stale` needs no leader.
 Candidates names_of(const Completion& wanted, const std::vector<Endpoint>& endpoints) {
     const std::string page = "consistency=stale&limit=" + std::to_string(names_max) +
-                             "&prefix=" + encode_query(wanted.partial);
+                             "&prefix=" + percent_encode(wanted.partial);
     Candidates found;
     const auto take = [&](const std::string& target, const char* list, const auto& candidate_of) {
         const auto document = ask(endpoints, target);

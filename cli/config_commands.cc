@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/hex.h"
 #include "cli/api_call.h"
 #include "cli/author.h"
 #include "cli/commands.h"
@@ -27,7 +28,7 @@ struct GetOptions {
     std::optional<std::uint64_t> revision{};
 };
 
-std::string key_target(const std::string& key) { return "/v1/config/" + encode_path(key); }
+std::string key_target(const std::string& key) { return "/v1/config/" + percent_encode(key); }
 
 int get(const Context& context, const GetOptions& options) {
     Client client(context.endpoints);
@@ -104,7 +105,7 @@ int put(const Context& context, const PutOptions& options) {
               .content_type = options.content_type.empty() ? default_content_type(*value)
                                                            : options.content_type,
               .needs_key = true};
-    if (!options.session.empty()) call.target += "?session=" + encode_query(options.session);
+    if (!options.session.empty()) call.target += "?session=" + percent_encode(options.session);
     add_conditions(call, options.if_revision, options.if_absent);
     if (const auto refused = add_guard(call, options.guard, context)) return *refused;
     add_note(call, context, options.note);
@@ -163,9 +164,9 @@ public:
 private:
     // `refusal`: why they cannot go at once.
     std::optional<Failure> remove_page(const Failure& refusal) {
-        const auto page =
-            call_json(client_, {.target = "/v1/config?prefix=" + encode_query(options_.key + "/") +
-                                          "&keys_only=true&limit=" + std::to_string(page_keys)});
+        const auto page = call_json(
+            client_, {.target = "/v1/config?prefix=" + percent_encode(options_.key + "/") +
+                                "&keys_only=true&limit=" + std::to_string(page_keys)});
         if (!page) return page.error();
         if (page->value("items", nlohmann::json::array()).empty()) return refusal;
         auto operations = nlohmann::json::array();
@@ -221,7 +222,7 @@ int list(const Context& context, const std::string& prefix, std::optional<std::u
     Client client(context.endpoints);
     // Values are left out where nobody would see them.
     const bool keys_only = context.format == Format::value;
-    std::string target = "/v1/config?prefix=" + encode_query(prefix);
+    std::string target = "/v1/config?prefix=" + percent_encode(prefix);
     if (keys_only) target += "&keys_only=true";
     if (revision) target += "&revision=" + std::to_string(*revision);
     const auto items = fetch_all(client, target, "items");

@@ -9,6 +9,7 @@
 #include <optional>
 #include <ostream>
 
+#include "base/hex.h"
 #include "cli/api_call.h"
 #include "cli/author.h"
 #include "cli/child.h"
@@ -82,7 +83,7 @@ public:
     }
 
 private:
-    std::string target() const { return "/v1/config/" + encode_path(options_.key); }
+    std::string target() const { return "/v1/config/" + percent_encode(options_.key); }
     const std::string& content_type() const {
         return options_.content_type.empty() ? original_.content_type : options_.content_type;
     }
@@ -149,7 +150,8 @@ private:
                  .content_type = type,
                  .needs_key = true};
         // It stays as ephemeral as it is; a put without a session would make it an ordinary key.
-        if (!original_.session.empty()) put.target += "?session=" + encode_query(original_.session);
+        if (!original_.session.empty())
+            put.target += "?session=" + percent_encode(original_.session);
         if (original_.etag.empty()) {
             put.headers.emplace_back("If-None-Match", "*");
         } else {

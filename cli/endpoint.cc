@@ -8,31 +8,12 @@ namespace {
 
 constexpr std::string_view default_port = "7400";
 
-bool is_unreserved(char c) {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' ||
-           c == '.' || c == '_' || c == '~';
-}
-
 bool is_port(std::string_view text) {
     const bool digits =
         std::all_of(text.begin(), text.end(), [](char c) { return c >= '0' && c <= '9'; });
     if (!digits || text.empty() || text.size() > 5) return false;
     const int number = std::stoi(std::string(text));
     return number >= 1 && number <= 65535;
-}
-
-std::string encode(std::string_view text, std::string_view kept) {
-    constexpr std::string_view digits = "0123456789ABCDEF";
-    std::string encoded;
-    for (const char c : text) {
-        if (is_unreserved(c) || kept.find(c) != std::string_view::npos) {
-            encoded += c;
-        } else {
-            const auto byte = static_cast<unsigned char>(c);
-            encoded += {'%', digits[byte >> 4], digits[byte & 15]};
-        }
-    }
-    return encoded;
 }
 
 }  // namespace
@@ -93,9 +74,5 @@ Result<std::vector<Endpoint>, Complaint> choose_endpoints(const std::vector<std:
     }
     return endpoints;
 }
-
-std::string encode_path(std::string_view name) { return encode(name, "/"); }
-
-std::string encode_query(std::string_view value) { return encode(value, "/"); }
 
 }  // namespace gavel::cli

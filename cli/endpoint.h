@@ -31,9 +31,4 @@ Result<Endpoint, Complaint> parse_endpoint(std::string_view text);
 Result<std::vector<Endpoint>, Complaint> choose_endpoints(const std::vector<std::string>& flags,
                                                           std::string_view environment);
 
-// Percent-encoding (RFC 3986) of a name that fills the rest of a path: "/" stays as it is.
-std::string encode_path(std::string_view name);
-// The same for a value in a query.
-std::string encode_query(std::string_view value);
-
 }  // namespace gavel::cli

@@ -3,6 +3,7 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 
+#include "base/hex.h"
 #include "cli/endpoint.h"
 #include "cli/exit_code.h"
 #include "cli/options.h"
@@ -48,7 +49,7 @@ std::optional<int> add_guard(Call& call, const GuardOptions& options, const Cont
             return exit_usage;
         }
     }
-    call.headers.emplace_back("Gavel-Lock", encode_path(lock) + ";token=" + token +
+    call.headers.emplace_back("Gavel-Lock", percent_encode(lock) + ";token=" + token +
                                                 (session.empty() ? "" : ";session=" + session));
     return std::nullopt;
 }

@@ -4,6 +4,7 @@
 #include <optional>
 #include <ostream>
 
+#include "base/hex.h"
 #include "cli/api_call.h"
 #include "cli/author.h"
 #include "cli/commands.h"
@@ -20,7 +21,7 @@ namespace gavel::cli {
 namespace {
 
 std::string history_target(const std::string& key) {
-    return "/v1/history?key=" + encode_query(key);
+    return "/v1/history?key=" + percent_encode(key);
 }
 
 int history(const Context& context, const std::string& key, std::optional<std::uint64_t> limit) {

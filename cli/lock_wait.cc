@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "base/hex.h"
 #include "cli/api_call.h"
 #include "cli/duration.h"
 #include "cli/endpoint.h"
@@ -56,10 +57,11 @@ Call acquire_call(const LockWait& wait, milliseconds how_long) {
     nlohmann::json body{{"session", wait.session}};
     if (wait.shared) body["mode"] = "shared";
     if (wait.limit) body["limit"] = *wait.limit;
-    return {.method = "PUT",
-            .target = "/v1/locks/" + encode_path(wait.lock) + "?wait=" + format_duration(how_long),
-            .body = body.dump(),
-            .attempt_limit = std::min(wait.poll, how_long + answer_time)};
+    return {
+        .method = "PUT",
+        .target = "/v1/locks/" + percent_encode(wait.lock) + "?wait=" + format_duration(how_long),
+        .body = body.dump(),
+        .attempt_limit = std::min(wait.poll, how_long + answer_time)};
 }
 
 // What an attempt without a grant means; nothing: try again.
@@ -118,7 +120,7 @@ std::string account_of_holders(Client& client, const std::string& lock, const Fa
     const std::string account = holders_account(told);
     if (account.empty()) return {};
 
-    const auto shown = call_json(client, {.target = "/v1/locks/" + encode_path(lock),
+    const auto shown = call_json(client, {.target = "/v1/locks/" + percent_encode(lock),
                                           .attempt_limit = account_time,
                                           .patience = account_time});
     // Whoever has it by now is not the one that stood in the way.

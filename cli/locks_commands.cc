@@ -5,6 +5,7 @@
 #include <optional>
 #include <ostream>
 
+#include "base/hex.h"
 #include "cli/api_call.h"
 #include "cli/commands.h"
 #include "cli/exit_code.h"
@@ -45,7 +46,7 @@ std::string lock_mode(const nlohmann::json& lock) {
 
 int list(const Context& context, const std::string& prefix) {
     Client client(context.endpoints);
-    const auto locks = fetch_all(client, "/v1/locks?prefix=" + encode_query(prefix), "locks");
+    const auto locks = fetch_all(client, "/v1/locks?prefix=" + percent_encode(prefix), "locks");
     if (!locks) return context.fail(locks.error());
     print_list(context, *locks,
                {column("LOCK", "name"),
@@ -108,7 +109,7 @@ void print_explanation(const Context& context, const nlohmann::json& lock) {
 
 int show(const Context& context, const std::string& name) {
     Client client(context.endpoints);
-    const auto lock = call_json(client, {.target = "/v1/locks/" + encode_path(name)});
+    const auto lock = call_json(client, {.target = "/v1/locks/" + percent_encode(name)});
     if (!lock) return context.fail(lock.error());
     switch (context.format) {
         case Format::table:
@@ -135,14 +136,14 @@ struct ReleaseOptions {
 int release(const Context& context, const ReleaseOptions& options) {
     Client client(context.endpoints);
     std::string query;
-    if (!options.session.empty()) query += "&session=" + encode_query(options.session);
+    if (!options.session.empty()) query += "&session=" + percent_encode(options.session);
     if (options.token) query += "&token=" + std::to_string(*options.token);
-    if (options.force) query += "&force=true&reason=" + encode_query(options.reason);
-    if (!options.author.empty()) query += "&author=" + encode_query(options.author);
+    if (options.force) query += "&force=true&reason=" + percent_encode(options.reason);
+    if (!options.author.empty()) query += "&author=" + percent_encode(options.author);
     query.front() = '?';
     const auto answer =
         call_json(client, {.method = "DELETE",
-                           .target = "/v1/locks/" + encode_path(options.name) + query,
+                           .target = "/v1/locks/" + percent_encode(options.name) + query,
                            .needs_key = true});
     if (!answer) return context.fail(answer.error());
     if (context.format == Format::json || context.format == Format::jsonl) {

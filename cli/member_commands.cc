@@ -6,6 +6,7 @@
 #include <optional>
 #include <ostream>
 
+#include "base/hex.h"
 #include "cli/api_call.h"
 #include "cli/commands.h"
 #include "cli/endpoint.h"
@@ -248,7 +249,7 @@ int change_one(const Context& context, const std::string& text, const Call& call
     const auto named = resolve(client, {text});
     if (!named) return context.fail(named.error());
     Call complete = call;
-    complete.target = "/v1/members/" + encode_path(named->at(0).id) + call.target;
+    complete.target = "/v1/members/" + percent_encode(named->at(0).id) + call.target;
     return change(context, client, std::move(complete), terms, verb + ' ' + named->at(0).called);
 }
 

@@ -6,6 +6,7 @@
 #include <optional>
 #include <ostream>
 
+#include "base/hex.h"
 #include "cli/api_call.h"
 #include "cli/commands.h"
 #include "cli/exit_code.h"
@@ -23,7 +24,7 @@ struct QuotaOptions {
 };
 
 std::string quota_target(const std::string& prefix) {
-    return prefix.empty() ? "/v1/quotas" : "/v1/quotas/" + encode_path(prefix);
+    return prefix.empty() ? "/v1/quotas" : "/v1/quotas/" + percent_encode(prefix);
 }
 
 // "64MiB", or a plain number of bytes.

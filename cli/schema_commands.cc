@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 #include <ostream>
 
+#include "base/hex.h"
 #include "cli/api_call.h"
 #include "cli/commands.h"
 #include "cli/complaint.h"
@@ -20,7 +21,7 @@ struct SchemaOptions {
 };
 
 std::string schema_target(const std::string& prefix) {
-    return "/v1/schemas/" + encode_path(prefix);
+    return "/v1/schemas/" + percent_encode(prefix);
 }
 
 int list_schemas(const Context& context) {

@@ -4,6 +4,7 @@
 #include <optional>
 #include <ostream>
 
+#include "base/hex.h"
 #include "cli/api_call.h"
 #include "cli/commands.h"
 #include "cli/duration.h"
@@ -89,7 +90,7 @@ int list_sessions(const Context& context) {
 
 int show(const Context& context, const std::string& id) {
     Client client(context.endpoints);
-    const auto session = call_json(client, {.target = "/v1/sessions/" + encode_path(id)});
+    const auto session = call_json(client, {.target = "/v1/sessions/" + percent_encode(id)});
     if (!session) return context.fail(session.error());
     print_session(context, *session);
     return exit_success;
@@ -98,7 +99,7 @@ int show(const Context& context, const std::string& id) {
 int keep(const Context& context, const std::string& id) {
     Client client(context.endpoints);
     const auto answer = call_json(
-        client, {.method = "POST", .target = "/v1/sessions/" + encode_path(id) + "/keepalive"});
+        client, {.method = "POST", .target = "/v1/sessions/" + percent_encode(id) + "/keepalive"});
     if (!answer) return context.fail(answer.error());
     if (context.format == Format::json || context.format == Format::jsonl) {
         print_json(context, *answer);

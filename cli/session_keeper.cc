@@ -7,6 +7,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/hex.h"
+
 namespace gavel::cli {
 
 namespace {
@@ -71,7 +73,7 @@ BootClock::time_point SessionKeeper::keep_alive() {
     // A member that hangs must leave time to ask another one.
     const auto answer = client_.attempt(
         {.method = "POST",
-         .target = "/v1/sessions/" + encode_path(session_) + "/keepalive",
+         .target = "/v1/sessions/" + percent_encode(session_) + "/keepalive",
          .attempt_limit = std::clamp(ttl / 6, milliseconds{100}, milliseconds{3000})});
 
     const std::lock_guard lock(mutex_);

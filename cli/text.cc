@@ -6,13 +6,12 @@
 #include <random>
 #include <sstream>
 
+#include "base/hex.h"
+#include "base/utf8.h"
+
 namespace gavel::cli {
 
 namespace {
-
-constexpr std::string_view hex_digits = "0123456789abcdef";
-
-bool starts_character(char c) { return (static_cast<unsigned char>(c) & 0xC0) != 0x80; }
 
 // Levenshtein's distance, one row at a time, where swapping two neighbours costs two edits.
 std::size_t edits_between(std::string_view a, std::string_view b) {
@@ -30,25 +29,10 @@ std::size_t edits_between(std::string_view a, std::string_view b) {
     return row.back();
 }
 
-// How many bytes the character has that `text` begins with; 0 when it begins with none of UTF-8.
-std::size_t character_length(std::string_view text) {
-    const auto first = static_cast<unsigned char>(text.front());
-    if (first < 0x80) return 1;
-    if (first < 0xC2 || first > 0xF4) return 0;
-    const std::size_t length = first < 0xE0 ? 2 : first < 0xF0 ? 3 : 4;
-    if (text.size() < length) return 0;
-    const auto rest = text.substr(1, length - 1);
-    const auto second = static_cast<unsigned char>(rest.front());
-    const bool too_long = (first == 0xE0 && second < 0xA0) || (first == 0xF0 && second < 0x90);
-    if (too_long) return 0;
-    return std::none_of(rest.begin(), rest.end(), starts_character) ? length : 0;
-}
-
 std::string escape(char c) {
     if (c == '\n') return "\\n";
     if (c == '\t') return "\\t";
-    const auto byte = static_cast<unsigned char>(c);
-    return {'\\', 'x', hex_digits[byte >> 4], hex_digits[byte & 15]};
+    return "\\x" + hex(static_cast<unsigned char>(c), 2);
 }
 
 }  // namespace
@@ -56,12 +40,10 @@ std::string escape(char c) {
 std::string printable(std::string_view text) {
     std::string safe;
     while (!text.empty()) {
-        const std::size_t length = character_length(text);
+        const std::size_t length = utf8_length(text);
         const std::string_view character = text.substr(0, std::max<std::size_t>(length, 1));
-        // A code point of C1 is its second byte.
-        const bool c1 = length == 2 && character[0] == '\xC2' && character[1] < '\xA0';
-        const bool c0 = length == 1 && (character[0] < ' ' || character[0] == '\x7F');
-        if (length == 0 || c0 || c1) {
+        if (length == 0 || begins_with_control(character)) {
+            // The code point of a control character is its last byte.
             safe += escape(character.back());
         } else {
             safe += character;
@@ -71,9 +53,7 @@ std::string printable(std::string_view text) {
     return safe;
 }
 
-std::size_t width(std::string_view text) {
-    return static_cast<std::size_t>(std::count_if(text.begin(), text.end(), starts_character));
-}
+std::size_t width(std::string_view text) { return count_characters(text); }
 
 std::string shorten(std::string_view text, std::size_t columns) {
     if (width(text) <= columns) return std::string(text);
@@ -121,11 +101,7 @@ std::string lower(std::string text) {
 std::string random_id() {
     std::random_device entropy;
     std::string id;
-    while (id.size() < 32) {
-        for (std::uint32_t bits = entropy(), i = 0; i < 8; ++i, bits >>= 4) {
-            id += hex_digits[bits & 15];
-        }
-    }
+    while (id.size() < 32) id += hex(entropy(), 8);
     return id;
 }
 

@@ -17,6 +17,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/hex.h"
 #include "cli/child.h"
 #include "cli/client.h"
 #include "cli/commands.h"
@@ -131,13 +132,13 @@ private:
 
     std::string target() const {
         std::string target = "/v1/watch?";
-        if (options_.prefix) target += "prefix=" + encode_query(*options_.prefix) + "&";
-        for (const auto& key : options_.keys) target += "key=" + encode_query(key) + "&";
-        for (const auto& lock : options_.locks) target += "locks=" + encode_query(lock) + "&";
+        if (options_.prefix) target += "prefix=" + percent_encode(*options_.prefix) + "&";
+        for (const auto& key : options_.keys) target += "key=" + percent_encode(key) + "&";
+        for (const auto& lock : options_.locks) target += "locks=" + percent_encode(lock) + "&";
         if (options_.members) target += "members=true&";
         if (options_.snapshot) target += "snapshot=true&";
         if (options_.since && !has_moved()) {
-            target += "since=" + encode_query(options_.since->text) + "&";
+            target += "since=" + percent_encode(options_.since->text) + "&";
         }
         target.pop_back();
         return target;

@@ -11,6 +11,7 @@
 #include <map>
 #include <utility>
 
+#include "base/hex.h"
 #include "daemon/bootstrap.h"
 #include "proto/codec.h"
 #include "proto/row_order.h"
@@ -44,8 +45,7 @@ bool read_number(const std::map<std::string, std::string>& fields, const char* n
 // It is shown, and put into a command to be copied.
 bool is_cluster_id(std::string_view text) {
     constexpr std::size_t digits_max = 64;
-    return !text.empty() && text.size() <= digits_max &&
-           text.find_first_not_of("0123456789abcdef") == std::string_view::npos;
+    return !text.empty() && text.size() <= digits_max && is_lower_hex(text);
 }
 
 std::optional<BackupHeader> decode_header(std::string_view text) {

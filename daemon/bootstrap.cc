@@ -1,12 +1,11 @@
 #include "daemon/bootstrap.h"
 
 #include <algorithm>
-#include <array>
-#include <cstdio>
 #include <random>
 #include <set>
 
 #include "base/hash.h"
+#include "base/hex.h"
 #include "proto/codec.h"
 #include "statemachine/limits.h"
 
@@ -14,12 +13,6 @@ namespace gavel::daemon {
 namespace {
 
 constexpr std::size_t members_max = statemachine::Limits{}.voters;
-
-std::string hex(std::uint64_t number) {
-    std::array<char, 17> text{};
-    std::snprintf(text.data(), text.size(), "%016llx", static_cast<unsigned long long>(number));
-    return text.data();
-}
 
 // The members as the options give them; without a list this member is alone.
 Result<std::vector<InitialMember>, ConfigError> initial_members(const Options& options) {

@@ -3,10 +3,8 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include <array>
 #include <cerrno>
 #include <csignal>
-#include <cstdio>
 #include <ctime>
 #include <fstream>
 #include <iterator>
@@ -16,6 +14,7 @@
 #include <system_error>
 #include <utility>
 
+#include "base/hex.h"
 #include "daemon/bootstrap.h"
 #include "daemon/complaint.h"
 #include "daemon/http_post.h"
@@ -31,12 +30,6 @@ using nlohmann::json;
 
 constexpr std::chrono::milliseconds answer_within{10'000};
 constexpr long retry_after_ms = 250;
-
-std::string hex(std::uint64_t number) {
-    std::array<char, 17> text{};
-    std::snprintf(text.data(), text.size(), "%016llx", static_cast<unsigned long long>(number));
-    return text.data();
-}
 
 fs::path registration_in(const fs::path& folder) { return folder / ".joining"; }
 

@@ -2,6 +2,8 @@
 #include <cstdio>
 #include <ctime>
 
+#include "base/hex.h"
+#include "base/utf8.h"
 #include "daemon/log.h"
 
 namespace gavel::daemon::log {
@@ -22,42 +24,6 @@ std::string timestamp(std::chrono::system_clock::time_point time) {
     return text.data();
 }
 
-// The length of the UTF-8 character at the start (RFC 3629, section 4); 0 when there is none.
-std::size_t utf8_length(std::string_view text) {
-    const auto byte = [&](std::size_t i) {
-        return i < text.size() ? static_cast<unsigned char>(text[i]) : 0U;
-    };
-    const auto tail = [&](std::size_t i) { return (byte(i) & 0xC0U) == 0x80U; };
-    const unsigned lead = byte(0);
-    if (lead < 0x80) return 1;
-    if (lead >= 0xC2 && lead <= 0xDF) return tail(1) ? 2 : 0;
-    if (lead >= 0xE0 && lead <= 0xEF) {
-        const bool overlong = lead == 0xE0 && byte(1) < 0xA0;
-        const bool surrogate = lead == 0xED && byte(1) > 0x9F;
-        return tail(1) && tail(2) && !overlong && !surrogate ? 3 : 0;
-    }
-    if (lead >= 0xF0 && lead <= 0xF4) {
-        const bool overlong = lead == 0xF0 && byte(1) < 0x90;
-        const bool beyond = lead == 0xF4 && byte(1) > 0x8F;
-        return tail(1) && tail(2) && tail(3) && !overlong && !beyond ? 4 : 0;
-    }
-    return 0;
-}
-
-// Control characters C0, DEL and C1: what could drive a terminal or forge a line.
-bool is_control(std::string_view character) {
-    const auto first = static_cast<unsigned char>(character[0]);
-    if (character.size() == 1) return first < 0x20 || first == 0x7F;
-    return character.size() == 2 && first == 0xC2 &&
-           static_cast<unsigned char>(character[1]) < 0xA0;
-}
-
-void append_hex(std::string& out, const char* format, unsigned number) {
-    std::array<char, 16> text{};
-    std::snprintf(text.data(), text.size(), format, number);
-    out += text.data();
-}
-
 // `json`: the escapes of RFC 8259; otherwise \xNN, so that every byte can still be told.
 std::string escaped(std::string_view text, bool json) {
     std::string out;
@@ -67,18 +33,17 @@ std::string escaped(std::string_view text, bool json) {
     while (!text.empty()) {
         const std::size_t length = utf8_length(text);
         const std::string_view character = text.substr(0, length == 0 ? 1 : length);
-        const auto first = static_cast<unsigned char>(character[0]);
+        // The code point of a control character is its last byte.
+        const auto last = static_cast<unsigned char>(character.back());
         text.remove_prefix(character.size());
         if (length == 0) {
-            json ? out += "\\ufffd" : (append_hex(out, "\\x%02x", first), out);
+            out += json ? "\\ufffd" : "\\x" + hex(last, 2);
         } else if (character == "\n") {
             out += "\\n";
         } else if (character == "\"" || character == "\\") {
             (out += '\\') += character;
-        } else if (is_control(character)) {
-            const unsigned code =
-                character.size() == 1 ? first : static_cast<unsigned char>(character[1]) & 0xFFU;
-            append_hex(out, json ? "\\u%04x" : "\\x%02x", code);
+        } else if (begins_with_control(character)) {
+            out += json ? "\\u" + hex(last, 4) : "\\x" + hex(last, 2);
         } else {
             out += character;
         }

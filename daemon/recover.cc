@@ -9,6 +9,7 @@
 #include <limits>
 #include <utility>
 
+#include "base/hex.h"
 #include "daemon/bootstrap.h"
 #include "daemon/complaint.h"
 #include "daemon/reachability.h"
@@ -28,12 +29,6 @@ namespace fs = std::filesystem;
 constexpr int exit_failure = 1;
 constexpr int exit_usage = 2;
 constexpr std::chrono::milliseconds knock_patience{2'000};
-
-std::string hex(std::uint64_t number) {
-    std::array<char, 17> text{};
-    std::snprintf(text.data(), text.size(), "%016llx", static_cast<unsigned long long>(number));
-    return text.data();
-}
 
 int refuse(const std::string& what) {
     complain("recover: " + what);

@@ -1,12 +1,11 @@
 #include "daemon/recover_report.h"
 
 #include <algorithm>
-#include <array>
 #include <chrono>
-#include <cstdio>
 #include <nlohmann/json.hpp>
 
 #include "api/durations.h"
+#include "base/hex.h"
 #include "daemon/complaint.h"
 #include "statemachine/refounding.h"
 
@@ -18,12 +17,6 @@ using paxos::Slot;
 using statemachine::Epoch;
 using statemachine::Member;
 using statemachine::Role;
-
-std::string hex(std::uint64_t number) {
-    std::array<char, 17> text{};
-    std::snprintf(text.data(), text.size(), "%016llx", static_cast<unsigned long long>(number));
-    return text.data();
-}
 
 std::string counted(std::uint64_t count, const std::string& one) {
     return std::to_string(count) + " " + one + (count == 1 ? "" : "s");

@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "api/durations.h"
+#include "base/hex.h"
 #include "daemon/complaint.h"
 #include "daemon/recover_report.h"
 
@@ -60,8 +61,8 @@ std::string text_of(const RestoreReport& report) {
                        std::to_string(backup.header.member) + " (" + backup.header.name +
                        ")\n    cluster    " + backup.header.cluster_id + ", alpha " +
                        std::to_string(backup.header.alpha) + "\n    digest     " +
-                       digest_text(backup.digest) + "\n    state      slot " +
-                       std::to_string(state.applied()) + ", hash " + digest_text(backup.hash) +
+                       hex(backup.digest) + "\n    state      slot " +
+                       std::to_string(state.applied()) + ", hash " + hex(backup.hash) +
                        ", last command of " + time_of(state) + "\n    members    " +
                        one_line(members_of(state)) + "\n\nKept\n    - " + keys_kept(state) +
                        "\nLost\n    - every command after slot " + std::to_string(state.applied()) +
@@ -83,9 +84,9 @@ std::string json_of(const RestoreReport& report) {
                  {"name", backup.header.name},
                  {"cluster_id", backup.header.cluster_id},
                  {"alpha", backup.header.alpha},
-                 {"digest", digest_text(backup.digest)},
+                 {"digest", hex(backup.digest)},
                  {"slot", backup.state.applied()},
-                 {"hash", digest_text(backup.hash)},
+                 {"hash", hex(backup.hash)},
                  {"time", time_of(backup.state)},
                  {"sessions", backup.state.sessions().size()},
                  {"keys", backup.state.key_count()},

@@ -37,8 +37,8 @@ void Hardship::run() {
     const Settings& settings = world_.settings();
     if (settings.sabotage != Sabotage::none) return;
     // Whoever was down when all was healed is to be started at its time, what leaders said long ago
-    // is to have arrived, and what disks began while they stalled is to be done: not during a trial.
-    // To install a state takes four times as long as the log.
+    // is to have arrived, and what disks began while they stalled is to be done: not during a
+    // trial. To install a state takes four times as long as the log.
     const Time started =
         settings.chaos + std::max(2 * settings.down_for, 4 * 2 * settings.stall_lasts);
     world_.run_until(

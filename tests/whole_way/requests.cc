@@ -6,6 +6,7 @@
 
 #include "api/durations.h"
 #include "api/names.h"
+#include "base/hex.h"
 #include "statemachine/limits.h"
 
 namespace gavel {
@@ -238,9 +239,8 @@ void Requests::acquire_several(const Machine& state) {
 void Requests::release(const Machine& state) {
     std::string query = "?session=" + session(state);
     if (prng_.chance(50)) {
-        query =
-            "?force=true&reason=" + api::percent_encode_path(text(statemachine::label_bytes_max)) +
-            "&author=" + api::percent_encode_path(text(statemachine::label_bytes_max));
+        query = "?force=true&reason=" + percent_encode(text(statemachine::label_bytes_max)) +
+                "&author=" + percent_encode(text(statemachine::label_bytes_max));
     }
     const auto locks = state.locks("", "", 5, {});
     const std::string lock = locks.empty() || prng_.chance(30) ? name('l') : locks.back().name;

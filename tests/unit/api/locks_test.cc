@@ -1,6 +1,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "base/hex.h"
 #include "tests/unit/api/desk.h"
 
 namespace gavel::api {
@@ -472,7 +473,7 @@ TEST_F(LockResource, IsListedByPrefixInPages) {
 
 TEST_F(LockResource, IsListedWhateverItsNameReadsLike) {
     const std::vector<std::string> names{"1", "1 a", "1 " + std::string(398, 'x'), "12", "a", "s1"};
-    for (const auto& name : names) desk.put("/v1/locks/" + percent_encode_path(name), s1);
+    for (const auto& name : names) desk.put("/v1/locks/" + percent_encode(name), s1);
 
     std::vector<std::string> listed;
     std::string cursor;
@@ -516,7 +517,7 @@ TEST_F(LockResource, IsListedInPagesOfABoundedSize) {
 // greater.
 TEST_F(LockResource, IsNotLeftOutByAnOlderMemberThatGoesOnWithTheList) {
     const std::vector<std::string> names{"1", "1 #2", "1 (old)", "s1", "s1 - b", "t"};
-    for (const auto& name : names) desk.put("/v1/locks/" + percent_encode_path(name), s1);
+    for (const auto& name : names) desk.put("/v1/locks/" + percent_encode(name), s1);
 
     for (std::size_t listed = 1; listed < names.size(); ++listed) {
         const auto page = desk.get("/v1/locks?limit=" + std::to_string(listed))->json();

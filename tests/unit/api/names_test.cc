@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "base/hex.h"
+
 namespace gavel::api {
 namespace {
 
@@ -145,9 +147,7 @@ TEST(Base64, ComesBackAsItWas) {
     }
 }
 
-TEST(Path, IsEncodedForALocation) {
-    EXPECT_EQ(percent_encode_path("a/b c\xC3\xA9"), "a/b%20c%C3%A9");
-}
+TEST(Path, IsEncodedForALocation) { EXPECT_EQ(percent_encode("a/b c\xC3\xA9"), "a/b%20c%C3%A9"); }
 
 }  // namespace
 }  // namespace gavel::api

@@ -2,6 +2,8 @@
 
 #include <gmock/gmock.h>
 
+#include "base/hex.h"
+
 namespace gavel::cli {
 namespace {
 
@@ -32,8 +34,8 @@ TEST(Endpoint, ComesFromFlagsBeforeTheEnvironmentBeforeTheDefault) {
 }
 
 TEST(Endpoint, EncodesNamesSoThatTheyAreOnePathAgain) {
-    EXPECT_EQ(encode_path("app/web 1/ü?#%"), "app/web%201/%C3%BC%3F%23%25");
-    EXPECT_EQ(encode_query("a&b=c+d"), "a%26b%3Dc%2Bd");
+    EXPECT_EQ(percent_encode("app/web 1/ü?#%"), "app/web%201/%C3%BC%3F%23%25");
+    EXPECT_EQ(percent_encode("a&b=c+d"), "a%26b%3Dc%2Bd");
 }
 
 }  // namespace

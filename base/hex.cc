@@ -1,0 +1,68 @@
+#include "base/hex.h"
+
+#include <charconv>
+
+namespace gavel {
+
+namespace {
+
+constexpr std::string_view lower_hex_digits = "0123456789abcdef";
+
+}  // namespace
+
+std::string hex(std::uint64_t number, std::size_t digits) {
+    std::string text(digits, '0');
+    for (auto at = text.rbegin(); at != text.rend(); ++at, number >>= 4U) {
+        *at = lower_hex_digits[number & 15U];
+    }
+    return text;
+}
+
+std::optional<std::uint64_t> parse_hex(std::string_view text) {
+    if (text.size() > 16) return std::nullopt;
+    std::uint64_t number = 0;
+    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number, 16);
+    if (error != std::errc{} || end != text.data() + text.size()) return std::nullopt;
+    return number;
+}
+
+bool is_lower_hex(std::string_view text) {
+    return text.find_first_not_of(lower_hex_digits) == std::string_view::npos;
+}
+
+std::string percent_encode(std::string_view text) {
+    constexpr std::string_view unreserved =
+        "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-._~/";
+    constexpr std::string_view digits = "0123456789ABCDEF";
+    std::string encoded;
+    for (const char c : text) {
+        const auto byte = static_cast<unsigned char>(c);
+        if (unreserved.find(c) != std::string_view::npos) {
+            encoded += c;
+        } else {
+            encoded += '%';
+            encoded += digits[byte >> 4U];
+            encoded += digits[byte & 15U];
+        }
+    }
+    return encoded;
+}
+
+std::optional<std::string> percent_decode(std::string_view text) {
+    std::string decoded;
+    decoded.reserve(text.size());
+    for (std::size_t at = 0; at < text.size(); ++at) {
+        if (text[at] != '%') {
+            decoded += text[at];
+            continue;
+        }
+        if (at + 2 >= text.size()) return std::nullopt;
+        const auto byte = parse_hex(text.substr(at + 1, 2));
+        if (!byte) return std::nullopt;
+        decoded += static_cast<char>(*byte);
+        at += 2;
+    }
+    return decoded;
+}
+
+}  // namespace gavel

@@ -1,0 +1,21 @@
+#include "base/hex.h"
+
+#include <gtest/gtest.h>
+
+namespace gavel {
+namespace {
+
+TEST(Hex, HasAsManyDigitsAsWereAskedFor) {
+    EXPECT_EQ(hex(0xABC), "0000000000000abc");
+    EXPECT_EQ(hex(0xABC, 2), "bc");
+}
+
+TEST(Hex, IsReadInEitherCaseAndWithNothingAroundIt) {
+    EXPECT_EQ(parse_hex("FFFFffffFFFFffff"), ~std::uint64_t{0});
+    for (const char* text : {"", "0x1", "-1", "+1", " 1", "1g", "00000000000000001"}) {
+        EXPECT_EQ(parse_hex(text), std::nullopt) << text;
+    }
+}
+
+}  // namespace
+}  // namespace gavel
