@@ -2,32 +2,14 @@
 
 #include <array>
 
+#include "base/duration.h"
+
 namespace gavel::api {
 namespace {
 
 using std::chrono::milliseconds;
 
-struct Unit {
-    std::string_view name;
-    std::int64_t ms;
-};
-constexpr std::array<Unit, 4> units{{{"ms", 1}, {"s", 1'000}, {"m", 60'000}, {"h", 3'600'000}}};
-constexpr std::int64_t duration_ms_max = 1'000LL * 3'600'000;
-
-bool is_digit(char c) { return c >= '0' && c <= '9'; }
-
-// Decimal digits at the start, at most `count` of them; taken off `text`.
-std::optional<std::int64_t> take_digits(std::string_view& text, std::size_t count) {
-    std::size_t length = 0;
-    std::int64_t number = 0;
-    while (length < text.size() && is_digit(text[length])) {
-        if (++length > count) return std::nullopt;
-        number = number * 10 + (text[length - 1] - '0');
-    }
-    if (length == 0) return std::nullopt;
-    text.remove_prefix(length);
-    return number;
-}
+constexpr std::chrono::hours duration_max{1'000};
 
 void append_padded(std::string& out, std::int64_t number, unsigned width) {
     std::string digits = std::to_string(number);
@@ -68,26 +50,9 @@ void append_clock(std::string& out, const Calendar& at) {
 }  // namespace
 
 std::optional<milliseconds> parse_duration(std::string_view text) {
-    const auto whole = take_digits(text, 10);
-    if (!whole) return std::nullopt;
-    std::int64_t thousandths = 0;
-    if (text.starts_with('.')) {
-        text.remove_prefix(1);
-        const auto before = text.size();
-        const auto fraction = take_digits(text, 3);
-        if (!fraction) return std::nullopt;
-        thousandths = *fraction;
-        for (auto digits = before - text.size(); digits < 3; ++digits) thousandths *= 10;
-    }
-    for (const auto& unit : units) {
-        if (text != unit.name) continue;
-        if (thousandths * unit.ms % 1'000 != 0) return std::nullopt;
-        if (*whole > duration_ms_max / unit.ms) return std::nullopt;
-        const auto ms = *whole * unit.ms + thousandths * unit.ms / 1'000;
-        if (ms > duration_ms_max) return std::nullopt;
-        return milliseconds(ms);
-    }
-    return std::nullopt;
+    const auto duration = read_duration(text, duration_max);
+    if (!duration || !duration->is_exact) return std::nullopt;
+    return duration->value;
 }
 
 std::string format_duration(milliseconds duration) {

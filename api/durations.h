@@ -8,8 +8,8 @@
 
 namespace gavel::api {
 
-// "250ms", "15s", "1.5s", "2m", "1h": one number with at most three decimals and one unit. None:
-// not a duration, finer than a millisecond, or more than 1000 hours.
+// "250ms", "1.5s", "1m30s": numbers with at most three decimals, each with its unit. None: not a
+// duration, finer than a millisecond, or more than 1000 hours.
 std::optional<std::chrono::milliseconds> parse_duration(std::string_view text);
 // "250ms" below a second, else "15s" or "12.345s".
 std::string format_duration(std::chrono::milliseconds duration);

@@ -1760,8 +1760,9 @@ components:
 
   schemas:
     Duration:
+      description: A request may give a sum such as 1m30s. An answer has one number and one unit.
       type: string
-      pattern: '^[0-9]+(\.[0-9]{1,3})?(ms|s|m|h)$'
+      pattern: '^([0-9]+(\.[0-9]{1,3})?(ms|s|m|h))+$'
       examples: [250ms, 15s, 2m]
     ExpiresIn:
       description: |

@@ -18,11 +18,18 @@ TEST(Duration, IsANumberAndAUnit) {
     EXPECT_EQ(parse_duration("1000h"), milliseconds(3'600'000'000));
 }
 
+TEST(Duration, MayBeASumAsOnTheCommandLine) {
+    EXPECT_EQ(parse_duration("1m30s"), milliseconds(90'000));
+    EXPECT_EQ(parse_duration("1h1m1.001s1ms"), milliseconds(3'661'002));
+    EXPECT_EQ(parse_duration("1000h1ms"), std::nullopt);
+    EXPECT_EQ(parse_duration("0.5ms1s"), std::nullopt);
+}
+
 TEST(Duration, IsRefusedWhenItIsAnythingElse) {
     for (const auto* text :
-         {"",     "s",     "15",      "15 s",         " 15s",        "15s ",  "-1s",
-          "+1s",  "1.s",   ".5s",     "1.2345s",      "0.5ms",       "1d",    "1e3s",
-          "0x1s", "1001h", "1000.1h", "99999999999s", "9999999999h", "1m30s", "1S"}) {
+         {"",     "s",     "15",      "15 s",         " 15s",        "15s ", "-1s",
+          "+1s",  "1.s",   ".5s",     "1.2345s",      "0.5ms",       "1d",   "1e3s",
+          "0x1s", "1001h", "1000.1h", "99999999999s", "9999999999h", "1m30", "1S"}) {
         EXPECT_EQ(parse_duration(text), std::nullopt) << text;
     }
 }

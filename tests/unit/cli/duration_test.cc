@@ -17,6 +17,12 @@ TEST(Duration, IsReadInEveryUnitAndInSums) {
     EXPECT_EQ(*parse_duration("0s"), milliseconds(0));
 }
 
+TEST(Duration, IsRoundedAndMayLackDigitsAroundItsPoint) {
+    EXPECT_EQ(*parse_duration(".5s"), milliseconds(500));
+    EXPECT_EQ(*parse_duration("1.s"), milliseconds(1'000));
+    EXPECT_EQ(*parse_duration("1.23456s"), milliseconds(1'235));
+}
+
 TEST(Duration, RefusesWhatHasNoUnitOrIsNoNumber) {
     for (const char* text :
          {"", "15", "s", "-1s", "1d", "1s ", " 1s", "1e3s", "nans", "infs", "1s2", "99999999h"}) {
