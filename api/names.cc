@@ -2,10 +2,10 @@
 
 #include <algorithm>
 #include <array>
-#include <boost/asio/ip/address.hpp>
 #include <charconv>
 #include <limits>
 
+#include "base/address.h"
 #include "base/hex.h"
 #include "base/utf8.h"
 #include "statemachine/limits.h"
@@ -13,7 +13,6 @@
 namespace gavel::api {
 namespace {
 
-using statemachine::host_bytes_max;
 using statemachine::member_name_bytes_max;
 
 bool has_control(std::string_view text) {
@@ -181,32 +180,14 @@ std::optional<Unfit> check_member_name(std::string_view name) {
 
 std::optional<Unfit> check_address(std::string_view address) {
     if (auto unfit = check_length(address, statemachine::address_bytes_max)) return unfit;
-    const auto colon = address.rfind(':');
-    if (colon == std::string_view::npos) return Unfit{"is not HOST:PORT: there is no port"};
-    // A port is a number of as many bits as a member's.
-    if (!parse_member_id(address.substr(colon + 1))) {
-        return Unfit{"is not HOST:PORT: the port is a number from 1 to 65535"};
+    const auto parsed = parse_address(address);
+    if (!parsed) return Unfit{parsed.error().what};
+    // Members' addresses are compared as texts, so a port has one spelling.
+    if (to_string(*parsed) != address) return Unfit{"has a port with a leading zero"};
+    // A zone means something on one machine only.
+    if (is_wildcard(*parsed) || parsed->host.find('%') != std::string::npos) {
+        return Unfit{"is no address that another member can reach"};
     }
-    std::string_view host = address.substr(0, colon);
-    boost::system::error_code error;
-    if (host.starts_with('[') && host.ends_with(']')) {
-        host = host.substr(1, host.size() - 2);
-        const auto ip = boost::asio::ip::make_address_v6(std::string(host), error);
-        if (error || host.find('%') != std::string_view::npos) {
-            return Unfit{"is not HOST:PORT: the brackets hold no IPv6 address"};
-        }
-        if (ip.is_unspecified()) return Unfit{"is no address that another member can reach"};
-        return std::nullopt;
-    }
-    const bool fits = std::ranges::all_of(host, [](char c) {
-        return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-               c == '-' || c == '.' || c == '_';
-    });
-    if (!fits || host.empty() || host.size() > host_bytes_max) {
-        return Unfit{"is not HOST:PORT: the host is neither a name nor an address"};
-    }
-    const auto ip = boost::asio::ip::make_address_v4(std::string(host), error);
-    if (!error && ip.is_unspecified()) return Unfit{"is no address that another member can reach"};
     return std::nullopt;
 }
 

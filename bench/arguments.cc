@@ -4,6 +4,7 @@
 #include <boost/asio/ip/address.hpp>
 #include <cstdlib>
 
+#include "base/address.h"
 #include "bench/scenario.h"
 
 namespace gavel::bench {
@@ -21,17 +22,11 @@ Endpoint parse_endpoint(std::string text) {
     const std::string given = text;
     if (text.starts_with("http://")) text.erase(0, 7);
     while (text.ends_with('/')) text.pop_back();
-    const std::size_t colon = text.rfind(':');
-    boost::system::error_code error;
-    unsigned long port = 0;
-    if (colon != std::string::npos) {
-        const std::string host =
-            text.substr(0, colon) == "localhost" ? "127.0.0.1" : text.substr(0, colon);
+    if (const auto parsed = parse_address(text)) {
+        boost::system::error_code error;
+        const std::string host = parsed->host == "localhost" ? "127.0.0.1" : parsed->host;
         const auto address = boost::asio::ip::make_address(host, error);
-        port = std::strtoul(text.c_str() + colon + 1, nullptr, 10);
-        if (!error && port > 0 && port <= 65535) {
-            return {address, static_cast<std::uint16_t>(port)};
-        }
+        if (!error) return {address, parsed->port};
     }
     throw CLI::ValidationError("not an endpoint (ADDRESS:PORT): " + given);
 }

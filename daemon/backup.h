@@ -7,9 +7,9 @@
 #include <optional>
 #include <string>
 
+#include "base/address.h"
 #include "base/framed_file.h"
 #include "base/result.h"
-#include "daemon/address.h"
 #include "daemon/snapshot_source.h"
 #include "persistence/log_store.h"
 #include "statemachine/machine.h"

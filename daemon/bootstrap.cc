@@ -51,6 +51,13 @@ std::string made_with(const std::string& option, const std::string& kept,
 
 }  // namespace
 
+std::optional<ConfigError> check_peer_address(const Address& address, std::string_view option) {
+    const std::string text = to_string(address);
+    if (text.size() <= statemachine::address_bytes_max) return std::nullopt;
+    return ConfigError{std::string(option) + ": the peer address '" + text + "' is longer than " +
+                       std::to_string(statemachine::address_bytes_max) + " bytes"};
+}
+
 bool is_member_name(std::string_view name) {
     return !name.empty() && name.size() <= statemachine::member_name_bytes_max &&
            std::ranges::all_of(name, [](char c) {

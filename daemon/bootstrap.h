@@ -6,8 +6,8 @@
 #include <string_view>
 #include <vector>
 
+#include "base/address.h"
 #include "base/result.h"
-#include "daemon/address.h"
 #include "daemon/options.h"
 #include "paxos/types.h"
 #include "persistence/log_store.h"
@@ -35,6 +35,9 @@ std::vector<statemachine::Member> founders_of(const persistence::Identity& ident
 // The same wherever it is computed; `token` tells clusters with equal members apart.
 std::string cluster_id(const std::vector<InitialMember>& members, std::uint64_t alpha,
                        std::string_view token);
+
+// What is wrong with the address that `option` gives a member: the others could not be told of it.
+std::optional<ConfigError> check_peer_address(const Address& address, std::string_view option);
 
 // Where the others reach a member of which no list tells that.
 Result<Address, ConfigError> own_peer_address(const Options& options);

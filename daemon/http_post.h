@@ -3,8 +3,8 @@
 #include <chrono>
 #include <string>
 
+#include "base/address.h"
 #include "base/result.h"
-#include "daemon/address.h"
 
 namespace gavel::daemon {
 

@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "api/gateway.h"
+#include "base/address.h"
 #include "base/result.h"
-#include "daemon/address.h"
 #include "daemon/core.h"
 #include "persistence/log_store.h"
 #include "persistence/state_store.h"

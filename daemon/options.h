@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "api/options.h"
+#include "base/address.h"
 #include "base/result.h"
-#include "daemon/address.h"
 #include "daemon/log.h"
 #include "daemon/undecodable.h"
 #include "paxos/messages.h"

@@ -8,8 +8,8 @@
 #include <optional>
 #include <string>
 
+#include "base/address.h"
 #include "base/result.h"
-#include "daemon/address.h"
 #include "daemon/out_queue.h"
 #include "paxos/types.h"
 #include "proto/peer_message.h"

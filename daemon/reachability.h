@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "daemon/address.h"
+#include "base/address.h"
 
 namespace gavel::daemon {
 

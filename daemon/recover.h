@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "base/address.h"
 #include "base/result.h"
-#include "daemon/address.h"
 #include "daemon/undecodable.h"
 
 // `gaveld recover`: shows what surviving data directories know, and makes a new cluster from them

@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "base/address.h"
 #include "base/result.h"
-#include "daemon/address.h"
 #include "daemon/carry_over.h"
 #include "daemon/undecodable.h"
 #include "persistence/survivor.h"

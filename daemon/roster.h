@@ -5,8 +5,8 @@
 #include <string>
 #include <string_view>
 
+#include "base/address.h"
 #include "base/result.h"
-#include "daemon/address.h"
 #include "daemon/peers.h"
 #include "paxos/membership.h"
 #include "statemachine/state.h"

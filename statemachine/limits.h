@@ -60,7 +60,6 @@ inline constexpr std::size_t value_bytes_max = 1 << 20;
 inline constexpr std::size_t idempotency_key_bytes_max = 255;
 inline constexpr std::size_t row_key_bytes_max = 411;     // statemachine/state.h, RowKey.
 inline constexpr std::size_t member_name_bytes_max = 63;  // Those that are decoded: a label.
-inline constexpr std::size_t host_bytes_max = 253;        // RFC 1035, section 2.3.4; no final dot.
 // HOST:PORT, of a member. The longest hosts do not go with every port.
 inline constexpr std::size_t address_bytes_max = 256;
 inline constexpr std::size_t member_changes_max = 64;  // In one command.

@@ -6,6 +6,7 @@
 
 #include "api/durations.h"
 #include "api/names.h"
+#include "base/address.h"
 #include "base/hex.h"
 #include "statemachine/limits.h"
 
@@ -129,10 +130,10 @@ std::string Requests::duration(milliseconds least, milliseconds most) {
 std::string Requests::host_and_port() {
     const std::string port = ":" + std::to_string(prng_.chance(50) ? 65'535 : 1);
     std::string host = "h" + std::to_string(newcomers_) + '-';
-    host.resize(std::max(around(1, std::min(statemachine::host_bytes_max,
-                                            statemachine::address_bytes_max - port.size())),
-                         host.size()),
-                'h');
+    host.resize(
+        std::max(around(1, std::min(host_bytes_max, statemachine::address_bytes_max - port.size())),
+                 host.size()),
+        'h');
     return host + port;
 }
 

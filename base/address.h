@@ -2,13 +2,14 @@
 
 #include <compare>
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <string_view>
 
 #include "base/result.h"
 
-namespace gavel::daemon {
+namespace gavel {
+
+inline constexpr std::size_t host_bytes_max = 253;  // RFC 1035, section 2.3.4; no final dot.
 
 // Where to listen or to dial: a name or a numeric address, and a port.
 struct Address {
@@ -27,10 +28,9 @@ struct ConfigError {
 Result<Address, ConfigError> parse_address(std::string_view text, std::uint16_t port_min = 1);
 std::string to_string(const Address& address);
 
-// What is wrong with the address that `option` gives a member: the others could not be told of it.
-std::optional<ConfigError> check_peer_address(const Address& address, std::string_view option);
-
 // Whether only this machine can reach it: localhost, 127.0.0.0/8 or ::1.
 bool is_loopback(const Address& address);
+// Whether it stands for all addresses of a machine, so that nobody can dial it: 0.0.0.0 or ::.
+bool is_wildcard(const Address& address);
 
-}  // namespace gavel::daemon
+}  // namespace gavel

@@ -1,15 +1,13 @@
-#include "daemon/address.h"
+#include "base/address.h"
+
+#include <arpa/inet.h>
 
 #include <algorithm>
-#include <boost/asio/ip/address.hpp>
 #include <charconv>
+#include <optional>
 
-#include "statemachine/limits.h"
-
-namespace gavel::daemon {
+namespace gavel {
 namespace {
-
-using statemachine::host_bytes_max;
 
 bool is_name(std::string_view host) {
     return std::ranges::all_of(host, [](char c) {
@@ -18,10 +16,20 @@ bool is_name(std::string_view host) {
     });
 }
 
-bool is_ipv6(std::string_view host) {
-    boost::system::error_code error;
-    boost::asio::ip::make_address_v6(std::string(host), error);
-    return !error;
+// In the order of this machine's bytes.
+std::optional<std::uint32_t> ipv4_of(const std::string& host) {
+    in_addr ip{};
+    if (inet_pton(AF_INET, host.c_str(), &ip) != 1) return std::nullopt;
+    return ntohl(ip.s_addr);
+}
+
+// A zone may follow, as in fe80::1%eth0.
+std::optional<in6_addr> ipv6_of(std::string_view host) {
+    if (host.find('\0') != std::string_view::npos) return std::nullopt;
+    const std::string without_zone(host.substr(0, host.find('%')));
+    in6_addr ip{};
+    if (inet_pton(AF_INET6, without_zone.c_str(), &ip) != 1) return std::nullopt;
+    return ip;
 }
 
 }  // namespace
@@ -36,7 +44,7 @@ Result<Address, ConfigError> parse_address(std::string_view text, std::uint16_t 
     std::string_view host = text.substr(0, colon);
     if (host.starts_with('[') && host.ends_with(']')) {
         host = host.substr(1, host.size() - 2);
-        if (!is_ipv6(host)) return bad("the brackets hold no IPv6 address");
+        if (!ipv6_of(host)) return bad("the brackets hold no IPv6 address");
     } else if (host.find(':') != std::string_view::npos) {
         return bad("an IPv6 address stands in brackets");
     } else if (host.empty() || host.size() > host_bytes_max || !is_name(host)) {
@@ -57,18 +65,17 @@ std::string to_string(const Address& address) {
     return (v6 ? "[" + address.host + "]" : address.host) + ":" + std::to_string(address.port);
 }
 
-std::optional<ConfigError> check_peer_address(const Address& address, std::string_view option) {
-    const std::string text = to_string(address);
-    if (text.size() <= statemachine::address_bytes_max) return std::nullopt;
-    return ConfigError{std::string(option) + ": the peer address '" + text + "' is longer than " +
-                       std::to_string(statemachine::address_bytes_max) + " bytes"};
-}
-
 bool is_loopback(const Address& address) {
     if (address.host == "localhost") return true;
-    boost::system::error_code error;
-    const auto ip = boost::asio::ip::make_address(address.host, error);
-    return !error && ip.is_loopback();
+    if (const auto ip = ipv4_of(address.host)) return *ip >> 24U == 127;
+    const auto ip = ipv6_of(address.host);
+    return ip && IN6_IS_ADDR_LOOPBACK(&*ip);
 }
 
-}  // namespace gavel::daemon
+bool is_wildcard(const Address& address) {
+    if (const auto ip = ipv4_of(address.host)) return *ip == 0;
+    const auto ip = ipv6_of(address.host);
+    return ip && IN6_IS_ADDR_UNSPECIFIED(&*ip);
+}
+
+}  // namespace gavel
