@@ -46,9 +46,7 @@ paxos::Replica::Config replica_config(const Core::Config& config) {
     return {.self = config.self,
             .boot = config.boot,
             .seed = config.seed,
-            .heartbeat_ms = config.heartbeat_ms,
-            .election_timeout_ms = config.election_timeout_ms,
-            .learner_mode = config.learner_mode,
+            .protocol = config.protocol,
             .elections = config.elections,
             .limits = config.paxos_limits};
 }

@@ -19,6 +19,7 @@
 #include "daemon/hash_book.h"
 #include "daemon/lease_book.h"
 #include "daemon/snapshot_sink.h"
+#include "paxos/options.h"
 #include "paxos/replica.h"
 #include "proto/peer_message.h"
 #include "statemachine/machine.h"
@@ -122,9 +123,7 @@ public:
         std::uint64_t boot{};
         std::uint64_t incarnation{};  // Of the data directory.
         std::uint64_t seed{};
-        std::uint64_t heartbeat_ms = 100;
-        std::uint64_t election_timeout_ms = 500;
-        paxos::LearnerMode learner_mode{};
+        paxos::Options protocol{};
         bool elections = true;  // False only in tests: stands when told, at any time.
         std::string client_address{};
         std::string version{};

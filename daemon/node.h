@@ -13,6 +13,7 @@
 #include "base/address.h"
 #include "base/result.h"
 #include "daemon/core.h"
+#include "paxos/options.h"
 #include "persistence/log_store.h"
 #include "persistence/state_store.h"
 
@@ -31,9 +32,7 @@ public:
         Address peer_listen{};
         std::string client_address{};  // As told to the other members and to clients.
         std::string version{};
-        std::uint64_t heartbeat_ms = 100;
-        std::uint64_t election_timeout_ms = 500;
-        paxos::LearnerMode learner_mode{};
+        paxos::Options protocol{};
         std::uint64_t log_retain = 100'000;         // Entries kept for members that are behind.
         std::uint64_t peer_queue_bytes = 32 << 20;  // Bulk that waits for one member.
         std::uint64_t state_commit_ms = 2'000;

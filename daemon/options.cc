@@ -162,8 +162,13 @@ Result<void, ConfigError> check_together(const Options& options) {
     if (options.data_dir.empty()) {
         return ConfigError{"--data-dir: needed, for there is neither STATE_DIRECTORY nor HOME"};
     }
-    if (options.election_timeout < 2 * options.heartbeat) {
+    if (options.protocol.election_timeout_ms < 2 * options.protocol.heartbeat_ms) {
         return ConfigError{"--election-timeout: at least twice --heartbeat, or no leader lasts"};
+    }
+    if (options.join && (options.initial_cluster || options.alpha || options.cluster_token)) {
+        return ConfigError{
+            "--join goes without --initial-cluster, --alpha and --cluster-token: a cluster that "
+            "runs has them already"};
     }
     if (options.listen == options.peer_listen) {
         return ConfigError{"--listen and --peer-listen are the same: " + to_string(options.listen)};

@@ -15,6 +15,7 @@
 #include "daemon/log.h"
 #include "daemon/undecodable.h"
 #include "paxos/messages.h"
+#include "paxos/options.h"
 
 namespace gavel::daemon {
 
@@ -39,9 +40,7 @@ struct Options {
     std::optional<log::Format> log_format{};  // None: what suits stderr.
     log::Level log_level = log::Level::info;
 
-    std::chrono::milliseconds heartbeat{100};
-    std::chrono::milliseconds election_timeout{500};
-    paxos::LearnerMode learner_mode{};
+    paxos::Options protocol{};
     std::uint64_t log_retention = 100'000;  // Entries kept behind the applied slot for followers.
     std::uint64_t log_map_bytes = 16ULL << 30;
     std::uint64_t state_map_bytes = 16ULL << 30;

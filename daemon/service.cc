@@ -143,9 +143,7 @@ Node::Options node_options(const Options& options, const persistence::Identity& 
             .peer_listen = options.peer_listen,
             .client_address = options.advertise,
             .version = std::string(version()),
-            .heartbeat_ms = static_cast<std::uint64_t>(options.heartbeat.count()),
-            .election_timeout_ms = static_cast<std::uint64_t>(options.election_timeout.count()),
-            .learner_mode = options.learner_mode,
+            .protocol = options.protocol,
             .log_retain = options.log_retention,
             .peer_queue_bytes = options.peer_queue_bytes,
             .skipped_slots = options.skipped_slots,
@@ -158,11 +156,6 @@ using NodeResult = Result<std::unique_ptr<Node>, persistence::StorageError>;
 
 // Recovery: from nothing to a member that listens for its peers.
 NodeResult open_node(const Options& options) {
-    if (options.join && (options.initial_cluster || options.alpha || options.cluster_token)) {
-        return persistence::StorageError{
-            "--join goes without --initial-cluster, --alpha and --cluster-token: a cluster that "
-            "runs has them already"};
-    }
     const StartupPatience patience;
     const DamageWatch watch;
     auto log = open_log(options);

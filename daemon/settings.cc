@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <type_traits>
 
 #include "api/door.h"
 #include "api/durations.h"
@@ -98,22 +99,26 @@ Setting size(std::string name, std::string help, Get<std::uint64_t> get, std::ui
             .show = [get](const Options& o) { return show_bytes(read(get, o)); }};
 }
 
-Setting duration(std::string name, std::string help, Get<milliseconds> get, milliseconds low,
-                 milliseconds high) {
-    return {.name = std::move(name),
-            .type = "D",
-            .help = std::move(help),
-            .set = [get, low, high](Options& options, const std::string& text) -> Error {
-                const auto value = api::parse_duration(text);
-                if (!value || *value < low || *value > high) {
-                    return "a duration " +
-                           between(api::format_duration(low), api::format_duration(high)) +
-                           ", as 250ms or 2m";
-                }
-                get(options) = *value;
-                return std::nullopt;
-            },
-            .show = [get](const Options& o) { return api::format_duration(read(get, o)); }};
+// `Ms` is the type of the option: milliseconds, or a plain number of them.
+template <class Ms = milliseconds>
+Setting duration(std::string name, std::string help, std::type_identity_t<Get<Ms>> get,
+                 milliseconds low, milliseconds high) {
+    return {
+        .name = std::move(name),
+        .type = "D",
+        .help = std::move(help),
+        .set = [get, low, high](Options& options, const std::string& text) -> Error {
+            const auto value = api::parse_duration(text);
+            if (!value || *value < low || *value > high) {
+                return "a duration " +
+                       between(api::format_duration(low), api::format_duration(high)) +
+                       ", as 250ms or 2m";
+            }
+            get(options) = static_cast<Ms>(value->count());
+            return std::nullopt;
+        },
+        .show =
+            [get](const Options& o) { return api::format_duration(milliseconds(read(get, o))); }};
 }
 
 Setting address(std::string name, std::string help, Get<Address> get) {
@@ -187,7 +192,7 @@ Error set_learner_mode(Options& options, const std::string& text) {
     using Kind = paxos::LearnerMode::Kind;
     constexpr std::string_view set = "set:";
     if (text == "leader" || text == "broadcast") {
-        options.learner_mode = {.kind = text == "leader" ? Kind::leader : Kind::broadcast};
+        options.protocol.learner_mode = {.kind = text == "leader" ? Kind::leader : Kind::broadcast};
         return std::nullopt;
     }
     const auto size = text.starts_with(set)
@@ -196,14 +201,14 @@ Error set_learner_mode(Options& options, const std::string& text) {
     if (!size || *size < 1 || *size > statemachine::Limits{}.voters) {
         return "leader, broadcast or set:K, K from 1 to 7";
     }
-    options.learner_mode = {.kind = Kind::set, .size = *size};
+    options.protocol.learner_mode = {.kind = Kind::set, .size = *size};
     return std::nullopt;
 }
 
 std::string show_learner_mode(const Options& options) {
-    switch (options.learner_mode.kind) {
+    switch (options.protocol.learner_mode.kind) {
         case paxos::LearnerMode::Kind::set:
-            return "set:" + std::to_string(options.learner_mode.size);
+            return "set:" + std::to_string(options.protocol.learner_mode.size);
         case paxos::LearnerMode::Kind::broadcast:
             return "broadcast";
         case paxos::LearnerMode::Kind::leader:
@@ -339,14 +344,14 @@ std::vector<Setting> running_settings() {
          }},
         {"log-level", "LEVEL", "debug, info, warning or error", set_log_level,
          [](const Options& o) { return std::string(to_string(o.log_level)); }},
-        duration(
+        duration<std::uint64_t>(
             "heartbeat", "how often the leader shows that it lives",
-            [](Options& o) -> milliseconds& { return o.heartbeat; }, milliseconds(10),
+            [](Options& o) -> std::uint64_t& { return o.protocol.heartbeat_ms; }, milliseconds(10),
             milliseconds(10'000)),
-        duration(
+        duration<std::uint64_t>(
             "election-timeout", "how long a silent leader is waited for",
-            [](Options& o) -> milliseconds& { return o.election_timeout; }, milliseconds(50),
-            milliseconds(60'000)),
+            [](Options& o) -> std::uint64_t& { return o.protocol.election_timeout_ms; },
+            milliseconds(50), milliseconds(60'000)),
         {"learner-mode", "leader|broadcast|set:K",
          "whom the voters tell of their votes when this member leads", set_learner_mode,
          show_learner_mode},

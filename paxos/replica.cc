@@ -21,8 +21,9 @@ Replica::Replica(Config config, const Restored& restored, Tick now)
       acceptor_(config_.boot, with_window(config_.limits, restored.alpha), restored.durable,
                 restored.executed),
       learner_(config_.limits, restored.durable, restored.executed),
-      proposer_(config_.self, config_.limits, membership_, learner_, config_.learner_mode),
-      elector_(config_.seed, config_.heartbeat_ms, config_.election_timeout_ms, now),
+      proposer_(config_.self, config_.limits, membership_, learner_, config_.protocol.learner_mode),
+      elector_(config_.seed, config_.protocol.heartbeat_ms, config_.protocol.election_timeout_ms,
+               now),
       reader_(config_.self, config_.boot, config_.limits, membership_),
       now_(now),
       highest_seen_(std::max(restored.durable.attempted, restored.durable.promised)),
@@ -165,7 +166,7 @@ Effects Replica::on(const Flush&) {
         append(effects, fill_window());
         append(effects, confirm_reads());
         // Where acceptors tell everyone, nobody waits for the leader to say it.
-        const bool awaited = config_.learner_mode.kind != LearnerMode::Kind::broadcast;
+        const bool awaited = config_.protocol.learner_mode.kind != LearnerMode::Kind::broadcast;
         if (proposer_.leads() && awaited && learner_.chosen_prefix() > notified_prefix_) {
             append(effects, heartbeat(0));
         }
@@ -203,9 +204,9 @@ Effects Replica::on(const Transfer& transfer) {
 
 Effects Replica::on(const TimePassed& time) {
     now_ = std::max(now_, time.now);
-    const std::uint64_t retransmit_ms = 2 * config_.heartbeat_ms;
+    const std::uint64_t retransmit_ms = 2 * config_.protocol.heartbeat_ms;
 
-    Effects effects = proposer_.on_tick(now_, retransmit_ms, config_.election_timeout_ms);
+    Effects effects = proposer_.on_tick(now_, retransmit_ms, config_.protocol.election_timeout_ms);
     append(effects, lead());
     if (proposer_.phase() == Proposer::Phase::idle) {
         const bool caught_up = learns_first_until_ && learner_.chosen_prefix() >= ahead_prefix_;
@@ -307,7 +308,7 @@ Effects Replica::on_message(MemberId from, const CanvassAnswer& answer) {
     // It would have to learn this before it leads anyhow; until then another may be faster.
     learner_.hear_of(ahead_prefix_);
     informant_ = ahead_;
-    learns_first_until_ = now_ + config_.election_timeout_ms;
+    learns_first_until_ = now_ + config_.protocol.election_timeout_ms;
     return ask_to_learn(true);
 }
 

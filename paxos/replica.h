@@ -13,6 +13,7 @@
 #include "paxos/learner.h"
 #include "paxos/limits.h"
 #include "paxos/membership.h"
+#include "paxos/options.h"
 #include "paxos/proposer.h"
 #include "paxos/reader.h"
 #include "paxos/tally.h"
@@ -78,9 +79,7 @@ public:
         MemberId self{};
         std::uint64_t boot{};  // Larger at each start; durable before anything is served.
         std::uint64_t seed{};
-        std::uint64_t heartbeat_ms = 100;
-        std::uint64_t election_timeout_ms = 500;
-        LearnerMode learner_mode{};
+        Options protocol{};
         bool elections = true;  // False only in tests: stands when told, at any time.
         Limits limits{};
     };

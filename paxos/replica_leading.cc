@@ -18,13 +18,13 @@ Effects Replica::lead() {
         notified_prefix_ = learner_.chosen_prefix();
         return heartbeat(reader_.round());
     }
-    if (now_ - last_heartbeat_ < config_.heartbeat_ms) return {};
+    if (now_ - last_heartbeat_ < config_.protocol.heartbeat_ms) return {};
     last_heartbeat_ = now_;
     return heartbeat(reader_.round());
 }
 
 // A leader or candidate that gets no further yields after that.
-std::uint64_t Replica::patience_ms() const { return 4 * config_.election_timeout_ms; }
+std::uint64_t Replica::patience_ms() const { return 4 * config_.protocol.election_timeout_ms; }
 
 // Whoever was removed is told for a while how far all is chosen: one that does not know that it is
 // no member any more asks the others who were removed, has a quorum of the old set, and deposes
@@ -67,7 +67,7 @@ Effects Replica::leave_to_successors() {
         elector_.on_defeat(now_);
         return {};
     }
-    if (!asked_to_stand_.empty() && now_ - handed_over_ < config_.heartbeat_ms) return {};
+    if (!asked_to_stand_.empty() && now_ - handed_over_ < config_.protocol.heartbeat_ms) return {};
     handed_over_ = now_;
     const auto& voters = governing().voters;
     std::optional<MemberId> successor;
@@ -89,7 +89,7 @@ Effects Replica::confirm_reads() {
     // leader's value may be chosen there and executed elsewhere.
     Slot index = std::max(learner_.chosen_prefix(), proposer_.recovered());
     // Others may have learned, and told a client, that what is under way was chosen.
-    const bool may_be_last = config_.learner_mode.kind != LearnerMode::Kind::leader;
+    const bool may_be_last = config_.protocol.learner_mode.kind != LearnerMode::Kind::leader;
     if (may_be_last) index = std::max(index, Slot{proposer_.next().number - 1});
     // A window that is always full would never let a read begin.
     reads_hold_ = may_be_last && reader_.is_asked() && !membership_.knows(index.next());
@@ -104,7 +104,8 @@ Effects Replica::confirm_reads() {
 bool Replica::own_disk_stalls() const {
     const auto silent_ms = [&](Tick vote) { return now_ - std::max(vote, own_disk_answered_at_); };
     const auto needed = proposer_.own_vote_outstanding();
-    const std::uint64_t most_ms = own_disk_is_slow_ ? patience_ms() : config_.election_timeout_ms;
+    const std::uint64_t most_ms =
+        own_disk_is_slow_ ? patience_ms() : config_.protocol.election_timeout_ms;
     if (needed && silent_ms(*needed) >= most_ms) return true;
     return proposer_.leads() && own_vote_ && silent_ms(own_vote_->second) >= patience_ms();
 }
@@ -114,7 +115,7 @@ void Replica::on_own_vote(const Accepted& accepted) {
     if (!own_vote_ || own_vote_->first != accepted.slot || accepted.ballot != proposer_.ballot()) {
         return;
     }
-    if (now_ - own_vote_->second < config_.election_timeout_ms) own_disk_is_slow_ = false;
+    if (now_ - own_vote_->second < config_.protocol.election_timeout_ms) own_disk_is_slow_ = false;
     own_vote_.reset();
 }
 
@@ -129,21 +130,22 @@ bool Replica::all_answer() const {
     return std::ranges::all_of(governing().voters, [&](MemberId voter) {
         const auto contact = contact_.find(voter);
         return voter == config_.self ||
-               (contact != contact_.end() && now_ - contact->second < config_.election_timeout_ms);
+               (contact != contact_.end() &&
+                now_ - contact->second < config_.protocol.election_timeout_ms);
     });
 }
 
 // A leader, or a candidate, that a majority no longer answers, that gets nothing chosen, or whose
 // own disk stalls, yields: its heartbeats would only keep the others from electing one that works.
 bool Replica::has_lost_touch() const {
-    if (now_ - leading_since_ < config_.election_timeout_ms) return false;
+    if (now_ - leading_since_ < config_.protocol.election_timeout_ms) return false;
     if (own_disk_stalls()) return true;
     if (proposer_.leads() && gets_nothing_chosen()) return true;
 
     Votes in_touch;
     if (proposer_.leads()) in_touch.add(config_.self);
     for (const auto& [member, when] : contact_) {
-        if (now_ - when < config_.election_timeout_ms) in_touch.add(member);
+        if (now_ - when < config_.protocol.election_timeout_ms) in_touch.add(member);
     }
     if (proposer_.leads()) return !in_touch.is_quorum(governing());
     // A candidate gives its ballot more time, as learning what is missing may take a while.

@@ -29,7 +29,8 @@ public:
             members_.push_back({.id = id, .name = "n" + std::to_string(id)});
         }
         for (std::uint16_t id = 1; id <= size; ++id) {
-            Core::Config config{.self = {id}, .boot = 1, .seed = id, .learner_mode = learner_mode};
+            Core::Config config{
+                .self = {id}, .boot = 1, .seed = id, .protocol = {.learner_mode = learner_mode}};
             cores_[{id}] = std::make_unique<Core>(config, statemachine::Machine({}, 8, members_),
                                                   paxos::Durable{}, now_, wall_);
         }

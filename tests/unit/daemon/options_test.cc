@@ -55,16 +55,17 @@ TEST(Options, AreASingleMemberOnLoopbackWhenNoneIsGiven) {
     EXPECT_EQ(options.advertise, "http://127.0.0.1:7400");
     EXPECT_EQ(options.data_dir, "/home/ann/.local/state/gavel");
     EXPECT_FALSE(options.initial_cluster.has_value());
-    EXPECT_EQ(options.heartbeat, 100ms);
-    EXPECT_EQ(options.election_timeout, 500ms);
+    EXPECT_EQ(options.protocol.heartbeat_ms, 100U);
+    EXPECT_EQ(options.protocol.election_timeout_ms, 500U);
     EXPECT_EQ(options.log_retention, 100'000U);
 }
 
 TEST(Options, SayWhomAMemberTellsOfItsVotes) {
     using Kind = paxos::LearnerMode::Kind;
-    EXPECT_EQ(parse({})->options.learner_mode.kind, Kind::leader);
-    EXPECT_EQ(parse({"--learner-mode", "broadcast"})->options.learner_mode.kind, Kind::broadcast);
-    const auto set = parse({"--learner-mode", "set:3"})->options.learner_mode;
+    EXPECT_EQ(parse({})->options.protocol.learner_mode.kind, Kind::leader);
+    EXPECT_EQ(parse({"--learner-mode", "broadcast"})->options.protocol.learner_mode.kind,
+              Kind::broadcast);
+    const auto set = parse({"--learner-mode", "set:3"})->options.protocol.learner_mode;
     EXPECT_EQ(set.kind, Kind::set);
     EXPECT_EQ(set.size, 3U);
 }
@@ -88,7 +89,7 @@ TEST(Options, TakeTheFlagBeforeTheEnvironmentBeforeTheFile) {
     const auto options = parse({"--name", "flag"}, environment)->options;
 
     EXPECT_EQ(options.name, "flag");
-    EXPECT_EQ(options.heartbeat, 60ms);
+    EXPECT_EQ(options.protocol.heartbeat_ms, 60U);
     EXPECT_EQ(options.http.watches_max, 7U);
 }
 
@@ -185,6 +186,7 @@ TEST(Options, RefuseInOneLineWhatIsNotRight) {
         {{"--listen", "127.0.0.1:7500"}, "--listen and --peer-listen are the same"},
         {{"--config", "/nonexistent/file.toml"}, "/nonexistent/file.toml"},
         {{"--join", "127.0.0.1:7400"}, "--join"},
+        {{"--join", "http://127.0.0.1:7400", "--alpha", "8"}, "--join goes without"},
         {{"--join-as", "leader"}, "--join-as"},
     };
     for (const auto& [arguments, expected] : cases) {
