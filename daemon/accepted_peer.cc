@@ -85,7 +85,7 @@ void AcceptedPeer::on_batch(const Frame& frame) {
     }
 }
 
-void AcceptedPeer::refuse(const Peers::Refusal& refusal) {
+void AcceptedPeer::refuse(const proto::Refusal& refusal) {
     handshake_.complain(who_, "refused a connection", refusal.reason);
     if (connection_) handshake_.say_no(*connection_, refusal);
     gone();

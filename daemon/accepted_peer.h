@@ -33,8 +33,8 @@ private:
     void on_frame(const Frame& frame);
     void on_hello(const Frame& frame);
     void on_batch(const Frame& frame);
-    void refuse(const std::string& reason) { refuse(Peers::Refusal{reason}); }
-    void refuse(const Peers::Refusal& refusal);
+    void refuse(const std::string& reason) { refuse(proto::Refusal{reason}); }
+    void refuse(const proto::Refusal& refusal);
     void gone();
 
     const Peers::Options& options_;

@@ -5,7 +5,7 @@
 
 namespace gavel::daemon {
 
-using persistence::Acquaintance;
+using proto::Acquaintance;
 
 namespace {
 
@@ -45,7 +45,7 @@ std::optional<Regression> find_regression(const Acquaintance& known, const proto
     return std::nullopt;
 }
 
-std::optional<Peers::Refusal> Acquaintances::admit(const proto::Hello& hello,
+std::optional<proto::Refusal> Acquaintances::admit(const proto::Hello& hello,
                                                    std::uint64_t recorded) {
     const auto found = known_.find(hello.member);
     const bool another =
@@ -62,14 +62,14 @@ std::optional<Peers::Refusal> Acquaintances::admit(const proto::Hello& hello,
     const std::string remedy = ": remove it (gavel member rm " + std::to_string(hello.member) +
                                "); it has to join anew, with an empty directory";
     if (known.incarnation != hello.incarnation) {
-        return Peers::Refusal{
+        return proto::Refusal{
             .reason =
                 "its data directory is not the one that this cluster knows it by, and a "
                 "member that lost its directory has forgotten what it promised" +
                 remedy};
     }
     if (const auto regression = find_regression(known, hello)) {
-        return Peers::Refusal{.reason = "its data directory was set back in time (" +
+        return proto::Refusal{.reason = "its data directory was set back in time (" +
                                         explain(*regression, known, hello) +
                                         "), and has forgotten what it promised" + remedy,
                               .farewell = proto::Farewell::Why::set_back};

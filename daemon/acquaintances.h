@@ -6,8 +6,7 @@
 #include <optional>
 #include <set>
 
-#include "daemon/peers.h"
-#include "persistence/log_store.h"
+#include "proto/acquaintance.h"
 #include "proto/peer_message.h"
 
 namespace gavel::daemon {
@@ -19,7 +18,7 @@ enum class Regression : std::uint8_t {
     fewer_writes,   // In the run that was seen it made less durable than it said in it.
 };
 // Nothing: it went on from what is known of it, as far as its latest runs tell.
-std::optional<Regression> find_regression(const persistence::Acquaintance& known,
+std::optional<Regression> find_regression(const proto::Acquaintance& known,
                                           const proto::Hello& hello);
 
 // The other members, as this one came to know them (docs/architecture.md, identity). A member is
@@ -30,16 +29,16 @@ std::optional<Regression> find_regression(const persistence::Acquaintance& known
 // is remembered at once, and noted now and then. Owned by the core thread.
 class Acquaintances {
 public:
-    using Remember = std::function<void(std::uint16_t, const persistence::Acquaintance&)>;
+    using Remember = std::function<void(std::uint16_t, const proto::Acquaintance&)>;
 
     // `remember` makes durable what it is given before it returns.
-    Acquaintances(std::map<std::uint16_t, persistence::Acquaintance> known, Remember remember)
+    Acquaintances(std::map<std::uint16_t, proto::Acquaintance> known, Remember remember)
         : known_(std::move(known)), remember_(std::move(remember)) {}
 
     // Why the sender of this Hello is refused; nothing: it is welcome, and known from now on.
     // `recorded`: the incarnation that the state names for it, which the Hello has; 0: none. It
     // outranks what was met.
-    std::optional<Peers::Refusal> admit(const proto::Hello& hello, std::uint64_t recorded = 0);
+    std::optional<proto::Refusal> admit(const proto::Hello& hello, std::uint64_t recorded = 0);
 
     // A member answered this one's Hello with its own: it knows this member, too.
     void on_mutual(const proto::Hello& hello);
@@ -54,12 +53,12 @@ public:
     // enough: it may know another directory under this member's name, and refuse this one.
     bool is_mutual(std::uint16_t member) const;
 
-    const std::map<std::uint16_t, persistence::Acquaintance>& known() const { return known_; }
+    const std::map<std::uint16_t, proto::Acquaintance>& known() const { return known_; }
 
 private:
-    void change(std::uint16_t member, const persistence::Acquaintance& to);
+    void change(std::uint16_t member, const proto::Acquaintance& to);
 
-    std::map<std::uint16_t, persistence::Acquaintance> known_;
+    std::map<std::uint16_t, proto::Acquaintance> known_;
     std::set<std::uint16_t> heard_{};  // More of them than `remember_` or a note was told.
     Remember remember_;
 };

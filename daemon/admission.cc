@@ -8,7 +8,7 @@ namespace gavel::daemon {
 
 using statemachine::Globals;
 
-std::optional<Peers::Refusal> admit(const proto::Hello& hello, const Globals& globals,
+std::optional<proto::Refusal> admit(const proto::Hello& hello, const Globals& globals,
                                     bool dismissed, Acquaintances& others) {
     if (auto refusal = refusal_of(globals, hello)) {
         // One that was removed may have what others need still, and has to find out by itself.

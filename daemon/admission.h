@@ -3,7 +3,7 @@
 #include <optional>
 
 #include "daemon/acquaintances.h"
-#include "daemon/peers.h"
+#include "proto/peer_message.h"
 #include "statemachine/state.h"
 
 // Whom a member lets in, whom it waits for and whom it believes, by its state and by what it
@@ -12,7 +12,7 @@ namespace gavel::daemon {
 
 // Why the sender of that Hello is refused; nothing: it is welcome. `dismissed`: it was removed, and
 // nobody needs it any more.
-std::optional<Peers::Refusal> admit(const proto::Hello& hello, const statemachine::Globals& globals,
+std::optional<proto::Refusal> admit(const proto::Hello& hello, const statemachine::Globals& globals,
                                     bool dismissed, Acquaintances& others);
 
 // A farewell is for good, so not everyone is believed: only a member of this one's own set, in the

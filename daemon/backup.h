@@ -11,7 +11,6 @@
 #include "base/framed_file.h"
 #include "base/result.h"
 #include "daemon/snapshot_source.h"
-#include "persistence/log_store.h"
 #include "statemachine/machine.h"
 
 // A backup: the state as of one slot, as GET /v1/backup streams it and `gaveld recover` reads it

@@ -10,7 +10,7 @@
 #include "base/result.h"
 #include "daemon/options.h"
 #include "paxos/types.h"
-#include "persistence/log_store.h"
+#include "persistence/identity.h"
 #include "statemachine/types.h"
 
 // How a cluster comes to be: every member is told the same list of names and peer addresses, and

@@ -141,7 +141,7 @@ void DialledPeer::on_broken(const std::string& why) {
     callbacks_.on_down(member_, false);
 }
 
-void DialledPeer::refuse(const Peers::Refusal& refusal) {
+void DialledPeer::refuse(const proto::Refusal& refusal) {
     handshake_.complain(who_, "refused a member", refusal.reason);
     const auto connection = std::exchange(connection_, nullptr);
     handshake_.say_no(*connection, refusal);

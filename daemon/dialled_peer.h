@@ -44,7 +44,7 @@ private:
     void on_hello(const Frame& frame);
     void on_farewell(const Frame& frame);
     void on_broken(const std::string& why);
-    void refuse(const Peers::Refusal& refusal);
+    void refuse(const proto::Refusal& refusal);
     void retry();
     void await(std::chrono::milliseconds delay, void (DialledPeer::*then)());
     void give_up_attempt();

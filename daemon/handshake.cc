@@ -10,7 +10,7 @@ namespace {
 
 constexpr std::size_t complaints_max = 256;
 
-Peers::Refusal differs(const std::string& what, const std::string& theirs,
+proto::Refusal differs(const std::string& what, const std::string& theirs,
                        const std::string& ours) {
     return {.reason = "its " + what + " is " + theirs + ", here it is " + ours};
 }
@@ -23,7 +23,7 @@ proto::Hello Handshake::self() const {
     return hello;
 }
 
-std::optional<Peers::Refusal> Handshake::refuse(const proto::Hello& hello) const {
+std::optional<proto::Refusal> Handshake::refuse(const proto::Hello& hello) const {
     // The format level first: it says what the other fields mean.
     if (hello.format_level != self_.format_level) {
         return differs("format level", std::to_string(hello.format_level),
@@ -36,13 +36,13 @@ std::optional<Peers::Refusal> Handshake::refuse(const proto::Hello& hello) const
         return differs("alpha", std::to_string(hello.alpha), std::to_string(self_.alpha));
     }
     if (hello.member == self_.member) {
-        return Peers::Refusal{"it calls itself member " + std::to_string(hello.member) +
+        return proto::Refusal{"it calls itself member " + std::to_string(hello.member) +
                               ", as this one does"};
     }
     return admit_ ? admit_(hello) : std::nullopt;
 }
 
-void Handshake::say_no(Connection& connection, Peers::Refusal refusal) const {
+void Handshake::say_no(Connection& connection, proto::Refusal refusal) const {
     refusal.reason.resize(std::min(refusal.reason.size(), proto::reason_bytes_max));
     if (refusal.farewell) {
         connection.close_with(

@@ -16,7 +16,7 @@ namespace gavel::daemon {
 // touched by the core thread.
 class Handshake {
 public:
-    using Admit = std::function<std::optional<Peers::Refusal>(const proto::Hello&)>;
+    using Admit = std::function<std::optional<proto::Refusal>(const proto::Hello&)>;
 
     Handshake(proto::Hello self, std::function<std::uint64_t()> writes, Admit admit)
         : self_(std::move(self)), writes_(std::move(writes)), admit_(std::move(admit)) {}
@@ -27,10 +27,10 @@ public:
     std::uint64_t writes() const { return writes_(); }
 
     // Why the sender of this Hello is refused; nothing: it is welcome.
-    std::optional<Peers::Refusal> refuse(const proto::Hello& hello) const;
+    std::optional<proto::Refusal> refuse(const proto::Hello& hello) const;
 
     // Closes a connection whose Hello was refused, and tells the other side why.
-    void say_no(Connection& connection, Peers::Refusal refusal) const;
+    void say_no(Connection& connection, proto::Refusal refusal) const;
 
     // Logs what stands between this member and another one, unless it said the same before.
     void complain(const std::string& who, const std::string& what, const std::string& why);

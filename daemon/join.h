@@ -4,7 +4,7 @@
 
 #include "base/result.h"
 #include "daemon/options.h"
-#include "persistence/log_store.h"
+#include "persistence/identity.h"
 
 namespace gavel::daemon {
 

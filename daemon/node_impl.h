@@ -92,7 +92,7 @@ private:
     proto::Hello hello() const;
     void make_peers();
     std::map<paxos::MemberId, Address> addresses() const;
-    std::optional<Peers::Refusal> admit(const proto::Hello& hello);
+    std::optional<proto::Refusal> admit(const proto::Hello& hello);
     void on_connected(const proto::Hello& hello);
     void on_down(paxos::MemberId member, bool refused);
     void on_farewell(const proto::Farewell& farewell);

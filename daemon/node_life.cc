@@ -65,7 +65,7 @@ Node::Impl::Impl(Options options, persistence::LogStore log, persistence::StateS
                        return queued;
                    }}),
       others_(disk_.log().acquaintances(),
-              [this](std::uint16_t member, const persistence::Acquaintance& acquaintance) {
+              [this](std::uint16_t member, const proto::Acquaintance& acquaintance) {
                   disk_.log().remember(member, acquaintance);
               }),
       timer_(io_) {

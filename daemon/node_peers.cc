@@ -66,7 +66,7 @@ std::map<paxos::MemberId, Address> Node::Impl::addresses() const {
     return found;
 }
 
-std::optional<Peers::Refusal> Node::Impl::admit(const proto::Hello& hello) {
+std::optional<proto::Refusal> Node::Impl::admit(const proto::Hello& hello) {
     const bool dismissed = core_ && core_->is_dismissed(hello.member);
     auto refusal = daemon::admit(hello, globals(), dismissed, others_);
     if (!refusal && core_ && hello.member < globals().next_member) {
@@ -135,7 +135,7 @@ void Node::Impl::note_others() {
     if (installing_ || Clock::now() - noted_at_ < note_interval) return;
     noted_at_ = Clock::now();
     bool any = false;
-    others_.note_writes([&](std::uint16_t member, const persistence::Acquaintance& known) {
+    others_.note_writes([&](std::uint16_t member, const proto::Acquaintance& known) {
         disk_.log().note(member, known);
         any = true;
     });

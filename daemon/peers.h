@@ -31,13 +31,6 @@ namespace gavel::daemon {
 // Owned by the core thread: every call and every callback is on the thread that runs `io`.
 class Peers {
 public:
-    // Why the sender of a Hello may not talk to this member.
-    struct Refusal {
-        std::string reason{};
-        // For good: it must not go on. None: it may try again.
-        std::optional<proto::Farewell::Why> farewell{};
-    };
-
     struct Options {
         proto::Hello self{};
         // How many batches of the log are durable now: said in each Hello, and with what is sent.
@@ -58,7 +51,7 @@ public:
     struct Callbacks {
         // Whether it is a member, and the one that it says. Cluster, format level and alpha were
         // found right. Called for both directions.
-        std::function<std::optional<Refusal>(const proto::Hello&)> admit{};
+        std::function<std::optional<proto::Refusal>(const proto::Hello&)> admit{};
         // From now on messages to it leave.
         std::function<void(paxos::MemberId, const proto::Hello&)> on_connected{};
         std::function<void(paxos::MemberId, proto::PeerMessage)> on_message{};

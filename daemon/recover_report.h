@@ -1,12 +1,13 @@
 #pragma once
 
+#include <filesystem>
 #include <optional>
 #include <span>
 #include <string>
 #include <vector>
 
 #include "daemon/recovery.h"
-#include "persistence/log_store.h"
+#include "persistence/identity.h"
 
 // What `gaveld recover` says: to people, and to programs.
 namespace gavel::daemon {

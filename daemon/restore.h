@@ -5,7 +5,7 @@
 #include <string>
 
 #include "daemon/backup.h"
-#include "persistence/log_store.h"
+#include "persistence/identity.h"
 
 // What `gaveld recover --backup` says of a backup, and of what it made from one: to people, and to
 // programs.

@@ -62,16 +62,16 @@ bool is_gone(const Globals& globals, MemberNumber member) {
     return member < globals.next_member && !is_member(globals, member);
 }
 
-std::optional<Peers::Refusal> refusal_of(const Globals& globals, const proto::Hello& hello) {
+std::optional<proto::Refusal> refusal_of(const Globals& globals, const proto::Hello& hello) {
     if (is_gone(globals, hello.member)) {
-        return Peers::Refusal{.reason = "member " + std::to_string(hello.member) +
+        return proto::Refusal{.reason = "member " + std::to_string(hello.member) +
                                         " was removed from this cluster: its number is never used "
                                         "again; to take part it has to join anew, empty",
                               .farewell = proto::Farewell::Why::removed};
     }
     const std::uint64_t recorded = recorded_incarnation(globals, hello.member);
     if (recorded != 0 && recorded != hello.incarnation) {
-        return Peers::Refusal{
+        return proto::Refusal{
             .reason =
                 "its data directory is not the one that this cluster knows it by: a member "
                 "that lost its directory has to be removed, and to join anew, empty"};

@@ -7,8 +7,8 @@
 
 #include "base/address.h"
 #include "base/result.h"
-#include "daemon/peers.h"
 #include "paxos/membership.h"
+#include "proto/peer_message.h"
 #include "statemachine/state.h"
 
 // Who is a member and where, as far as the replicated state knows. Pure.
@@ -27,7 +27,7 @@ bool is_gone(const statemachine::Globals& globals, statemachine::MemberNumber me
 
 // Why the sender of that Hello is not welcome, as the state has it; nothing: no reason is known. A
 // number that was never given out is no reason: this member may be the one that is behind.
-std::optional<Peers::Refusal> refusal_of(const statemachine::Globals& globals,
+std::optional<proto::Refusal> refusal_of(const statemachine::Globals& globals,
                                          const proto::Hello& hello);
 
 // The incarnation that the state names for a member; 0: none, or no such member.

@@ -22,6 +22,7 @@
 #include "daemon/startup_patience.h"
 #include "daemon/version.h"
 #include "persistence/failure.h"
+#include "persistence/log_store.h"
 
 namespace gavel::daemon {
 namespace {

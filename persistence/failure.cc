@@ -8,7 +8,7 @@
 #include <csignal>
 #include <stdexcept>
 
-#include "persistence/log_store.h"
+#include "persistence/storage_error.h"
 
 namespace gavel::persistence {
 namespace {

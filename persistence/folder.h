@@ -4,7 +4,7 @@
 #include <optional>
 
 #include "base/result.h"
-#include "persistence/log_store.h"
+#include "persistence/storage_error.h"
 
 // The data directory as a place in the file system.
 namespace gavel::persistence {

@@ -13,6 +13,7 @@
 
 #include "base/result.h"
 #include "persistence/record.h"
+#include "persistence/storage_error.h"
 
 namespace gavel::persistence {
 

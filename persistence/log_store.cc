@@ -354,11 +354,11 @@ void LogStore::make_room(Slot through) {
     or_end_process([&] { impl_->cut_up_to(through, impl_->tables.map_bytes() / 8 * 3); });
 }
 
-void LogStore::remember(std::uint16_t member, const Acquaintance& acquaintance) {
+void LogStore::remember(std::uint16_t member, const proto::Acquaintance& acquaintance) {
     or_end_process([&] { impl_->tables.remember(member, acquaintance); });
 }
 
-void LogStore::note(std::uint16_t member, const Acquaintance& acquaintance) {
+void LogStore::note(std::uint16_t member, const proto::Acquaintance& acquaintance) {
     impl_->tables.note(member, acquaintance);
 }
 
@@ -422,7 +422,7 @@ bool LogStore::is_damaged(Slot slot) const {
 
 Slot LogStore::oldest() const { return Slot{impl_->cut}.next(); }
 
-std::map<std::uint16_t, Acquaintance> LogStore::acquaintances() const {
+std::map<std::uint16_t, proto::Acquaintance> LogStore::acquaintances() const {
     return or_end_process([&] { return impl_->tables.acquaintances(); });
 }
 

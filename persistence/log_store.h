@@ -12,45 +12,12 @@
 
 #include "base/result.h"
 #include "paxos/records.h"
+#include "persistence/identity.h"
+#include "persistence/storage_error.h"
+#include "proto/acquaintance.h"
 #include "proto/run.h"
 
 namespace gavel::persistence {
-
-// Who a data directory belongs to. Made once, when the directory is.
-struct Identity {
-    std::string cluster_id{};  // Hexadecimal.
-    std::string name{};
-    std::uint16_t member{};
-    std::uint64_t incarnation{};  // Random: tells a wiped and re-made directory from this one.
-    std::uint64_t alpha{};
-    std::uint64_t format_level{};
-    std::string initial_cluster{};  // As given at bootstrap, sorted: name=host:port,…
-    std::string peer_address{};     // Where the others reach it.
-    // Of a member that joined later: where others were then, number=host:port,…; else empty.
-    std::string contacts{};
-    bool operator==(const Identity&) const = default;
-};
-
-// What one member durably knows of another.
-struct Acquaintance {
-    std::uint64_t incarnation{};  // Of its data directory, as first seen.
-    std::uint64_t boot{};         // The highest that it showed,
-    std::uint64_t run{};          // and the id of that run.
-    std::uint64_t writes{};       // Of its log: the most that it said were durable in that run.
-    // It said that it durably knows this member by its present directory: the handshake went
-    // through in both directions.
-    bool mutual{};
-    bool operator==(const Acquaintance&) const = default;
-};
-
-// What is wrong with a data directory, in one line fit for an operator.
-struct StorageError {
-    std::string what{};
-    bool nothing_there{};  // No member was ever made in the directory.
-};
-// What value() does with one, where a caller has no use for the error itself.
-[[noreturn]] void throw_exception_from_error(const StorageError& error,
-                                             const boost::source_location& where);
 
 // The log: the protocol's memory, on the hot path. Tables of LMDB, and before them a journal. One
 // thread commits, another may settle and cut meanwhile; reads from any thread. Every failed commit
@@ -117,10 +84,10 @@ public:
     void make_room(paxos::Slot through);
 
     // The other members, as this one came to know them. Durable when it returns.
-    void remember(std::uint16_t member, const Acquaintance& acquaintance);
+    void remember(std::uint16_t member, const proto::Acquaintance& acquaintance);
     // The same, durable with the next settle() or remember() of that member.
-    void note(std::uint16_t member, const Acquaintance& acquaintance);
-    std::map<std::uint16_t, Acquaintance> acquaintances() const;
+    void note(std::uint16_t member, const proto::Acquaintance& acquaintance);
+    std::map<std::uint16_t, proto::Acquaintance> acquaintances() const;
 
     // This member's state at `slot` is not that of the others: no later start opens this directory.
     // Durable when it returns.

@@ -142,7 +142,7 @@ void LogTables::write_notes(Batch& batch) {
     }
 }
 
-void LogTables::remember(std::uint16_t member, const Acquaintance& acquaintance) {
+void LogTables::remember(std::uint16_t member, const proto::Acquaintance& acquaintance) {
     change([&](Transaction& transaction, const MarkTable& marks) {
         const std::lock_guard guard(notes_->mutex);
         notes_->of_members.erase(member);
@@ -150,7 +150,7 @@ void LogTables::remember(std::uint16_t member, const Acquaintance& acquaintance)
     });
 }
 
-void LogTables::note(std::uint16_t member, const Acquaintance& acquaintance) {
+void LogTables::note(std::uint16_t member, const proto::Acquaintance& acquaintance) {
     const std::lock_guard guard(notes_->mutex);
     notes_->of_members[member] = acquaintance;
 }
@@ -287,7 +287,7 @@ bool LogTables::is_damaged(Slot slot) const {
     return stored && !opened(transaction, {key.view(), *stored});
 }
 
-std::map<std::uint16_t, Acquaintance> LogTables::acquaintances() const {
+std::map<std::uint16_t, proto::Acquaintance> LogTables::acquaintances() const {
     const Transaction transaction(environment_, Transaction::Kind::read);
     auto known = mark_table_.acquaintances(transaction);
     if (!known) throw DiskError{"read whom it knows", MDB_CORRUPTED};

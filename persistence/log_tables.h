@@ -11,6 +11,7 @@
 #include "persistence/lmdb.h"
 #include "persistence/marks.h"
 #include "persistence/record_table.h"
+#include "persistence/storage_error.h"
 
 namespace gavel::persistence {
 
@@ -55,8 +56,8 @@ public:
 
     // Another member, as it is known now: durable when it returns, or with the next write(). What
     // is remembered outranks what was noted before. From any thread.
-    void remember(std::uint16_t member, const Acquaintance& acquaintance);
-    void note(std::uint16_t member, const Acquaintance& acquaintance);
+    void remember(std::uint16_t member, const proto::Acquaintance& acquaintance);
+    void note(std::uint16_t member, const proto::Acquaintance& acquaintance);
     bool has_notes() const;
 
     // The memory above `applied`; faulty is what is damaged there, and the last hole below it.
@@ -66,7 +67,7 @@ public:
     std::vector<paxos::Value> read_chosen(paxos::Slot from, std::size_t max_bytes,
                                           paxos::Slot prefix) const;
     bool is_damaged(paxos::Slot slot) const;
-    std::map<std::uint16_t, Acquaintance> acquaintances() const;
+    std::map<std::uint16_t, proto::Acquaintance> acquaintances() const;
     std::uint64_t bytes_used() const;
     std::uint64_t map_bytes() const { return map_bytes_; }
 
@@ -105,7 +106,7 @@ private:
 
     struct Notes {
         std::mutex mutex{};  // Taken within a transaction, if there is one.
-        std::map<std::uint16_t, Acquaintance> of_members{};
+        std::map<std::uint16_t, proto::Acquaintance> of_members{};
     };
     std::unique_ptr<Notes> notes_ = std::make_unique<Notes>();
 };

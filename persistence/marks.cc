@@ -141,14 +141,14 @@ void MarkTable::put_set_back(lmdb::Transaction& transaction, std::uint64_t boot)
 }
 
 void MarkTable::put_acquaintance(lmdb::Transaction& transaction, std::uint16_t member,
-                                 const Acquaintance& acquaintance) const {
+                                 const proto::Acquaintance& acquaintance) const {
     meta_seal_.put(transaction, meta_, std::string(peer_prefix) + std::to_string(member),
                    packed(acquaintance));
 }
 
-Result<std::map<std::uint16_t, Acquaintance>, StorageError> MarkTable::acquaintances(
+Result<std::map<std::uint16_t, proto::Acquaintance>, StorageError> MarkTable::acquaintances(
     const lmdb::Transaction& transaction) const {
-    std::map<std::uint16_t, Acquaintance> known;
+    std::map<std::uint16_t, proto::Acquaintance> known;
     lmdb::Cursor cursor(transaction, meta_);
     for (auto item = cursor.seek(peer_prefix); item && item->key.starts_with(peer_prefix);
          item = cursor.next()) {

@@ -2,6 +2,7 @@
 
 #include "base/result.h"
 #include "persistence/record.h"
+#include "persistence/storage_error.h"
 
 namespace gavel::persistence {
 
@@ -44,8 +45,8 @@ public:
     void put_set_back(lmdb::Transaction& transaction, std::uint64_t boot) const;
 
     void put_acquaintance(lmdb::Transaction& transaction, std::uint16_t member,
-                          const Acquaintance& acquaintance) const;
-    Result<std::map<std::uint16_t, Acquaintance>, StorageError> acquaintances(
+                          const proto::Acquaintance& acquaintance) const;
+    Result<std::map<std::uint16_t, proto::Acquaintance>, StorageError> acquaintances(
         const lmdb::Transaction& transaction) const;
 
 private:

@@ -1,6 +1,7 @@
 #include "persistence/new_member.h"
 
 #include "persistence/folder.h"
+#include "persistence/log_store.h"
 #include "persistence/owner.h"
 #include "persistence/state_store.h"
 

@@ -5,7 +5,8 @@
 #include <optional>
 #include <span>
 
-#include "persistence/log_store.h"
+#include "persistence/identity.h"
+#include "persistence/storage_error.h"
 #include "statemachine/state.h"
 
 namespace gavel::persistence {

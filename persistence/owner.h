@@ -2,6 +2,7 @@
 
 #include "base/result.h"
 #include "persistence/record.h"
+#include "persistence/storage_error.h"
 
 // Whose an environment is and how it is written: the first two records of its table `meta`. They
 // can be read at every format level and before the owner is known.

@@ -216,7 +216,7 @@ std::optional<std::vector<paxos::Record>> unpacked_records(std::string_view payl
     return records;
 }
 
-std::string packed(const Acquaintance& acquaintance) {
+std::string packed(const proto::Acquaintance& acquaintance) {
     return packed(acquaintance.incarnation) + packed(acquaintance.boot) + packed(acquaintance.run) +
            packed(acquaintance.writes) + packed(std::uint64_t{acquaintance.mutual});
 }
@@ -234,12 +234,12 @@ std::optional<std::uint64_t> unpacked_number(std::string_view payload) {
     return number;
 }
 
-std::optional<Acquaintance> unpacked_acquaintance(std::string_view payload) {
+std::optional<proto::Acquaintance> unpacked_acquaintance(std::string_view payload) {
     Unpacker fields(payload);
-    Acquaintance acquaintance{.incarnation = fields.number(),
-                              .boot = fields.number(),
-                              .run = fields.number(),
-                              .writes = fields.number()};
+    proto::Acquaintance acquaintance{.incarnation = fields.number(),
+                                     .boot = fields.number(),
+                                     .run = fields.number(),
+                                     .writes = fields.number()};
     const std::uint64_t mutual = fields.number();
     acquaintance.mutual = mutual == 1;
     if (!fields.complete() || mutual > 1) return std::nullopt;

@@ -7,8 +7,11 @@
 #include <string_view>
 #include <vector>
 
+#include "paxos/records.h"
+#include "persistence/identity.h"
 #include "persistence/lmdb.h"
-#include "persistence/log_store.h"
+#include "proto/acquaintance.h"
+#include "proto/run.h"
 
 // How a record stands in a table: four bytes CRC-32C, least significant first, and the payload.
 namespace gavel::persistence {
@@ -47,10 +50,10 @@ std::string packed(std::uint64_t number);
 std::string packed(const Identity& identity);
 std::string packed(std::span<const paxos::Record> records);
 std::size_t packed_bytes(std::span<const paxos::Record> records);
-std::string packed(const Acquaintance& acquaintance);
+std::string packed(const proto::Acquaintance& acquaintance);
 std::string packed(const std::vector<proto::Run>& runs);
 std::optional<std::uint64_t> unpacked_number(std::string_view payload);
-std::optional<Acquaintance> unpacked_acquaintance(std::string_view payload);
+std::optional<proto::Acquaintance> unpacked_acquaintance(std::string_view payload);
 std::optional<std::vector<proto::Run>> unpacked_runs(std::string_view payload);
 std::optional<std::vector<paxos::Record>> unpacked_records(std::string_view payload);
 std::optional<Identity> unpacked_identity(std::string_view payload);

@@ -9,6 +9,7 @@
 
 #include "base/result.h"
 #include "persistence/log_store.h"
+#include "persistence/storage_error.h"
 #include "proto/peer_message.h"
 #include "statemachine/state.h"
 

@@ -27,7 +27,7 @@ constexpr MDB_dbi tables_max = 8;
 struct LogRemains {
     Identity identity{};
     Marks marks{};
-    std::map<std::uint16_t, Acquaintance> others{};
+    std::map<std::uint16_t, proto::Acquaintance> others{};
     std::vector<paxos::Record> unsettled{};
     LogTables tables;
 };

@@ -10,6 +10,7 @@
 #include "base/result.h"
 #include "persistence/log_store.h"
 #include "persistence/marks.h"
+#include "persistence/storage_error.h"
 #include "statemachine/state.h"
 
 namespace gavel::persistence {
@@ -38,7 +39,7 @@ public:
 
     struct Log {
         Marks marks{};
-        std::map<std::uint16_t, Acquaintance> others{};
+        std::map<std::uint16_t, proto::Acquaintance> others{};
         // Above the state's slot, put together as at any start (recovery.h).
         paxos::Durable durable{};
     };

@@ -7,6 +7,7 @@
 #include "base/result.h"
 #include "paxos/records.h"
 #include "persistence/journal.h"
+#include "persistence/storage_error.h"
 
 namespace gavel::persistence {
 

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
@@ -147,6 +148,13 @@ struct Farewell {
     Why why{};
     std::string reason{};
     bool operator==(const Farewell&) const = default;
+};
+
+// Why the sender of a Hello may not talk to this member.
+struct Refusal {
+    std::string reason{};
+    // Set when the sender must not go on. None: it may try again.
+    std::optional<Farewell::Why> farewell{};
 };
 
 }  // namespace gavel::proto

@@ -12,7 +12,8 @@
 #include "daemon/core.h"
 #include "daemon/snapshot_source.h"
 #include "paxos/records.h"
-#include "persistence/log_store.h"
+#include "proto/acquaintance.h"
+#include "proto/run.h"
 #include "statemachine/machine.h"
 #include "tests/simulation/reached.h"
 #include "tests/simulation/schedule.h"
@@ -28,7 +29,7 @@ struct Directory {
     std::uint64_t boot{};
     std::vector<proto::Run> runs{};  // All of them.
     std::uint64_t writes{};
-    std::map<std::uint16_t, persistence::Acquaintance> others{};
+    std::map<std::uint16_t, proto::Acquaintance> others{};
     paxos::Durable log{};
     Rows rows{};
     std::optional<std::string> globals{};
@@ -66,7 +67,7 @@ public:
     const Directory& directory() const { return kept_; }
     // Only while nothing uses it.
     void replace(Directory directory) { kept_ = std::move(directory); }
-    void remember(std::uint16_t member, const persistence::Acquaintance& acquaintance) {
+    void remember(std::uint16_t member, const proto::Acquaintance& acquaintance) {
         kept_.others[member] = acquaintance;
     }
 

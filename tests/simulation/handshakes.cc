@@ -7,9 +7,8 @@
 
 namespace gavel::simulation {
 
-using daemon::Peers;
 using paxos::MemberId;
-using persistence::Acquaintance;
+using proto::Acquaintance;
 
 namespace {
 
@@ -77,7 +76,7 @@ void Handshakes::shake_hands(Member& from, Member& to) {
     from.on_connected(to.hello());
 }
 
-std::optional<Peers::Refusal> Handshakes::ask(Member& by, Member& who) {
+std::optional<proto::Refusal> Handshakes::ask(Member& by, Member& who) {
     const proto::Hello hello = who.hello();
     const auto found = by.others().find(hello.member);
     const std::optional<Acquaintance> known =

@@ -48,7 +48,7 @@ private:
     bool are_connected(paxos::MemberId from, std::uint64_t run, const Member& to) const;
     void shake_hands(Member& from, Member& to);
     // Whether `by` takes the hello of `who`.
-    std::optional<daemon::Peers::Refusal> ask(Member& by, Member& who);
+    std::optional<proto::Refusal> ask(Member& by, Member& who);
 
     const Settings& settings_;
     Network& network_;

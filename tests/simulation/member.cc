@@ -18,9 +18,9 @@ constexpr std::uint64_t turns_between_checks = 256;
 constexpr Time greet_every = 50 * millisecond;
 
 // Whom a member with a new directory remembers. No run of theirs: they met before the first.
-std::map<std::uint16_t, persistence::Acquaintance> met_before(const Settings& settings,
-                                                              paxos::MemberId member) {
-    std::map<std::uint16_t, persistence::Acquaintance> known;
+std::map<std::uint16_t, proto::Acquaintance> met_before(const Settings& settings,
+                                                        paxos::MemberId member) {
+    std::map<std::uint16_t, proto::Acquaintance> known;
     if (!settings.founders_have_met || member.number > settings.members) return known;
     for (std::uint16_t id = 1; id <= settings.members; ++id) {
         if (id == member.number) continue;
@@ -75,7 +75,7 @@ void Member::start() {
     // One that begins anew from a snapshot has them still.
     if (!others_) {
         others_.emplace(disk_.directory().others,
-                        [this](std::uint16_t member, const persistence::Acquaintance& known) {
+                        [this](std::uint16_t member, const proto::Acquaintance& known) {
                             disk_.remember(member, known);
                         });
     }
@@ -368,7 +368,7 @@ void Member::greet_founders() {
     });
 }
 
-std::optional<daemon::Peers::Refusal> Member::admit(const proto::Hello& hello) {
+std::optional<proto::Refusal> Member::admit(const proto::Hello& hello) {
     const bool dismissed = core_ && core_->is_dismissed(hello.member);
     auto refusal = daemon::admit(hello, globals(), dismissed, *others_);
     if (!refusal && core_ && hello.member < globals().next_member) {
@@ -414,7 +414,7 @@ bool Member::would_believe(paxos::MemberId other) const {
 // The disk has something to do anyhow: that costs nothing.
 void Member::note_others() {
     if (!others_ || !own_fate_.chance(30)) return;
-    others_->note_writes([this](std::uint16_t member, const persistence::Acquaintance& known) {
+    others_->note_writes([this](std::uint16_t member, const proto::Acquaintance& known) {
         disk_.remember(member, known);
     });
 }

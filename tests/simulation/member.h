@@ -81,10 +81,8 @@ public:
     // As daemon/node_peers.cc does it. Only while it runs.
     proto::Hello hello() const;
     std::uint64_t run() const { return disk_.directory().runs.back().id; }
-    const std::map<std::uint16_t, persistence::Acquaintance>& others() const {
-        return others_->known();
-    }
-    std::optional<daemon::Peers::Refusal> admit(const proto::Hello& hello);
+    const std::map<std::uint16_t, proto::Acquaintance>& others() const { return others_->known(); }
+    std::optional<proto::Refusal> admit(const proto::Hello& hello);
     void on_connected(const proto::Hello& hello);
     void on_farewell(const proto::Farewell& farewell);
     bool would_believe(paxos::MemberId other) const;

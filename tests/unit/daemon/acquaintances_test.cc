@@ -6,7 +6,7 @@
 namespace gavel::daemon {
 namespace {
 
-using persistence::Acquaintance;
+using proto::Acquaintance;
 using proto::Hello;
 using testing::AllOf;
 using testing::ElementsAre;
@@ -29,11 +29,11 @@ Hello hello(std::uint64_t incarnation, std::uint64_t boot) {
 }
 
 auto refused(const std::string& why) {
-    return Optional(Field(&Peers::Refusal::reason, HasSubstr(why)));
+    return Optional(Field(&proto::Refusal::reason, HasSubstr(why)));
 }
 const auto set_back =
     AllOf(refused("set back in time"), refused("gavel member rm 2"),
-          Optional(Field(&Peers::Refusal::farewell, proto::Farewell::Why::set_back)));
+          Optional(Field(&proto::Refusal::farewell, proto::Farewell::Why::set_back)));
 
 // Keeps what was made durable, as the log does.
 class Acquainted : public testing::Test {

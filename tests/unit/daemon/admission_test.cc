@@ -24,7 +24,7 @@ protected:
                     .epochs = {{.number = 2, .first_slot = 5, .members = {{.id = 1}, {.id = 2}}}},
                     .next_member = 4,
                     .removed = {{.id = 3, .name = "c", .first_slot = 5}}};
-    Acquaintances others{{}, [](std::uint16_t, const persistence::Acquaintance&) {}};
+    Acquaintances others{{}, [](std::uint16_t, const proto::Acquaintance&) {}};
 };
 
 TEST_F(Admission, LetsAMemberInAndRemembersIt) {

@@ -7,6 +7,7 @@
 #include <memory>
 #include <mutex>
 
+#include "persistence/log_store.h"
 #include "tests/unit/persistence/scratch.h"
 
 namespace gavel::daemon {

@@ -74,7 +74,7 @@ struct Member {
     }
 
     MemberId id;
-    std::optional<Peers::Refusal> refusal{};
+    std::optional<proto::Refusal> refusal{};
     std::vector<Hello> connected{};
     std::vector<std::pair<MemberId, PeerMessage>> messages{};
     std::vector<bool> downs{};

@@ -12,6 +12,7 @@
 #include "daemon/reachability.h"
 #include "daemon/recover.h"
 #include "daemon/recover_report.h"
+#include "persistence/log_store.h"
 #include "persistence/state_store.h"
 #include "proto/codec.h"
 #include "tests/unit/persistence/scratch.h"

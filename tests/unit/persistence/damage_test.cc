@@ -13,6 +13,7 @@
 #include "base/prng.h"
 #include "persistence/failure.h"
 #include "persistence/journal.h"
+#include "persistence/log_store.h"
 #include "persistence/owner.h"
 #include "persistence/record.h"
 #include "persistence/state_store.h"

@@ -13,6 +13,7 @@
 #include <string>
 #include <thread>
 
+#include "persistence/log_store.h"
 #include "persistence/state_store.h"
 #include "tests/unit/persistence/scratch.h"
 

@@ -442,8 +442,9 @@ TEST_F(Log, ThatWasCutBeyondTheStateIsRefused) {
 }
 
 TEST_F(Log, RemembersTheOthersOverARestart) {
-    const Acquaintance first{.incarnation = 11, .boot = 1}, second{.incarnation = 22, .boot = 7};
-    const Acquaintance later{
+    const proto::Acquaintance first{.incarnation = 11, .boot = 1},
+        second{.incarnation = 22, .boot = 7};
+    const proto::Acquaintance later{
         .incarnation = 11, .boot = 3, .run = ~0ULL, .writes = 9, .mutual = true};
     {
         LogStore log = store();
@@ -453,11 +454,12 @@ TEST_F(Log, RemembersTheOthersOverARestart) {
     }
 
     EXPECT_EQ(store().acquaintances(),
-              (std::map<std::uint16_t, Acquaintance>{{1, later}, {10, second}}));
+              (std::map<std::uint16_t, proto::Acquaintance>{{1, later}, {10, second}}));
 }
 
 TEST_F(Log, KeepsWhatWasNotedOfTheOthersOnceItSettles) {
-    const Acquaintance met{.incarnation = 11, .boot = 1}, heard{.incarnation = 11, .writes = 5};
+    const proto::Acquaintance met{.incarnation = 11, .boot = 1},
+        heard{.incarnation = 11, .writes = 5};
     {
         LogStore log = store();
         log.remember(1, met);

@@ -1,0 +1,18 @@
+#pragma once
+
+#include <string>
+
+#include "base/result.h"
+
+namespace gavel::persistence {
+
+// What is wrong with a data directory, in one line fit for an operator.
+struct StorageError {
+    std::string what{};
+    bool nothing_there{};  // No member was ever made in the directory.
+};
+// What value() does with one, where a caller has no use for the error itself.
+[[noreturn]] void throw_exception_from_error(const StorageError& error,
+                                             const boost::source_location& where);
+
+}  // namespace gavel::persistence
