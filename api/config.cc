@@ -6,6 +6,7 @@
 #include "api/guard.h"
 #include "api/key_response.h"
 #include "api/names.h"
+#include "api/numbers.h"
 #include "api/resources.h"
 #include "statemachine/limits.h"
 

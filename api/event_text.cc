@@ -1,6 +1,7 @@
 #include "api/event_text.h"
 
-#include "api/names.h"
+#include "api/base64.h"
+#include "api/numbers.h"
 #include "api/resources.h"
 #include "base/utf8.h"
 

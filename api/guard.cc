@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "api/numbers.h"
+
 namespace gavel::api {
 namespace {
 

@@ -6,6 +6,7 @@
 #include "api/event_text.h"
 #include "api/json_patch.h"
 #include "api/key_response.h"
+#include "api/numbers.h"
 #include "api/resources.h"
 
 namespace gavel::api {

@@ -6,7 +6,7 @@
 
 #include "api/durations.h"
 #include "api/json.h"
-#include "api/names.h"
+#include "api/numbers.h"
 #include "api/resources.h"
 
 namespace gavel::api {

@@ -4,6 +4,7 @@
 #include "api/json.h"
 #include "api/member_plan.h"
 #include "api/names.h"
+#include "api/numbers.h"
 #include "api/resources.h"
 #include "base/hex.h"
 #include "statemachine/limits.h"

@@ -1,9 +1,6 @@
 #include "api/names.h"
 
 #include <algorithm>
-#include <array>
-#include <charconv>
-#include <limits>
 
 #include "base/address.h"
 #include "base/hex.h"
@@ -20,50 +17,6 @@ bool has_control(std::string_view text) {
         if (begins_with_control(text)) return true;
     }
     return false;
-}
-
-constexpr std::string_view base64_digits =
-    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-constexpr std::string_view base64url_digits =
-    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
-
-std::string to_base64(std::string_view bytes, std::string_view digits, bool padded) {
-    std::string text;
-    text.reserve((bytes.size() + 2) / 3 * 4);
-    for (std::size_t at = 0; at < bytes.size(); at += 3) {
-        const auto group = bytes.substr(at, 3);
-        std::uint32_t bits = 0;
-        for (std::size_t i = 0; i < 3; ++i) {
-            bits = bits << 8 | (i < group.size() ? static_cast<unsigned char>(group[i]) : 0U);
-        }
-        for (std::size_t i = 0; i < 4; ++i) {
-            if (i <= group.size()) {
-                text += digits[bits >> (18 - 6 * i) & 63U];
-            } else if (padded) {
-                text += '=';
-            }
-        }
-    }
-    return text;
-}
-
-// None: there is something else than digits. Bits that are left over are not looked at.
-std::optional<std::string> from_base64(std::string_view text, std::string_view digits) {
-    std::string bytes;
-    bytes.reserve(text.size() * 3 / 4);
-    std::uint32_t bits = 0;
-    unsigned count = 0;
-    for (const char c : text) {
-        const auto digit = digits.find(c);
-        if (digit == std::string_view::npos) return std::nullopt;
-        bits = bits << 6U | static_cast<std::uint32_t>(digit);
-        count += 6;
-        if (count >= 8) {
-            count -= 8;
-            bytes += static_cast<char>(bits >> count & 0xFFU);
-        }
-    }
-    return bytes;
 }
 
 // The length of the token (RFC 9110, section 5.6.2) that the text begins with.
@@ -150,25 +103,6 @@ std::optional<Unfit> check_content_type(std::string_view type) {
     return std::nullopt;
 }
 
-std::optional<std::uint64_t> parse_session_id(std::string_view text) {
-    if (!text.starts_with('s')) return std::nullopt;
-    return parse_number(text.substr(1));
-}
-
-std::string session_id(std::uint64_t id) {
-    char digits[24] = {'s'};
-    const auto end = std::to_chars(digits + 1, digits + sizeof(digits), id).ptr;
-    return std::string(digits, end);
-}
-
-std::optional<std::uint16_t> parse_member_id(std::string_view text) {
-    const auto number = parse_number(text);
-    if (!number || *number == 0 || *number > std::numeric_limits<std::uint16_t>::max()) {
-        return std::nullopt;
-    }
-    return static_cast<std::uint16_t>(*number);
-}
-
 std::optional<Unfit> check_member_name(std::string_view name) {
     const bool fits = std::ranges::all_of(
         name, [](char c) { return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-'; });
@@ -189,40 +123,6 @@ std::optional<Unfit> check_address(std::string_view address) {
         return Unfit{"is no address that another member can reach"};
     }
     return std::nullopt;
-}
-
-std::optional<std::uint64_t> parse_number(std::string_view text) {
-    if (text.empty() || text.size() > 16 || (text.size() > 1 && text[0] == '0')) {
-        return std::nullopt;
-    }
-    std::uint64_t number = 0;
-    for (const char c : text) {
-        if (c < '0' || c > '9') return std::nullopt;
-        number = number * 10 + static_cast<unsigned>(c - '0');
-    }
-    if (number >= 1ULL << 53U) return std::nullopt;
-    return number;
-}
-
-std::string base64(std::string_view bytes) { return to_base64(bytes, base64_digits, true); }
-
-std::string encode_cursor(std::string_view after) {
-    return to_base64(after, base64url_digits, false);
-}
-
-std::optional<std::string> decode_cursor(std::string_view cursor) {
-    if (cursor.empty() || cursor.size() > 600) return std::nullopt;
-    auto bytes = from_base64(cursor, base64url_digits);
-    // One text per cursor: leftover bits must be what the encoder leaves.
-    if (!bytes || encode_cursor(*bytes) != cursor) return std::nullopt;
-    return bytes;
-}
-
-std::optional<std::string> decode_base64(std::string_view text) {
-    const auto end = text.find_last_not_of('=') + 1;
-    auto bytes = from_base64(text.substr(0, end), base64_digits);
-    if (!bytes || base64(*bytes) != text) return std::nullopt;
-    return bytes;
 }
 
 }  // namespace gavel::api

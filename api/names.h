@@ -1,6 +1,5 @@
 #pragma once
 
-#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -31,26 +30,9 @@ std::optional<Unfit> check_label(std::string_view label);
 // 9110, section 5.6.2), and maybe parameters, which are the client's own business.
 std::optional<Unfit> check_content_type(std::string_view type);
 
-// "s123" <-> 123.
-std::optional<std::uint64_t> parse_session_id(std::string_view text);
-std::string session_id(std::uint64_t id);
-
-// A member's number, 1 to 65535, in decimal.
-std::optional<std::uint16_t> parse_member_id(std::string_view text);
 // 1 to 63 of a-z, 0-9 and '-'.
 std::optional<Unfit> check_member_name(std::string_view name);
 // HOST:PORT, with a name, an IPv4 address or an IPv6 address in brackets that others can reach.
 std::optional<Unfit> check_address(std::string_view address);
-
-// A decimal number below 2^53 (what JSON carries without loss), without sign or leading zeros.
-std::optional<std::uint64_t> parse_number(std::string_view text);
-
-// Opaque to clients; here, the name after which the next page starts, in base64url.
-std::string encode_cursor(std::string_view after);
-std::optional<std::string> decode_cursor(std::string_view cursor);
-
-std::string base64(std::string_view bytes);
-// None: it is not what base64() writes (RFC 4648, section 4), padding included.
-std::optional<std::string> decode_base64(std::string_view text);
 
 }  // namespace gavel::api

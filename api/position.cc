@@ -1,6 +1,6 @@
 #include "api/position.h"
 
-#include "api/names.h"
+#include "api/numbers.h"
 #include "base/hex.h"
 
 namespace gavel::api {

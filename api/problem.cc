@@ -3,7 +3,7 @@
 #include <array>
 
 #include "api/json.h"
-#include "api/names.h"
+#include "api/numbers.h"
 #include "base/invariant.h"
 #include "statemachine/limits.h"
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "api/durations.h"
-#include "api/names.h"
+#include "api/numbers.h"
 #include "base/hex.h"
 #include "base/utf8.h"
 

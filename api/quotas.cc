@@ -2,7 +2,7 @@
 #include <utility>
 #include <vector>
 
-#include "api/names.h"
+#include "api/numbers.h"
 #include "api/resources.h"
 #include "statemachine/limits.h"
 

@@ -87,7 +87,7 @@ void get_metrics(const CallPtr& call);
 void get_openapi_yaml(const CallPtr& call);
 void get_openapi_json(const CallPtr& call);
 
-// Shared by the resources (resources.cc).
+// Shared by the resources (resources.cc, execute.cc).
 
 void respond(const CallPtr& call, const Problem& problem);
 

@@ -7,6 +7,7 @@
 #include "api/judged.h"
 #include "api/key_response.h"
 #include "api/names.h"
+#include "api/numbers.h"
 #include "api/resources.h"
 
 namespace gavel::api {

@@ -6,7 +6,6 @@
 
 #include "api/durations.h"
 #include "api/judged.h"
-#include "api/names.h"
 #include "api/resources.h"
 #include "api/schema_book.h"
 #include "statemachine/limits.h"

@@ -3,6 +3,7 @@
 #include "api/durations.h"
 #include "api/json.h"
 #include "api/names.h"
+#include "api/numbers.h"
 #include "api/resources.h"
 #include "statemachine/limits.h"
 

@@ -4,8 +4,10 @@
 #include <set>
 #include <utility>
 
+#include "api/base64.h"
 #include "api/json.h"
 #include "api/names.h"
+#include "api/numbers.h"
 #include "api/resources.h"
 #include "statemachine/limits.h"
 

@@ -5,7 +5,7 @@
 #include <boost/asio/post.hpp>
 #include <utility>
 
-#include "api/names.h"
+#include "api/numbers.h"
 #include "base/hash.h"
 #include "daemon/alarms.h"
 #include "daemon/clock.h"

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "api/durations.h"
-#include "api/names.h"
+#include "api/numbers.h"
 #include "base/address.h"
 #include "base/hex.h"
 #include "statemachine/limits.h"

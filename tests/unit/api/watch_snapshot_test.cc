@@ -6,7 +6,7 @@
 #include <map>
 #include <sstream>
 
-#include "api/names.h"
+#include "api/numbers.h"
 #include "base/prng.h"
 #include "tests/unit/api/desk.h"
 
