@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "api/gateway.h"
-#include "daemon/core.h"
+#include "core/core.h"
 
 namespace gavel::daemon {
 

@@ -7,8 +7,8 @@
 #include <optional>
 #include <vector>
 
-#include "daemon/core.h"
-#include "daemon/snapshot_source.h"
+#include "core/core.h"
+#include "core/snapshot_source.h"
 #include "daemon/writer.h"
 #include "persistence/log_store.h"
 #include "persistence/state_store.h"

@@ -15,10 +15,10 @@
 #include <utility>
 
 #include "base/hex.h"
+#include "core/roster.h"
 #include "daemon/bootstrap.h"
 #include "daemon/complaint.h"
 #include "daemon/http_post.h"
-#include "daemon/roster.h"
 #include "persistence/folder.h"
 #include "proto/codec.h"
 

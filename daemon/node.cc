@@ -7,7 +7,7 @@
 
 #include "api/numbers.h"
 #include "base/hash.h"
-#include "daemon/alarms.h"
+#include "core/alarms.h"
 #include "daemon/clock.h"
 #include "daemon/log.h"
 #include "daemon/node_impl.h"

@@ -12,7 +12,7 @@
 #include "api/gateway.h"
 #include "base/address.h"
 #include "base/result.h"
-#include "daemon/core.h"
+#include "core/core.h"
 #include "paxos/options.h"
 #include "persistence/log_store.h"
 #include "persistence/state_store.h"

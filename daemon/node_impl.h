@@ -17,14 +17,14 @@
 #include <utility>
 #include <vector>
 
-#include "daemon/acquaintances.h"
+#include "core/acquaintances.h"
+#include "core/core.h"
+#include "core/snapshot_source.h"
 #include "daemon/backup.h"
 #include "daemon/clients.h"
-#include "daemon/core.h"
 #include "daemon/disk.h"
 #include "daemon/node.h"
 #include "daemon/peers.h"
-#include "daemon/snapshot_source.h"
 
 namespace gavel::daemon {
 

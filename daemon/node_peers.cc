@@ -2,11 +2,11 @@
 
 #include <variant>
 
-#include "daemon/admission.h"
+#include "core/admission.h"
+#include "core/roster.h"
 #include "daemon/bootstrap.h"
 #include "daemon/log.h"
 #include "daemon/node_impl.h"
-#include "daemon/roster.h"
 #include "proto/codec.h"
 
 namespace gavel::daemon {

@@ -5,8 +5,8 @@
 #include <map>
 #include <utility>
 
+#include "core/roster.h"
 #include "daemon/bootstrap.h"
-#include "daemon/roster.h"
 #include "paxos/quorum.h"
 #include "proto/codec.h"
 

@@ -6,13 +6,13 @@
 #include <utility>
 
 #include "base/invariant.h"
+#include "paxos/recovery.h"
 #include "persistence/failure.h"
 #include "persistence/file_pages.h"
 #include "persistence/folder.h"
 #include "persistence/journal.h"
 #include "persistence/log_tables.h"
 #include "persistence/owner.h"
-#include "persistence/recovery.h"
 #include "persistence/unsettled.h"
 
 namespace gavel::persistence {

@@ -4,12 +4,12 @@
 #include <string>
 #include <utility>
 
+#include "paxos/recovery.h"
 #include "persistence/failure.h"
 #include "persistence/file_pages.h"
 #include "persistence/folder.h"
 #include "persistence/log_tables.h"
 #include "persistence/owner.h"
-#include "persistence/recovery.h"
 #include "persistence/state_store.h"
 #include "persistence/unsettled.h"
 

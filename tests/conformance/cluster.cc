@@ -6,7 +6,7 @@
 #include <algorithm>
 
 #include "base/invariant.h"
-#include "persistence/recovery.h"
+#include "paxos/recovery.h"
 
 namespace gavel::paxos {
 namespace {

@@ -14,7 +14,7 @@
 #include <variant>
 #include <vector>
 
-#include "daemon/core.h"
+#include "core/core.h"
 
 namespace gavel::scenarios {
 

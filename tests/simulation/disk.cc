@@ -4,7 +4,7 @@
 #include <iterator>
 #include <utility>
 
-#include "persistence/recovery.h"
+#include "paxos/recovery.h"
 #include "proto/codec.h"
 #include "tests/simulation/failure.h"
 

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "base/prng.h"
-#include "daemon/core.h"
-#include "daemon/snapshot_source.h"
+#include "core/core.h"
+#include "core/snapshot_source.h"
 #include "paxos/records.h"
 #include "proto/acquaintance.h"
 #include "proto/run.h"

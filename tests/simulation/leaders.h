@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <map>
 
-#include "daemon/core.h"
+#include "core/core.h"
 #include "tests/simulation/reached.h"
 
 namespace gavel::simulation {

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/invariant.h"
-#include "daemon/admission.h"
+#include "core/admission.h"
 #include "proto/codec.h"
 #include "tests/simulation/failure.h"
 

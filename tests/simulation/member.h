@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "base/prng.h"
-#include "daemon/acquaintances.h"
-#include "daemon/core.h"
+#include "core/acquaintances.h"
+#include "core/core.h"
 #include "tests/simulation/disk.h"
 #include "tests/simulation/network.h"
 #include "tests/simulation/observer.h"

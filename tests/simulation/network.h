@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "base/prng.h"
-#include "daemon/core.h"
+#include "core/core.h"
 #include "tests/simulation/reached.h"
 #include "tests/simulation/schedule.h"
 #include "tests/simulation/settings.h"

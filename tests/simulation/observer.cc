@@ -4,7 +4,7 @@
 #include <array>
 
 #include "base/hash.h"
-#include "daemon/roster.h"
+#include "core/roster.h"
 #include "proto/codec.h"
 #include "tests/simulation/failure.h"
 

@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "daemon/carry_over.h"
-#include "daemon/core.h"
+#include "core/carry_over.h"
+#include "core/core.h"
 #include "proto/peer_message.h"
 #include "statemachine/machine.h"
 #include "tests/simulation/archive.h"

@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "daemon/core.h"
+#include "core/core.h"
 #include "statemachine/limits.h"
 #include "tests/simulation/trace.h"
 

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "base/prng.h"
-#include "daemon/core.h"
+#include "core/core.h"
 #include "tests/simulation/schedule.h"
 
 namespace gavel::simulation {

@@ -4,8 +4,8 @@
 #include <array>
 #include <utility>
 
-#include "daemon/carry_over.h"
-#include "daemon/roster.h"
+#include "core/carry_over.h"
+#include "core/roster.h"
 #include "tests/simulation/failure.h"
 
 namespace gavel::simulation {

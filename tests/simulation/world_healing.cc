@@ -5,7 +5,7 @@
 #include <memory>
 #include <variant>
 
-#include "daemon/roster.h"
+#include "core/roster.h"
 #include "tests/simulation/failure.h"
 #include "tests/simulation/world.h"
 

@@ -6,9 +6,9 @@
 #include <utility>
 #include <vector>
 
+#include "core/snapshot_sink.h"
+#include "core/snapshot_source.h"
 #include "daemon/frame.h"
-#include "daemon/snapshot_sink.h"
-#include "daemon/snapshot_source.h"
 #include "proto/codec.h"
 #include "statemachine/row_hash.h"
 

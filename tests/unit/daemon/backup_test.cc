@@ -7,7 +7,7 @@
 
 #include "proto/codec.h"
 #include "statemachine/row_hash.h"
-#include "tests/unit/daemon/old_reader.h"
+#include "tests/unit/core/old_reader.h"
 
 namespace gavel::daemon {
 namespace {

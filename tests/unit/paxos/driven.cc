@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "persistence/recovery.h"
+#include "paxos/recovery.h"
 
 namespace gavel::paxos {
 namespace {

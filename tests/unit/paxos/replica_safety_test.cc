@@ -2,7 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "persistence/recovery.h"
+#include "paxos/recovery.h"
 #include "tests/unit/paxos/driven.h"
 
 namespace gavel::paxos {

@@ -7,8 +7,8 @@
 #include <thread>
 
 #include "base/prng.h"
+#include "paxos/recovery.h"
 #include "persistence/record.h"
-#include "persistence/recovery.h"
 #include "tests/unit/persistence/scratch.h"
 
 namespace gavel::persistence {
