@@ -4,7 +4,7 @@
 #include <span>
 #include <string_view>
 
-#include "api/resources.h"
+#include "api/resources/resources.h"
 
 namespace gavel::api {
 namespace {

@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "api/resources.h"
+#include "api/resources/resources.h"
 #include "api/router.h"
 
 namespace gavel::api {

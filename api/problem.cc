@@ -2,7 +2,7 @@
 
 #include <array>
 
-#include "api/json.h"
+#include "api/json/json.h"
 #include "api/numbers.h"
 #include "base/invariant.h"
 #include "statemachine/limits.h"

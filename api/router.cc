@@ -5,9 +5,9 @@
 #include <optional>
 
 #include "api/conditions.h"
-#include "api/door.h"
 #include "api/names.h"
-#include "api/resources.h"
+#include "api/resources/resources.h"
+#include "api/server/door.h"
 
 namespace gavel::api {
 namespace {

@@ -21,7 +21,7 @@ include_directories(${CMAKE_SOURCE_DIR})
 # gavel_room(NAME LINKS...): a static library of every source in this folder. The globs are
 # re-checked by the build, so a new file needs no change here.
 function(gavel_room name)
-  file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cc)
+  file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cc)
   list(FILTER sources EXCLUDE REGEX "/main\\.cc$")
   if(NOT sources)  # Headers only.
     add_library(gavel-${name} INTERFACE)

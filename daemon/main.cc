@@ -9,7 +9,7 @@
 #include "daemon/log.h"
 #include "daemon/manual.h"
 #include "daemon/options.h"
-#include "daemon/recover.h"
+#include "daemon/recover/recover.h"
 #include "daemon/service.h"
 
 namespace {

@@ -5,7 +5,7 @@
 
 #include "base/manual_page.h"
 #include "daemon/options.h"
-#include "daemon/recover.h"
+#include "daemon/recover/recover.h"
 #include "daemon/settings.h"
 #include "daemon/version.h"
 

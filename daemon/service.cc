@@ -11,14 +11,14 @@
 #include <string>
 #include <utility>
 
-#include "api/server.h"
+#include "api/server/server.h"
 #include "daemon/bootstrap.h"
 #include "daemon/complaint.h"
 #include "daemon/join.h"
 #include "daemon/log.h"
-#include "daemon/node.h"
+#include "daemon/node/node.h"
 #include "daemon/notify.h"
-#include "daemon/peers.h"
+#include "daemon/peers/peers.h"
 #include "daemon/startup_patience.h"
 #include "daemon/version.h"
 #include "persistence/failure.h"

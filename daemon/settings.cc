@@ -5,10 +5,10 @@
 #include <charconv>
 #include <type_traits>
 
-#include "api/door.h"
 #include "api/durations.h"
+#include "api/server/door.h"
 #include "daemon/bootstrap.h"
-#include "daemon/frame.h"
+#include "daemon/peers/frame.h"
 #include "statemachine/limits.h"
 
 namespace gavel::daemon {

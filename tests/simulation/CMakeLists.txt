@@ -10,7 +10,7 @@ add_library(gavel-simulation STATIC
   leaders.cc linearizability.cc member.cc
   network.cc observer.cc options.cc progress.cc room.cc settings.cc shared_lock.cc state_rules.cc store.cc
   tenant.cc trace.cc turns.cc watcher.cc world.cc world_healing.cc
-  ${CMAKE_SOURCE_DIR}/api/watch_filter.cc ${CMAKE_SOURCE_DIR}/api/watch_snapshot.cc
+  ${CMAKE_SOURCE_DIR}/api/watch/watch_filter.cc ${CMAKE_SOURCE_DIR}/api/watch/watch_snapshot.cc
   ${COMMIT_CC})
 add_dependencies(gavel-simulation commit)
 target_link_libraries(gavel-simulation PUBLIC gavel-core)

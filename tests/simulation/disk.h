@@ -37,10 +37,10 @@ struct Directory {
     paxos::Slot replaced{};            // By a snapshot of that slot.
 };
 
-// A member's two environments, as daemon/disk.h drives the real ones: while one transaction of the
-// log is being synced the next collects; the state follows separately, once the log records before
-// it are durable. A crash loses what is not durable; the transaction under way survives whole or
-// not at all. What is kept is kept as bytes of the production codec.
+// A member's two environments, as daemon/node/disk.h drives the real ones: while one transaction of
+// the log is being synced the next collects; the state follows separately, once the log records
+// before it are durable. A crash loses what is not durable; the transaction under way survives
+// whole or not at all. What is kept is kept as bytes of the production codec.
 class Disk {
 public:
     enum class Transaction : std::uint8_t { log, cut, state, install };

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "api/watch_filter.h"
+#include "api/watch/watch_filter.h"
 #include "statemachine/machine.h"
 
 namespace gavel::simulation {

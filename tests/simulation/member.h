@@ -20,8 +20,9 @@
 
 namespace gavel::simulation {
 
-// One member: the production core, driven as daemon/node.cc does, on a simulated disk and network.
-// Crashes at any point between two things that it does, and starts again from what is durable.
+// One member: the production core, driven as daemon/node/node.cc does, on a simulated disk and
+// network. Crashes at any point between two things that it does, and starts again from what is
+// durable.
 class Member {
 public:
     // What all members share.
@@ -78,7 +79,7 @@ public:
     // An operator sees to it that it does not serve again.
     void end();
 
-    // As daemon/node_peers.cc does it. Only while it runs.
+    // As daemon/node/node_peers.cc does it. Only while it runs.
     proto::Hello hello() const;
     std::uint64_t run() const { return disk_.directory().runs.back().id; }
     const std::map<std::uint16_t, proto::Acquaintance>& others() const { return others_->known(); }

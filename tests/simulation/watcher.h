@@ -4,7 +4,7 @@
 #include <functional>
 #include <optional>
 
-#include "api/watch_snapshot.h"
+#include "api/watch/watch_snapshot.h"
 #include "base/prng.h"
 #include "tests/simulation/known.h"
 #include "tests/simulation/member.h"

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/prng.h"
-#include "daemon/frame.h"
+#include "daemon/peers/frame.h"
 #include "proto/codec.h"
 
 namespace gavel {

@@ -8,7 +8,7 @@
 
 #include "core/snapshot_sink.h"
 #include "core/snapshot_source.h"
-#include "daemon/frame.h"
+#include "daemon/peers/frame.h"
 #include "proto/codec.h"
 #include "statemachine/row_hash.h"
 

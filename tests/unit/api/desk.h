@@ -7,11 +7,11 @@
 #include <string>
 #include <vector>
 
+#include "api/json/schema_book.h"
 #include "api/metrics.h"
 #include "api/router.h"
-#include "api/schema_book.h"
-#include "api/timers.h"
-#include "api/watch_hub.h"
+#include "api/server/timers.h"
+#include "api/watch/watch_hub.h"
 #include "tests/unit/api/fake_gateway.h"
 
 namespace gavel::api::testing {

@@ -1,4 +1,4 @@
-#include "api/door.h"
+#include "api/server/door.h"
 
 #include <gtest/gtest.h>
 

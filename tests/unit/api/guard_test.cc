@@ -1,4 +1,4 @@
-#include "api/guard.h"
+#include "api/resources/guard.h"
 
 #include <gtest/gtest.h>
 

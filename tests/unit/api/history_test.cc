@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "api/base64.h"
-#include "api/json_patch.h"
+#include "api/json/json_patch.h"
 #include "base/prng.h"
 #include "tests/unit/api/desk.h"
 

@@ -12,7 +12,7 @@
 #include <string_view>
 #include <vector>
 
-#include "api/json_schema.h"
+#include "api/json/json_schema.h"
 
 namespace gavel::api {
 namespace {

@@ -1,4 +1,4 @@
-#include "api/json_schema.h"
+#include "api/json/json_schema.h"
 
 #include <gmock/gmock.h>
 

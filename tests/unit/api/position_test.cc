@@ -1,4 +1,4 @@
-#include "api/position.h"
+#include "api/watch/position.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "api/request_parser.h"
+#include "api/server/request_parser.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-#include "api/response_head.h"
+#include "api/server/response_head.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "api/server.h"
+#include "api/server/server.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-#include "api/timers.h"
+#include "api/server/timers.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-#include "api/watch_hub.h"
+#include "api/watch/watch_hub.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-#include "api/watch_latest.h"
+#include "api/watch/watch_latest.h"
 
 #include <gtest/gtest.h>
 

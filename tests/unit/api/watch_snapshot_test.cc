@@ -1,4 +1,4 @@
-#include "api/watch_snapshot.h"
+#include "api/watch/watch_snapshot.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

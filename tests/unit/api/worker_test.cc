@@ -1,4 +1,4 @@
-#include "api/worker.h"
+#include "api/server/worker.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

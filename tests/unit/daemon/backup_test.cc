@@ -1,4 +1,4 @@
-#include "daemon/backup.h"
+#include "daemon/node/backup.h"
 
 #include <gmock/gmock.h>
 #include <unistd.h>

@@ -1,4 +1,4 @@
-#include "daemon/clients.h"
+#include "daemon/node/clients.h"
 
 #include <gmock/gmock.h>
 

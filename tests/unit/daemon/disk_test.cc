@@ -1,4 +1,4 @@
-#include "daemon/disk.h"
+#include "daemon/node/disk.h"
 
 #include <gmock/gmock.h>
 

@@ -1,4 +1,4 @@
-#include "daemon/frame.h"
+#include "daemon/peers/frame.h"
 
 #include <gmock/gmock.h>
 

@@ -1,8 +1,8 @@
-#include "daemon/out_queue.h"
+#include "daemon/peers/out_queue.h"
 
 #include <gmock/gmock.h>
 
-#include "daemon/frame.h"
+#include "daemon/peers/frame.h"
 
 namespace gavel::daemon {
 namespace {

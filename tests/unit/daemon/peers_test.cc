@@ -1,4 +1,4 @@
-#include "daemon/peers.h"
+#include "daemon/peers/peers.h"
 
 #include <gmock/gmock.h>
 
@@ -8,7 +8,7 @@
 #include <boost/asio/read.hpp>
 #include <boost/asio/write.hpp>
 
-#include "daemon/frame.h"
+#include "daemon/peers/frame.h"
 #include "proto/codec.h"
 
 namespace gavel::daemon {

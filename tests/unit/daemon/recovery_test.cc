@@ -1,4 +1,4 @@
-#include "daemon/recovery.h"
+#include "daemon/recover/recovery.h"
 
 #include <gmock/gmock.h>
 #include <unistd.h>
@@ -9,9 +9,9 @@
 #include <nlohmann/json.hpp>
 
 #include "daemon/bootstrap.h"
-#include "daemon/reachability.h"
-#include "daemon/recover.h"
-#include "daemon/recover_report.h"
+#include "daemon/recover/reachability.h"
+#include "daemon/recover/recover.h"
+#include "daemon/recover/recover_report.h"
 #include "persistence/log_store.h"
 #include "persistence/state_store.h"
 #include "proto/codec.h"

@@ -1,0 +1,214 @@
+// How a resource has its command executed: under the Idempotency-Key of its call, and judged again
+// while schemas change.
+
+#include <chrono>
+#include <memory>
+
+#include "api/resources/judged.h"
+#include "api/resources/resources.h"
+#include "base/hash.h"
+#include "statemachine/limits.h"
+
+namespace gavel::api {
+namespace {
+
+constexpr unsigned judged_again_max = 8;
+
+// The same key may come again only with the same request: method, target, body, and those fields
+// of the head that say what is to be done and on which condition. A write that was done under one
+// fencing token must not be taken for one under another.
+std::uint64_t fingerprint(const Request& request, std::string_view body) {
+    const auto method = static_cast<std::uint64_t>(request.method) + 1;
+    std::uint64_t hash = hash64(body, hash64(request.target, method));
+    for (const char* name : {"content-type", "gavel-lock", "if-match", "if-none-match"}) {
+        const auto* value = request.header(name);
+        if (value != nullptr) hash = hash64(*value, hash64(name, hash));
+    }
+    return hash;
+}
+
+bool is_visible_ascii(std::string_view text) {
+    for (const char c : text) {
+        if (c < '!' || c > '~') return false;
+    }
+    return true;
+}
+
+// Of a put, the body has become the command's value.
+std::string_view body_of(const Request& request, const statemachine::Command& command) {
+    const auto* put = std::get_if<statemachine::PutKey>(&command);
+    return put != nullptr ? put->value.view() : std::string_view(request.body);
+}
+
+void submit_and_tell(const CallPtr& call, Submission submission, FinishFurther finish) {
+    submission.timeout = call->services.options.request_timeout;
+    if (call->waiting != nullptr) submission.asker = call->waiting;
+    auto& gateway = call->services.gateway;
+    gateway.submit(
+        std::move(submission), [call, finish = std::move(finish)](SubmitResult result) mutable {
+            auto& mailbox = call->services.mailbox;
+            mailbox.post(
+                [call = std::move(call), finish = std::move(finish), result = std::move(result)] {
+                    if (const auto* executed = std::get_if<Executed>(&result)) {
+                        call->revision = executed->applied;
+                    }
+                    finish(call, result);
+                });
+        });
+}
+
+void submit(const CallPtr& call, Submission submission, Finish finish) {
+    const bool has_key = submission.idempotency.has_value();
+    submit_and_tell(
+        call, std::move(submission),
+        [finish = std::move(finish), has_key](const CallPtr& back, const SubmitResult& result) {
+            if (const auto* failure = std::get_if<Failure>(&result)) {
+                return respond(back, to_problem(*failure, has_key));
+            }
+            finish(back, std::get<Executed>(result));
+        });
+}
+
+void submit(const CallPtr& call, statemachine::Command command, Finish finish) {
+    Submission submission;
+    const auto* key = call->request.header("idempotency-key");
+    if (key != nullptr) {
+        submission.idempotency = {*key,
+                                  fingerprint(call->request, body_of(call->request, command))};
+    }
+    submission.command = std::move(command);
+
+    submit(call, std::move(submission), std::move(finish));
+}
+
+// A command that puts something, to be judged and proposed again while schemas change.
+struct Judged {
+    statemachine::Command command{};
+    Finish finish{};
+    Deadline deadline{};
+    unsigned tries = judged_again_max;
+};
+
+bool is_roll_back(const statemachine::Command& command) {
+    return std::holds_alternative<statemachine::RollBack>(command);
+}
+
+void submit_judged(const CallPtr& call, const std::shared_ptr<Judged>& judged);
+
+// It may have been done before, under the same Idempotency-Key, when another schema governed: then
+// that is the answer. It is not done now, for by no schema was it found to fit.
+void refuse_judged(const CallPtr& call, const std::shared_ptr<Judged>& judged, Problem problem) {
+    if (call->request.header("idempotency-key") == nullptr) return respond(call, problem);
+    make_unfit(judged->command);
+    submit(call, judged->command,
+           [judged, problem = std::move(problem)](const CallPtr& back, const Executed& executed) {
+               // Whatever else kept it from being done now: it was not done before.
+               if (statemachine::is_passing(executed.outcome)) {
+                   return respond(back, problem);
+               }
+               judged->finish(back, executed);
+           });
+}
+
+// What a rollback brings back is found out first.
+void judge_roll_back(const CallPtr& call, const std::shared_ptr<Judged>& judged) {
+    auto& command = std::get<statemachine::RollBack>(judged->command);
+    query(
+        call, ReadOptions{.timeout = call->services.options.request_timeout, .large = true},
+        [command](const statemachine::Machine& state) { return state.plan(command); },
+        [judged](const CallPtr& back, const statemachine::RollBackPlan& plan, std::uint64_t) {
+            judge(back, plan, judged->deadline,
+                  [judged](const CallPtr& after, const RestoredVerdict& verdict) {
+                      if (verdict.problem) return refuse_judged(after, judged, *verdict.problem);
+                      std::get<statemachine::RollBack>(judged->command).judged = verdict.judged;
+                      submit_judged(after, judged);
+                  });
+        },
+        [](const CallPtr& back, Failure failure) { respond(back, to_problem(failure, false)); });
+}
+
+// Said to be unfit by a state that others may be ahead of: that is no answer yet.
+void look_again(const CallPtr& call, const std::shared_ptr<Judged>& judged) {
+    query(
+        call, ReadOptions{.timeout = call->services.options.request_timeout},
+        [](const statemachine::Machine&) { return 0; },
+        [judged](const CallPtr& back, int, std::uint64_t) {
+            if (auto problem = judge(*back, judged->command)) {
+                return refuse_judged(back, judged, *std::move(problem));
+            }
+            submit_judged(back, judged);
+        },
+        [](const CallPtr& back, Failure failure) { respond(back, to_problem(failure, false)); });
+}
+
+void submit_judged(const CallPtr& call, const std::shared_ptr<Judged>& judged) {
+    submit(call, judged->command, [judged](const CallPtr& back, const Executed& executed) {
+        if (!std::holds_alternative<statemachine::SchemaChanged>(executed.outcome)) {
+            return judged->finish(back, executed);
+        }
+        const bool is_late = std::chrono::steady_clock::now() >= judged->deadline;
+        if (is_late || judged->tries-- == 0) return respond(back, to_problem(executed.outcome));
+        if (is_roll_back(judged->command)) return judge_roll_back(back, judged);
+        // What changed is known here by now: the command was executed here.
+        if (judge(*back, judged->command)) return look_again(back, judged);
+        submit_judged(back, judged);
+    });
+}
+
+}  // namespace
+
+std::optional<Problem> bad_idempotency_key(const Call& call) {
+    const auto* key = call.request.header("idempotency-key");
+    if (key == nullptr ||
+        (!key->empty() && key->size() <= statemachine::idempotency_key_bytes_max &&
+         is_visible_ascii(*key))) {
+        return std::nullopt;
+    }
+    return Problem{ProblemCode::bad_header, "Idempotency-Key is 1 to 255 visible ASCII characters"};
+}
+
+void execute(const CallPtr& call, statemachine::Command command, Finish finish) {
+    if (const auto problem = bad_idempotency_key(*call)) return respond(call, *problem);
+    const bool rolls_back = is_roll_back(command);
+    if (!rolls_back && puts_of(command).empty()) {
+        return submit(call, std::move(command), std::move(finish));
+    }
+    const auto deadline = std::chrono::steady_clock::now() + call->services.options.request_timeout;
+    const auto judged =
+        std::make_shared<Judged>(Judged{std::move(command), std::move(finish), deadline});
+    if (rolls_back && call->services.gateway.schemas()) return judge_roll_back(call, judged);
+    if (judge(*call, judged->command)) return look_again(call, judged);
+    submit_judged(call, judged);
+}
+
+void execute_further(const CallPtr& call, statemachine::Command command, FinishFurther finish) {
+    submit_and_tell(call, {.command = std::move(command), .idempotency = {}, .timeout = {}},
+                    std::move(finish));
+}
+
+void answer_if_repeated(const CallPtr& call, Finish finish,
+                        std::function<void(const CallPtr&)> go_on) {
+    if (call->request.header("idempotency-key") == nullptr) return go_on(call);
+    // It claims to fit no schema, and is refused for that wherever it is executed.
+    const statemachine::PutOperation unfit{.key = "unfit", .schema = statemachine::no_schema};
+    submit(call, statemachine::Transact{.then = {unfit}},
+           [finish = std::move(finish), go_on = std::move(go_on), seen = call->revision](
+               const CallPtr& back, const Executed& executed) {
+               // That is never kept, so it is nobody's first answer.
+               if (!statemachine::is_passing(executed.outcome)) return finish(back, executed);
+               back->revision = seen;  // It tells nothing of the state.
+               go_on(back);
+           });
+}
+
+Finish finish_by(Render render) {
+    return [render](const CallPtr& call, const Executed& executed) {
+        call->respond(render(*call, executed));
+    };
+}
+
+void execute(const CallPtr& call, statemachine::Command command, Render render) {
+    execute(call, std::move(command), finish_by(render));
+}
+
+}  // namespace gavel::api

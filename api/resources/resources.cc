@@ -1,0 +1,252 @@
+#include "api/resources/resources.h"
+
+#include <algorithm>
+#include <chrono>
+
+#include "api/base64.h"
+#include "api/durations.h"
+#include "api/json/json.h"
+#include "api/names.h"
+#include "api/numbers.h"
+#include "base/hex.h"
+#include "statemachine/limits.h"
+
+namespace gavel::api {
+namespace {
+
+constexpr std::uint64_t page_default = 100;
+constexpr std::uint64_t page_max = 1'000;
+
+// What may stand in a query but would end a Link's <…> is encoded.
+std::string& append_uri(std::string& link, std::string_view text) {
+    for (const char c : text) {
+        if (c == '<' || c == '>' || c == '"' || static_cast<unsigned char>(c) > 0x7E) {
+            link += percent_encode(std::string_view(&c, 1));
+        } else {
+            link += c;
+        }
+    }
+    return link;
+}
+
+// Behind a name that reads like the cursor of another list: "7 key" of keys, "s7" of sessions, "7"
+// of a history. No name ends like that. Other names are cursors as they are; so members of the
+// first release take all of them. They read the mark as a part of the name and go on behind it: its
+// blanks keep that before "7 (old)" and other names that begin with this one.
+constexpr std::string_view name_mark = "    /";
+
+bool needs_mark(std::string_view name) {
+    return parse_number(name.substr(0, name.find(' '))) || parse_session_id(name);
+}
+
+Result<std::size_t, Problem> limit_of(const Call& call) {
+    const auto limit = call.parameters.number("limit");
+    if (!limit) return limit.error();
+    const auto count = limit->value_or(page_default);
+    if (count == 0 || count > page_max) {
+        return bad_parameter("limit", "is 1 to " + std::to_string(page_max));
+    }
+    return static_cast<std::size_t>(count);
+}
+
+}  // namespace
+
+Response problem_response(const Call& call, const Problem& problem) {
+    return to_response(problem, call.request_id);
+}
+
+void respond(const CallPtr& call, const Problem& problem) {
+    call->respond(problem_response(*call, problem));
+}
+
+void with_leases(const CallPtr& call, std::vector<statemachine::SessionId> sessions,
+                 std::function<void(const Leases& leases)> then) {
+    if (sessions.empty()) return then({});
+    auto done = [call, then = std::move(then)](Leases leases) {
+        call->services.mailbox.post([then, leases = std::move(leases)] { then(leases); });
+    };
+    call->services.gateway.leases(std::move(sessions), call->services.options.lease_patience,
+                                  std::move(done));
+}
+
+void write_expires_in(JsonWriter& json, const Leases& leases, statemachine::SessionId session) {
+    const auto lease = leases.find(session);
+    if (lease != leases.end()) json.text("expires_in", format_duration(lease->second));
+}
+
+Problem refusal(const Call& call, const Executed& executed) {
+    return refusal(call, executed, to_problem(executed.outcome));
+}
+
+Problem refusal(const Call& call, const Executed& executed, Problem problem) {
+    // Without a key a command is executed again only on its way: the client has asked once.
+    const bool is_kept = executed.repeated && call.request.header("idempotency-key") != nullptr;
+    if (executed.over) {
+        problem.detail = "it was done at revision " + std::to_string(executed.revision) +
+                         ", and what it gave is over: " + problem.detail;
+    } else if (is_kept) {
+        problem.detail = "the first try was refused: " + problem.detail;
+        problem.members += ",\"repeated\":true";
+    }
+    if (is_kept) problem.detail += "; for another try take another Idempotency-Key";
+    problem.is_kept = is_kept;
+    return problem;
+}
+
+Problem bad_field(std::string_view name, std::string_view why) {
+    return {ProblemCode::malformed_body, std::string(name) + ": " + std::string(why)};
+}
+
+Result<std::string, Problem> metadata_field(const JsonField& field) {
+    if (field.kind != JsonField::Kind::object) return bad_field("metadata", "is not an object");
+    if (field.raw.size() > statemachine::metadata_bytes_max) {
+        return bad_field("metadata", "is longer than 4096 bytes");
+    }
+    // It stands in lists that everybody reads.
+    if (!numbers_are_readable(field.raw)) {
+        return bad_field("metadata", "has a number out of range, which others could not read");
+    }
+    return std::string(field.raw);
+}
+
+Result<std::chrono::milliseconds, Problem> duration_field(const JsonField& field,
+                                                          std::chrono::milliseconds least,
+                                                          std::chrono::milliseconds most) {
+    if (field.kind != JsonField::Kind::text) return bad_field(field.name, "is not a text");
+    const auto duration = parse_duration(field.text);
+    if (!duration) return bad_field(field.name, "is not a duration such as 15s");
+    if (*duration < least || *duration > most) {
+        return bad_field(field.name, "is not between " + format_duration(least) + " and " +
+                                         format_duration(most));
+    }
+    return *duration;
+}
+
+Result<ReadOptions, Problem> read_options(const Call& call) {
+    ReadOptions options;
+    options.timeout = call.services.options.request_timeout;
+    if (call.parameters.empty()) return options;
+    if (const auto* consistency = call.parameters.find("consistency")) {
+        if (*consistency != "stale" && *consistency != "linearizable") {
+            return bad_parameter("consistency", "is linearizable or stale");
+        }
+        options.stale = *consistency == "stale";
+    }
+    const auto revision = call.parameters.number("min_revision");
+    if (!revision) return revision.error();
+    options.min_revision = revision->value_or(0);
+    return options;
+}
+
+Result<Note, Problem> note_of(const Call& call) {
+    Note note;
+    const auto read = [&](std::string_view field, std::string& into) -> std::optional<Problem> {
+        const auto* text = call.request.header(lower(field));
+        if (text == nullptr) return std::nullopt;
+        if (const auto unfit = check_label(*text)) {
+            return Problem{ProblemCode::bad_header, std::string(field) + ": " + unfit->why};
+        }
+        into = *text;
+        return std::nullopt;
+    };
+    if (auto problem = read("Gavel-Author", note.author)) return *std::move(problem);
+    if (auto problem = read("Gavel-Reason", note.reason)) return *std::move(problem);
+    return note;
+}
+
+Problem foreign_cursor() { return bad_parameter("cursor", "is none that was given out here"); }
+
+Result<Page, Problem> page(const Call& call) {
+    const auto limit = limit_of(call);
+    if (!limit) return limit.error();
+    Page page{*limit, {}};
+    if (const auto* cursor = call.parameters.find("cursor")) {
+        auto after = decode_cursor(*cursor);
+        if (!after) return foreign_cursor();
+        page.after = *std::move(after);
+    }
+    return page;
+}
+
+void reach(const CallPtr& call, ReadOptions options, statemachine::Revision cursor,
+           std::function<void(const CallPtr& call, const ReadOptions& options)> then) {
+    options.min_revision = std::max(options.min_revision, cursor);
+    if (cursor <= call->services.gateway.applied()) return then(call, options);
+    // The page before may be of a member that is ahead of this one. None was ever ahead of what a
+    // confirmed read sees.
+    query(
+        call, ReadOptions{.timeout = options.timeout},
+        [](const statemachine::Machine& state) { return state.applied(); },
+        [options, cursor, then = std::move(then)](const CallPtr& back, std::uint64_t newest,
+                                                  std::uint64_t) {
+            if (newest < cursor) return respond(back, foreign_cursor());
+            then(back, options);
+        },
+        [](const CallPtr& back, Failure failure) { respond(back, to_problem(failure, false)); });
+}
+
+Result<Page, Problem> page_of_names(const Call& call, std::string_view prefix) {
+    auto asked = page(call);
+    if (!asked || asked->after.empty()) return asked;
+    auto& after = asked->after;
+    const bool is_marked = after.ends_with(name_mark);
+    if (is_marked) after.resize(after.size() - name_mark.size());
+    if (is_marked != needs_mark(after) || check_name(after) || !after.starts_with(prefix)) {
+        return foreign_cursor();
+    }
+    return asked;
+}
+
+std::string place_of_name(std::string name) {
+    if (needs_mark(name)) name += name_mark;
+    return name;
+}
+
+Result<PageAt, Problem> page_at(const Call& call, std::string_view prefix) {
+    const auto limit = limit_of(call);
+    if (!limit) return limit.error();
+    PageAt page{.limit = *limit};
+    const auto* cursor = call.parameters.find("cursor");
+    if (cursor == nullptr) return page;
+    const auto place = decode_cursor(*cursor);
+    const auto blank = place ? std::min(place->find(' '), place->size()) : 0;
+    if (blank == 0 || blank == place->size()) return foreign_cursor();
+    page.revision = parse_number(std::string_view(*place).substr(0, blank));
+    page.after = place->substr(blank + 1);
+    if (!page.revision || check_name(page.after) || !page.after.starts_with(prefix)) {
+        return foreign_cursor();
+    }
+    return page;
+}
+
+std::string place_at(statemachine::Revision revision, std::string_view after) {
+    return std::to_string(revision).append(" ").append(after);
+}
+
+Result<std::string, Problem> prefix_of(const Call& call) {
+    const auto* prefix = call.parameters.find("prefix");
+    if (prefix == nullptr) return std::string();
+    if (const auto unfit = check_prefix(*prefix)) return bad_parameter("prefix", unfit->why);
+    return *prefix;
+}
+
+Response end_page(JsonWriter& json, const Call& call, std::string_view last) {
+    json.close(']');
+    if (last.empty()) return json_response(200, json.close('}').take());
+    const auto cursor = encode_cursor(last);
+    json.text("next_cursor", cursor);
+    auto response = json_response(200, json.close('}').take());
+    std::string link = "<";
+    append_uri(link, call.request.path()) += '?';
+    std::string_view rest = call.request.query();
+    while (!rest.empty()) {
+        const auto part = rest.substr(0, rest.find('&'));
+        rest.remove_prefix(std::min(part.size() + 1, rest.size()));
+        if (!part.starts_with("cursor=")) append_uri(link, part).append("&");
+    }
+    link.append("cursor=").append(cursor).append(">; rel=\"next\"");
+    response.add("Link", link);
+    return response;
+}
+
+}  // namespace gavel::api
