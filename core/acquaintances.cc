@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <string>
 
-namespace gavel::daemon {
+namespace gavel::core {
 
 using proto::Acquaintance;
 
@@ -116,4 +116,4 @@ void Acquaintances::change(std::uint16_t member, const Acquaintance& to) {
     heard_.erase(member);
 }
 
-}  // namespace gavel::daemon
+}  // namespace gavel::core

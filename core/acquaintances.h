@@ -9,7 +9,7 @@
 #include "proto/acquaintance.h"
 #include "proto/peer_message.h"
 
-namespace gavel::daemon {
+namespace gavel::core {
 
 // How a Hello shows that its sender has forgotten something: it was known with more.
 enum class Regression : std::uint8_t {
@@ -63,4 +63,4 @@ private:
     Remember remember_;
 };
 
-}  // namespace gavel::daemon
+}  // namespace gavel::core

@@ -4,7 +4,7 @@
 
 #include "core/roster.h"
 
-namespace gavel::daemon {
+namespace gavel::core {
 
 using statemachine::Globals;
 
@@ -35,4 +35,4 @@ bool founder_may_vote(statemachine::MemberNumber self, const Globals& globals,
     });
 }
 
-}  // namespace gavel::daemon
+}  // namespace gavel::core

@@ -8,7 +8,7 @@
 
 // Whom a member lets in, whom it waits for and whom it believes, by its state and by what it
 // remembers of the others. The node and the simulator decide by these.
-namespace gavel::daemon {
+namespace gavel::core {
 
 // Why the sender of that Hello is refused; nothing: it is welcome. `dismissed`: it was removed, and
 // nobody needs it any more.
@@ -26,4 +26,4 @@ bool is_believed(const proto::Farewell& farewell, const statemachine::Globals& g
 bool founder_may_vote(statemachine::MemberNumber self, const statemachine::Globals& globals,
                       const Acquaintances& others);
 
-}  // namespace gavel::daemon
+}  // namespace gavel::core

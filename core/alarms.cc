@@ -1,6 +1,6 @@
 #include "core/alarms.h"
 
-namespace gavel::daemon {
+namespace gavel::core {
 
 void add_alarm_of_use(std::vector<std::string>& alarms, const std::string& what, std::uint64_t used,
                       std::uint64_t limit) {
@@ -17,4 +17,4 @@ std::string quota_of(std::string_view prefix, std::string_view what) {
     return "the quota " + whose + " in " + std::string(what);
 }
 
-}  // namespace gavel::daemon
+}  // namespace gavel::core

@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-namespace gavel::daemon {
+namespace gavel::core {
 
 // Raised from four fifths of `limit` on, and in other words from nineteen twentieths on.
 void add_alarm_of_use(std::vector<std::string>& alarms, const std::string& what, std::uint64_t used,
@@ -14,4 +14,4 @@ void add_alarm_of_use(std::vector<std::string>& alarms, const std::string& what,
 // "the quota of 'app/' in bytes"; without a prefix, of everything.
 std::string quota_of(std::string_view prefix, std::string_view what);
 
-}  // namespace gavel::daemon
+}  // namespace gavel::core

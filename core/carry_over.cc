@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <map>
 
-namespace gavel::daemon {
+namespace gavel::core {
 namespace {
 
 using paxos::Ballot;
@@ -65,4 +65,4 @@ CarriedOver carry_over(std::span<const Durable> logs, Slot applied,
     return carried;
 }
 
-}  // namespace gavel::daemon
+}  // namespace gavel::core

@@ -9,7 +9,7 @@
 #include "paxos/records.h"
 
 // What the logs that are left when a majority is lost tell of the slots above a state. Pure.
-namespace gavel::daemon {
+namespace gavel::core {
 
 struct CarriedOver {
     std::vector<paxos::Value> values{};  // Of consecutive slots above the state's.
@@ -36,4 +36,4 @@ struct CarriedOver {
 CarriedOver carry_over(std::span<const paxos::Durable> logs, paxos::Slot applied,
                        std::optional<std::uint64_t> gap_max);
 
-}  // namespace gavel::daemon
+}  // namespace gavel::core

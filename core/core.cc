@@ -9,7 +9,7 @@
 #include "proto/codec.h"
 #include "statemachine/idempotency.h"
 
-namespace gavel::daemon {
+namespace gavel::core {
 namespace {
 
 using paxos::MemberId;
@@ -372,4 +372,4 @@ void Core::check_invariants() const {
               "waits are bounded");
 }
 
-}  // namespace gavel::daemon
+}  // namespace gavel::core

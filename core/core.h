@@ -24,7 +24,7 @@
 #include "proto/peer_message.h"
 #include "statemachine/machine.h"
 
-namespace gavel::daemon {
+namespace gavel::core {
 
 struct Outgoing {
     paxos::MemberId to{};
@@ -438,4 +438,4 @@ private:
     std::uint64_t reads_served_ = 0;
 };
 
-}  // namespace gavel::daemon
+}  // namespace gavel::core

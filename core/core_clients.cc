@@ -6,7 +6,7 @@
 #include "core/core.h"
 #include "proto/codec.h"
 
-namespace gavel::daemon {
+namespace gavel::core {
 namespace {
 
 using api::Failure;
@@ -366,4 +366,4 @@ std::optional<paxos::MemberId> Core::successor(Fitness fitness) const {
     return best;
 }
 
-}  // namespace gavel::daemon
+}  // namespace gavel::core

@@ -7,7 +7,7 @@
 #include "statemachine/repeats.h"
 #include "statemachine/rows.h"
 
-namespace gavel::daemon {
+namespace gavel::core {
 
 using statemachine::Revision;
 
@@ -314,4 +314,4 @@ void Core::answer(std::uint64_t ticket, api::SubmitResult result) {
     if (ticket != 0) turn_.answers.emplace_back(Turn::Submitted{ticket, std::move(result)});
 }
 
-}  // namespace gavel::daemon
+}  // namespace gavel::core

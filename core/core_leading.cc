@@ -6,7 +6,7 @@
 #include "core/core.h"
 #include "proto/codec.h"
 
-namespace gavel::daemon {
+namespace gavel::core {
 
 using paxos::Role;
 
@@ -221,4 +221,4 @@ void Core::answer_leases(const LeasesAsked& asked, bool confirmed) {
     }
 }
 
-}  // namespace gavel::daemon
+}  // namespace gavel::core

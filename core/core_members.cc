@@ -5,7 +5,7 @@
 #include "core/core.h"
 #include "core/roster.h"
 
-namespace gavel::daemon {
+namespace gavel::core {
 namespace {
 
 using paxos::MemberId;
@@ -92,4 +92,4 @@ bool Core::is_dismissed(statemachine::MemberNumber member) const {
     return have_it.is_quorum(membership.epoch_of(membership.executed().next()));
 }
 
-}  // namespace gavel::daemon
+}  // namespace gavel::core

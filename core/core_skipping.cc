@@ -3,7 +3,7 @@
 #include "core/core.h"
 #include "proto/codec.h"
 
-namespace gavel::daemon {
+namespace gavel::core {
 
 using Fate = Turn::Named::Fate;
 
@@ -36,4 +36,4 @@ std::optional<statemachine::Entry> Core::command_in(const paxos::Chosen& chosen)
     return std::nullopt;
 }
 
-}  // namespace gavel::daemon
+}  // namespace gavel::core

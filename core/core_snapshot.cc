@@ -5,7 +5,7 @@
 
 #include "core/core.h"
 
-namespace gavel::daemon {
+namespace gavel::core {
 namespace {
 
 using paxos::MemberId;
@@ -97,4 +97,4 @@ Slot Core::cut_point(std::uint64_t keep, const std::map<MemberId, Slot>& fetched
     return {std::max(cut, bounded ? behind(wait_for_factor * keep) : 0)};
 }
 
-}  // namespace gavel::daemon
+}  // namespace gavel::core

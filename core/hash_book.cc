@@ -2,7 +2,7 @@
 
 #include "paxos/quorum.h"
 
-namespace gavel::daemon {
+namespace gavel::core {
 
 using paxos::MemberId;
 using paxos::Slot;
@@ -58,4 +58,4 @@ std::optional<Slot> HashBook::odd_one_out(const paxos::Epoch& governing) const {
     return std::nullopt;
 }
 
-}  // namespace gavel::daemon
+}  // namespace gavel::core

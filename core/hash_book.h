@@ -9,7 +9,7 @@
 #include "paxos/membership.h"
 #include "proto/peer_message.h"
 
-namespace gavel::daemon {
+namespace gavel::core {
 
 // Whether this member's state is that of the others: hashes of the state, compared at equal slots.
 // Equal commands give equal states, so one that differs is broken, whatever broke it, and must not
@@ -45,4 +45,4 @@ private:
     std::map<paxos::MemberId, paxos::Slot> differing_;
 };
 
-}  // namespace gavel::daemon
+}  // namespace gavel::core

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace gavel::daemon {
+namespace gavel::core {
 
 using paxos::Tick;
 using statemachine::Revision;
@@ -180,4 +180,4 @@ std::optional<statemachine::DurationMs> LeaseBook::expires_in(SessionId session,
     return static_cast<statemachine::DurationMs>(lease->second.deadline - now);
 }
 
-}  // namespace gavel::daemon
+}  // namespace gavel::core

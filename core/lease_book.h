@@ -12,7 +12,7 @@
 #include "paxos/types.h"
 #include "statemachine/machine.h"
 
-namespace gavel::daemon {
+namespace gavel::core {
 
 // What a leader times for the state: sessions' leases, waits for locks, lock-delays. Volatile: a
 // new leader begins with full times from the state as its LeaderStart left it, so that nothing is
@@ -101,4 +101,4 @@ private:
     std::set<std::pair<paxos::Tick, Timed>> timers_by_time_;
 };
 
-}  // namespace gavel::daemon
+}  // namespace gavel::core

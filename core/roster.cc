@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
-namespace gavel::daemon {
+namespace gavel::core {
 namespace {
 
 using statemachine::Epoch;
@@ -114,4 +114,4 @@ Result<std::map<paxos::MemberId, Address>, ConfigError> parse_contacts(std::stri
     return contacts;
 }
 
-}  // namespace gavel::daemon
+}  // namespace gavel::core

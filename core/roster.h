@@ -12,7 +12,7 @@
 #include "statemachine/state.h"
 
 // Who is a member and where, as far as the replicated state knows. Pure.
-namespace gavel::daemon {
+namespace gavel::core {
 
 // What the protocol has to know of a member set.
 paxos::Epoch to_paxos(const statemachine::Epoch& epoch);
@@ -44,4 +44,4 @@ std::map<paxos::MemberId, Address> addresses_with(
 std::string contacts_text(const std::map<paxos::MemberId, Address>& contacts);
 Result<std::map<paxos::MemberId, Address>, ConfigError> parse_contacts(std::string_view text);
 
-}  // namespace gavel::daemon
+}  // namespace gavel::core

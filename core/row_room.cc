@@ -4,7 +4,7 @@
 
 #include "statemachine/limits.h"
 
-namespace gavel::daemon {
+namespace gavel::core {
 namespace {
 
 using namespace statemachine;  // NOLINT(google-build-using-namespace)
@@ -56,4 +56,4 @@ std::uint64_t room_to_commit(const RowKey& key, const RowValue& value) {
     return leaf + leaf_of_pieces + (content > page / 2 ? pieces * page : content);
 }
 
-}  // namespace gavel::daemon
+}  // namespace gavel::core

@@ -5,7 +5,7 @@
 
 #include "proto/codec.h"
 
-namespace gavel::daemon {
+namespace gavel::core {
 
 using paxos::MemberId;
 using paxos::Slot;
@@ -158,4 +158,4 @@ void SnapshotSink::end() {
 
 std::unique_ptr<Machine> SnapshotSink::take() { return std::move(complete_); }
 
-}  // namespace gavel::daemon
+}  // namespace gavel::core

@@ -11,7 +11,7 @@
 #include "proto/row_order.h"
 #include "statemachine/machine.h"
 
-namespace gavel::daemon {
+namespace gavel::core {
 
 // Fetches the state of another member, piece by piece, into a machine of its own, and hands that
 // out when it is whole, and its hash is that which its owner has. It asks for the next piece when
@@ -88,4 +88,4 @@ private:
     Reached reached_;
 };
 
-}  // namespace gavel::daemon
+}  // namespace gavel::core

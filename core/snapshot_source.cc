@@ -6,7 +6,7 @@
 #include "proto/codec.h"
 #include "statemachine/row_hash.h"
 
-namespace gavel::daemon {
+namespace gavel::core {
 
 using paxos::MemberId;
 using paxos::Tick;
@@ -110,4 +110,4 @@ void SnapshotSource::send(MemberId to, proto::SnapshotChunk chunk) {
     fetch->second.whole = true;
 }
 
-}  // namespace gavel::daemon
+}  // namespace gavel::core

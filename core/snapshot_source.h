@@ -10,7 +10,7 @@
 #include "paxos/types.h"
 #include "proto/peer_message.h"
 
-namespace gavel::daemon {
+namespace gavel::core {
 
 // A member's state as of one slot, for as long as the object lives.
 class SnapshotReader {
@@ -97,4 +97,4 @@ private:
     std::uint64_t bytes_sent_ = 0;
 };
 
-}  // namespace gavel::daemon
+}  // namespace gavel::core

@@ -126,7 +126,7 @@ Result<persistence::Identity, ConfigError> identity_from(const std::string& body
             const auto address = parse_address(member.at("peer_address").get<std::string>());
             if (address && id.number != identity.member) contacts[id] = *address;
         }
-        identity.contacts = contacts_text(contacts);
+        identity.contacts = core::contacts_text(contacts);
     } catch (const json::exception&) {
         return no_answer_of_ours();
     } catch (const std::out_of_range&) {

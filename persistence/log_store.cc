@@ -401,7 +401,7 @@ Result<paxos::Durable, StorageError> LogStore::recover(Slot applied, Slot replac
                                 ": the state was lost or set back; remove this member and let it "
                                 "join anew, empty"};
         }
-        paxos::Durable recovered = persistence::recover(std::move(*log), applied);
+        paxos::Durable recovered = paxos::recover(std::move(*log), applied);
         impl_->chosen_prefix = recovered.chosen_prefix.number;
         impl_->cut = recovered.cut.number;
         return recovered;

@@ -179,7 +179,7 @@ private:
 
 }  // namespace
 
-BackupWriter::BackupWriter(std::unique_ptr<SnapshotReader> snapshot, BackupHeader header)
+BackupWriter::BackupWriter(std::unique_ptr<core::SnapshotReader> snapshot, BackupHeader header)
     : snapshot_(std::move(snapshot)), header_(std::move(header)) {}
 
 void BackupWriter::close() {

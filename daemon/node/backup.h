@@ -33,7 +33,7 @@ struct BackupHeader {
 // time; closed by another one, it gives no more of them.
 class BackupWriter {
 public:
-    BackupWriter(std::unique_ptr<SnapshotReader> snapshot, BackupHeader header);
+    BackupWriter(std::unique_ptr<core::SnapshotReader> snapshot, BackupHeader header);
 
     std::uint64_t applied() const { return header_.applied; }
     struct Piece {
@@ -47,7 +47,7 @@ public:
 
 private:
     std::mutex mutex_;  // Guards what follows.
-    std::unique_ptr<SnapshotReader> snapshot_;
+    std::unique_ptr<core::SnapshotReader> snapshot_;
     BackupHeader header_;
     FrameWriter frames_{};
     bool begun_ = false;

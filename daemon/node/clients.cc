@@ -11,10 +11,10 @@ using Waiting = Clients::Waiting;
 
 // What an answer of the core is to him who waits for one of that kind.
 
-void tell(Waiting& waiting, Turn::Submitted& answer, const Machine&) {
+void tell(Waiting& waiting, core::Turn::Submitted& answer, const Machine&) {
     std::get<std::function<void(api::SubmitResult)>>(waiting)(std::move(answer.result));
 }
-void tell(Waiting& waiting, Turn::ReadReady& answer, const Machine& machine) {
+void tell(Waiting& waiting, core::Turn::ReadReady& answer, const Machine& machine) {
     auto* large = std::get_if<Clients::LargeRead>(&waiting);
     if (large != nullptr && !answer.failure && std::chrono::steady_clock::now() > large->deadline) {
         answer.failure = Failure{Failure::Kind::timed_out};
@@ -22,13 +22,13 @@ void tell(Waiting& waiting, Turn::ReadReady& answer, const Machine& machine) {
     auto& query = large != nullptr ? large->query : std::get<api::Query>(waiting);
     query(answer.failure ? nullptr : &machine, answer.failure);
 }
-void tell(Waiting& waiting, Turn::KeptAlive& answer, const Machine&) {
+void tell(Waiting& waiting, core::Turn::KeptAlive& answer, const Machine&) {
     std::get<std::function<void(api::KeepAliveResult)>>(waiting)(std::move(answer.result));
 }
-void tell(Waiting& waiting, Turn::Leases& answer, const Machine&) {
+void tell(Waiting& waiting, core::Turn::Leases& answer, const Machine&) {
     std::get<std::function<void(api::Leases)>>(waiting)(std::move(answer.leases));
 }
-void tell(Waiting& waiting, Turn::HandedOver& answer, const Machine&) {
+void tell(Waiting& waiting, core::Turn::HandedOver& answer, const Machine&) {
     std::get<std::function<void(api::HandOverResult)>>(waiting)(std::move(answer.result));
 }
 
@@ -74,7 +74,7 @@ std::uint64_t Clients::await(Waiting waiting) {
     return last_ticket_;
 }
 
-void Clients::deliver(Turn::Answer answer, const Machine& machine) {
+void Clients::deliver(core::Turn::Answer answer, const Machine& machine) {
     const auto found =
         waiting_.find(std::visit([](const auto& each) { return each.ticket; }, answer));
     if (found == waiting_.end()) return;
@@ -83,10 +83,10 @@ void Clients::deliver(Turn::Answer answer, const Machine& machine) {
     std::visit([&](auto& each) { tell(waiting, each, machine); }, answer);
 }
 
-bool Clients::deliver(std::vector<Turn::Answer> answers, const Machine& machine,
+bool Clients::deliver(std::vector<core::Turn::Answer> answers, const Machine& machine,
                       std::chrono::milliseconds reads_time) {
     for (auto& answer : answers) {
-        const auto* read = std::get_if<Turn::ReadReady>(&answer);
+        const auto* read = std::get_if<core::Turn::ReadReady>(&answer);
         if (read == nullptr) {
             deliver(std::move(answer), machine);
         } else {
@@ -99,7 +99,7 @@ bool Clients::deliver(std::vector<Turn::Answer> answers, const Machine& machine,
     return reads_.empty() && large_reads_.empty();
 }
 
-bool Clients::is_large(const Turn::ReadReady& read) const {
+bool Clients::is_large(const core::Turn::ReadReady& read) const {
     const auto found = waiting_.find(read.ticket);
     return found != waiting_.end() && std::holds_alternative<LargeRead>(found->second);
 }

@@ -49,12 +49,12 @@ public:
     // The ticket under which the core is to answer.
     std::uint64_t await(Waiting waiting);
     // To whom it belongs, if he still waits; what was read is as `machine` is now.
-    void deliver(Turn::Answer answer, const statemachine::Machine& machine);
+    void deliver(core::Turn::Answer answer, const statemachine::Machine& machine);
     // All of a turn. Some reads take long, and meanwhile nobody hears of this member: one is
     // served, and more for as long as that takes no more than `reads_time`. So it is with large
     // ones, which come behind the others: each of those would wait for all of these. False: some
     // wait for the next call.
-    bool deliver(std::vector<Turn::Answer> answers, const statemachine::Machine& machine,
+    bool deliver(std::vector<core::Turn::Answer> answers, const statemachine::Machine& machine,
                  std::chrono::milliseconds reads_time);
     // No answer comes any more: everyone is told why, and of a command that what becomes of it is
     // not known.
@@ -67,10 +67,10 @@ public:
     void cut_watchers() { tell_sinks(nullptr); }
 
 private:
-    using Reads = std::deque<Turn::ReadReady>;  // To be served, the first one first.
+    using Reads = std::deque<core::Turn::ReadReady>;  // To be served, the first one first.
 
     void call_all();
-    bool is_large(const Turn::ReadReady& read) const;
+    bool is_large(const core::Turn::ReadReady& read) const;
     void serve(Reads& reads, const statemachine::Machine& machine,
                std::chrono::steady_clock::time_point end);
     void tell_sinks(const Changes& changes);

@@ -28,7 +28,7 @@ std::size_t bytes_of(const paxos::Record& record) {
 }
 
 // Reads from a transaction of its own.
-class StateSnapshot final : public SnapshotReader {
+class StateSnapshot final : public core::SnapshotReader {
 public:
     explicit StateSnapshot(std::unique_ptr<persistence::StateReader> reader)
         : reader_(std::move(reader)) {}
@@ -43,7 +43,7 @@ public:
         }
         proto::SnapshotChunk chunk{
             .applied = applied(), .after = after, .rows = std::move(piece->rows), .globals = {}};
-        if (piece->last) complete(chunk, reader_->globals());
+        if (piece->last) core::complete(chunk, reader_->globals());
         return chunk;
     }
 
@@ -63,13 +63,13 @@ Disk::Disk(persistence::LogStore log, persistence::StateStore state,
       state_bytes_(state_.bytes_used()),
       durable_applied_(durable_applied) {}
 
-void Disk::append(std::vector<paxos::Record> records, std::vector<Outgoing> once_durable) {
+void Disk::append(std::vector<paxos::Record> records, std::vector<core::Outgoing> once_durable) {
     if (records.empty() && once_durable.empty()) return;
     if (records.empty() && !log_busy_ && collecting_.empty()) {
         released(std::move(once_durable));
         return;
     }
-    std::size_t bytes = once_durable.size() * sizeof(Outgoing);
+    std::size_t bytes = once_durable.size() * sizeof(core::Outgoing);
     for (const auto& record : records) bytes += bytes_of(record);
     collecting_.bytes += bytes;
     waiting_bytes_ += bytes;
@@ -142,7 +142,7 @@ void Disk::start_keeping() {
     });
 }
 
-void Disk::commit_state(StateBatch batch) {
+void Disk::commit_state(core::StateBatch batch) {
     state_bytes_coming_ = batch.bytes;
     held_state_ = std::move(batch);
     // What was executed may rest on records that still collect, or are being synced.
@@ -153,7 +153,7 @@ void Disk::commit_state(StateBatch batch) {
 void Disk::start_state() {
     if (!held_state_ || state_busy_ || durable_ < held_until_) return;
     state_busy_ = true;
-    auto batch = std::make_shared<StateBatch>(std::move(*held_state_));
+    auto batch = std::make_shared<core::StateBatch>(std::move(*held_state_));
     held_state_.reset();
     state_writer_.start([this, batch] {
         std::sort(batch->rows.begin(), batch->rows.end(), by_key);
@@ -186,7 +186,7 @@ paxos::LearnAnswer Disk::read(const paxos::LogRead& wanted) {
     return answer;
 }
 
-std::unique_ptr<SnapshotReader> Disk::snapshot() const {
+std::unique_ptr<core::SnapshotReader> Disk::snapshot() const {
     auto reader = state_.snapshot();
     if (!reader) log::error("the state cannot be handed on", {{"reason", reader.error().what}});
     if (!reader || *reader == nullptr) return nullptr;

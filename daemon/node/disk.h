@@ -32,8 +32,8 @@ public:
 
     // The log: `released` gets each message, in order, once all records handed over before it and
     // with it are durable. Without records, and with nothing under way, that is at once.
-    void append(std::vector<paxos::Record> records, std::vector<Outgoing> once_durable);
-    std::function<void(std::vector<Outgoing>)> released{};
+    void append(std::vector<paxos::Record> records, std::vector<core::Outgoing> once_durable);
+    std::function<void(std::vector<core::Outgoing>)> released{};
     // More waits to become durable than should: the disk stalls or is too slow. What comes is still
     // taken, as it must be; the caller sees to it that less comes.
     bool is_overloaded() const { return waiting_bytes_ > waiting_bytes_max; }
@@ -47,7 +47,7 @@ public:
 
     // The state: only when state_is_idle().
     bool state_is_idle() const { return !state_busy_ && !held_state_; }
-    void commit_state(StateBatch batch);
+    void commit_state(core::StateBatch batch);
     statemachine::Revision durable_applied() const { return durable_applied_; }
 
     // Entries up to `through` are no longer needed; removed some at a time. When the log is crowded
@@ -63,7 +63,7 @@ public:
     paxos::LearnAnswer read(const paxos::LogRead& wanted);
 
     // The state as it is on the disk now, for another member. Null: it cannot be had.
-    std::unique_ptr<SnapshotReader> snapshot() const;
+    std::unique_ptr<core::SnapshotReader> snapshot() const;
     // Runs `job` on a thread of its own, then `done` on the core's: one job after the other.
     // Whoever waits for the end of its last one before it has the next keeps the queue short.
     void run_aside(std::function<void()> job, std::function<void()> done);
@@ -87,7 +87,7 @@ public:
 private:
     struct Batch {
         std::vector<paxos::Record> records{};
-        std::vector<Outgoing> once_durable{};
+        std::vector<core::Outgoing> once_durable{};
         std::size_t bytes = 0;
         bool empty() const { return records.empty() && once_durable.empty(); }
     };
@@ -112,7 +112,7 @@ private:
     std::uint64_t handed_ = 0;   // Batches given to the log's writer.
     std::uint64_t durable_ = 0;  // ... and known durable.
     std::uint64_t commits_ = 0;
-    std::optional<StateBatch> held_state_;
+    std::optional<core::StateBatch> held_state_;
     std::uint64_t state_bytes_;
     std::uint64_t state_bytes_coming_ = 0;
     std::uint64_t held_until_ = 0;  // The batch that must be durable first.

@@ -30,17 +30,17 @@ const char* to_string(paxos::Role role) {
     return "follower";
 }
 
-const char* to_string(Turn::Named::Fate fate) {
+const char* to_string(core::Turn::Named::Fate fate) {
     switch (fate) {
-        case Turn::Named::Fate::awaited:
+        case core::Turn::Named::Fate::awaited:
             return "not executed yet";
-        case Turn::Named::Fate::skipped:
+        case core::Turn::Named::Fate::skipped:
             return "skipped: its command cannot be decoded";
-        case Turn::Named::Fate::executed:
+        case core::Turn::Named::Fate::executed:
             return "not skipped: its command can be decoded, and is executed";
-        case Turn::Named::Fate::empty:
+        case core::Turn::Named::Fate::empty:
             return "nothing to skip: it holds no command";
-        case Turn::Named::Fate::behind:
+        case core::Turn::Named::Fate::behind:
             break;
     }
     return "nothing to skip: the state on the disk is beyond it";
@@ -115,7 +115,7 @@ void Node::Impl::turn() {
     if (!core_) return;
     core_->hold_back(lacks_room());
     core_->spare_room(state_bytes_to_be() >= state_bytes_allowed());
-    Turn turn = core_->end_turn();
+    core::Turn turn = core_->end_turn();
     if (turn.diverged) end_diverged(*turn.diverged);
     if (!turn.undecodable.empty()) end_undecodable(turn.undecodable);
     if (turn.retired) retire("a majority of the members has what it had");
@@ -184,7 +184,7 @@ void Node::Impl::note_history() {
     history_id_.store(static_cast<api::HistoryId>(hash >> 32U) | 1U, std::memory_order_relaxed);
 }
 
-void Node::Impl::release(std::vector<Outgoing> messages) {
+void Node::Impl::release(std::vector<core::Outgoing> messages) {
     if (!core_) return;  // They were of a core that has ended.
     for (auto& outgoing : messages) {
         if (outgoing.to.number == identity_.member) {
@@ -277,8 +277,8 @@ api::Status Node::Impl::status() const {
     status.log_oldest = disk_.log().oldest().number;
     status.state_bytes = disk_.state().bytes_used();
     status.state_bytes_max = disk_.state().map_bytes();
-    add_alarm_of_use(status.alarms, "the room of the state on this member's disk",
-                     status.state_bytes, state_bytes_allowed());
+    core::add_alarm_of_use(status.alarms, "the room of the state on this member's disk",
+                           status.state_bytes, state_bytes_allowed());
     status.messages_dropped = peers_->dropped() + messages_refused_;
     status.commits = disk_.commits();
     status.snapshots_sent = source_.snapshots_sent();

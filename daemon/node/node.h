@@ -38,7 +38,7 @@ public:
         std::uint64_t state_commit_ms = 2'000;
         // A transaction of LMDB holds the pages it changes in memory, and keeps them for the next.
         std::size_t state_commit_rows = 32 * 1024;
-        Core::Limits limits{};
+        core::Core::Limits limits{};
         statemachine::Limits state_limits{};
         std::set<paxos::Slot> skipped_slots{};  // As Core::Config::skipped.
         // Called once, on the core thread: this member was removed from the cluster and has to end.

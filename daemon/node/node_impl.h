@@ -82,7 +82,7 @@ private:
     void tell_time_after_a_pause();
     void schedule_turn();
     void turn();
-    void release(std::vector<Outgoing> messages);
+    void release(std::vector<core::Outgoing> messages);
     void hand_state_over(bool now);
     bool lacks_room() const;
     std::uint64_t state_bytes_to_be() const;
@@ -136,13 +136,13 @@ private:
     boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_{
         io_.get_executor()};
     std::unique_ptr<Peers> peers_;
-    std::optional<Core> core_;
+    std::optional<core::Core> core_;
     Clients clients_;
     Disk disk_;
-    SnapshotSource source_;
+    core::SnapshotSource source_;
     std::vector<WaitingBackup> waiting_backups_{};
     std::vector<std::weak_ptr<BackupWriter>> open_backups_{};
-    Acquaintances others_;
+    core::Acquaintances others_;
     boost::asio::steady_timer timer_;
 
     std::set<paxos::Slot> undecodable_{};  // In the log, when the core began.

@@ -69,7 +69,7 @@ Node::Impl::Impl(Options options, persistence::LogStore log, persistence::StateS
                   disk_.log().remember(member, acquaintance);
               }),
       timer_(io_) {
-    disk_.released = [this](std::vector<Outgoing> messages) { release(std::move(messages)); };
+    disk_.released = [this](std::vector<core::Outgoing> messages) { release(std::move(messages)); };
     applied_ = machine_->applied();
     note_history();
     make_peers();
@@ -88,15 +88,15 @@ void Node::Impl::start(std::uint16_t port) {
 }
 
 void Node::Impl::make_core() {
-    Core::Config config{.self = {identity_.member},
-                        .boot = boot_,
-                        .incarnation = identity_.incarnation,
-                        .seed = random_number(),
-                        .protocol = options_.protocol,
-                        .client_address = options_.client_address,
-                        .version = options_.version,
-                        .limits = options_.limits,
-                        .skipped = options_.skipped_slots};
+    core::Core::Config config{.self = {identity_.member},
+                              .boot = boot_,
+                              .incarnation = identity_.incarnation,
+                              .seed = random_number(),
+                              .protocol = options_.protocol,
+                              .client_address = options_.client_address,
+                              .version = options_.version,
+                              .limits = options_.limits,
+                              .skipped = options_.skipped_slots};
     note_schemas(*machine_);
     undecodable_ = undecodable_in(durable_);
     core_.emplace(std::move(config), std::move(*machine_), durable_, monotonic_now(), wall_now());

@@ -59,16 +59,17 @@ void Node::Impl::make_peers() {
 
 // Where the others are. One that joined has to find them before the state can tell.
 std::map<paxos::MemberId, Address> Node::Impl::addresses() const {
-    const auto contacts = parse_contacts(identity_.contacts);
+    const auto contacts = core::parse_contacts(identity_.contacts);
     const bool told = identity_.member < globals().next_member;
-    auto found = told || !contacts ? addresses_of(globals()) : addresses_with(*contacts, globals());
+    auto found = told || !contacts ? core::addresses_of(globals())
+                                   : core::addresses_with(*contacts, globals());
     found.erase({identity_.member});
     return found;
 }
 
 std::optional<proto::Refusal> Node::Impl::admit(const proto::Hello& hello) {
     const bool dismissed = core_ && core_->is_dismissed(hello.member);
-    auto refusal = daemon::admit(hello, globals(), dismissed, others_);
+    auto refusal = core::admit(hello, globals(), dismissed, others_);
     if (!refusal && core_ && hello.member < globals().next_member) {
         core_->met({hello.member}, hello.incarnation);
     }
@@ -98,7 +99,7 @@ void Node::Impl::on_down(paxos::MemberId member, bool refused) {
 }
 
 void Node::Impl::on_farewell(const proto::Farewell& farewell) {
-    if (!is_believed(farewell, globals(), others_)) {
+    if (!core::is_believed(farewell, globals(), others_)) {
         log::warning("told by a stranger that this member must not go on",
                      {{"member", farewell.hello.member}, {"reason", farewell.reason}});
     } else if (farewell.why == proto::Farewell::Why::set_back) {
@@ -121,7 +122,8 @@ void Node::Impl::receive(paxos::MemberId from, proto::PeerMessage message) {
 // The number of one that joined was never used before, so nobody can have forgotten anything
 // under it.
 bool Node::Impl::may_vote() const {
-    return !identity_.contacts.empty() || founder_may_vote(identity_.member, globals(), others_);
+    return !identity_.contacts.empty() ||
+           core::founder_may_vote(identity_.member, globals(), others_);
 }
 
 // Who is dialled follows the state.

@@ -231,7 +231,7 @@ json json_of(const Witness& witness) {
 }
 
 json json_of(const Recovery& recovery, const Report& report) {
-    const CarriedOver& carried = recovery.carried;
+    const core::CarriedOver& carried = recovery.carried;
     const Balance balance = balance_of(recovery);
     json lost = json::array();
     for (const Member& member : recovery.lost) lost.push_back(member.id);
@@ -283,7 +283,7 @@ std::string sessions_left_behind(const statemachine::Machine& state) {
 }
 
 Balance balance_of(const Recovery& recovery) {
-    const CarriedOver& carried = recovery.carried;
+    const core::CarriedOver& carried = recovery.carried;
     const auto& state = recovery.state;
     Balance balance;
     auto& [kept, lost] = balance;

@@ -111,7 +111,7 @@ std::optional<ConfigError> skip(Recovery& recovery, const Slots& named) {
 }
 
 void execute(Recovery& recovery) {
-    const CarriedOver& carried = recovery.carried;
+    const core::CarriedOver& carried = recovery.carried;
     Machine& machine = recovery.state;
     for (const paxos::Value& value : carried.values) {
         const Revision slot = machine.applied() + 1;
@@ -183,7 +183,7 @@ std::optional<Slot> stuck_at(std::span<const Witness> witnesses, const Recovery&
     for (const Slot slot : recovery.carried.damaged) {
         for (const auto& epoch : recovery.epochs) {
             const bool governs = epoch.first_slot <= slot.number;
-            if (governs && !get_past(witnesses, slot, to_paxos(epoch))) return slot;
+            if (governs && !get_past(witnesses, slot, core::to_paxos(epoch))) return slot;
         }
     }
     return std::nullopt;
@@ -201,7 +201,7 @@ void judge_majorities(std::span<const Witness> witnesses, Recovery& recovery) {
         recovery.carried.left.empty() && recovery.carried.damaged.empty() &&
         recovery.carried.filled == 0 && recovery.carried.last >= recovery.carried.known_chosen;
     for (const auto& epoch : recovery.epochs) {
-        const paxos::Epoch voters = to_paxos(epoch);
+        const paxos::Epoch voters = core::to_paxos(epoch);
         paxos::Votes silent;
         for (const auto voter : voters.voters) {
             if (!telling.has(voter)) silent.add(voter);
@@ -285,9 +285,9 @@ Result<Recovery, ConfigError> recover_from(std::span<const Witness> witnesses, b
     // A gap that a lost message left is shorter than what may be open at once.
     const auto gap_max = fill_gaps ? std::optional(chosen.identity.alpha - 1) : std::nullopt;
     Recovery recovery{.best = *best,
-                      .carried = carry_over(logs, chosen.applied(), gap_max),
+                      .carried = core::carry_over(logs, chosen.applied(), gap_max),
                       .state = std::move(loaded->machine)};
-    const CarriedOver& carried = recovery.carried;
+    const core::CarriedOver& carried = recovery.carried;
     if (carried.contradiction) {
         return ConfigError{"the directories say that different values were chosen in slot " +
                            shown(*carried.contradiction) +

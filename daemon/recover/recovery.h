@@ -56,7 +56,7 @@ std::optional<statemachine::Revision> first_revision_beyond(paxos::Slot highest)
 // All that the witnesses know together.
 struct Recovery {
     std::size_t best{};                        // Whose state it begins with.
-    CarriedOver carried{};                     // Executed on top of that.
+    core::CarriedOver carried{};               // Executed on top of that.
     statemachine::Machine state;               // Which led to this.
     Slots skipped{};                           // Named, and their commands cannot be decoded.
     Slots not_skipped{};                       // Named, and executed all the same.

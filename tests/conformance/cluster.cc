@@ -149,7 +149,7 @@ void Cluster::sync(MemberId id, std::size_t batches) {
         const Batch batch = std::move(member.unsynced.front());
         member.unsynced.pop_front();
         for (const auto& record : batch.records) {
-            persistence::replay(record, member.disk);
+            paxos::replay(record, member.disk);
             observer_.durable(id, record);
         }
         for (const auto& envelope : batch.once_durable) {
@@ -198,9 +198,8 @@ void Cluster::restart(MemberId id) {
                                  .protocol = {.learner_mode = options_.learner_mode},
                                  .elections = options_.elections,
                                  .limits = options_.limits};
-    const Replica::Restored restored{persistence::recover(member.disk, member.checkpoint),
-                                     options_.alpha, member.checkpoint,
-                                     epochs_at(member.checkpoint)};
+    const Replica::Restored restored{paxos::recover(member.disk, member.checkpoint), options_.alpha,
+                                     member.checkpoint, epochs_at(member.checkpoint)};
     member.replica = std::make_unique<Replica>(config, restored, now_);
     observer_.started(id, member.boot, member.disk, member.replica->promised());
     turn(id, Start{});

@@ -22,9 +22,9 @@ Stage::Stage(const Cast& cast) {
     for (const Id id : cast.learners) add(id, statemachine::Role::learner);
     std::ranges::sort(members, {}, &statemachine::Member::id);
     for (const auto& member : members) {
-        const daemon::Core::Config config{
+        const core::Core::Config config{
             .self = {member.id}, .boot = 1, .seed = member.id, .elections = cast.elections};
-        members_[member.id].core = std::make_unique<daemon::Core>(
+        members_[member.id].core = std::make_unique<core::Core>(
             config, statemachine::Machine(cast.limits, cast.alpha, members), paxos::Durable{}, now_,
             wall_);
     }
@@ -108,7 +108,7 @@ bool Stage::take_turns() {
     const std::size_t before = letters_.size();
     for (auto& [id, member] : members_) {
         if (member.stopped) continue;
-        daemon::Turn turn = member.core->end_turn();
+        core::Turn turn = member.core->end_turn();
         EXPECT_FALSE(turn.diverged) << "member " << id;
         member.core->check_invariants();
         for (auto& outgoing : turn.at_once) post(id, std::move(outgoing), now_);
@@ -132,7 +132,7 @@ void Stage::Disk::write(paxos::Tick now) {
     if (now >= commit_ends) commit_ends = next_ends;
 }
 
-void Stage::post(Id from, daemon::Outgoing outgoing, paxos::Tick at) {
+void Stage::post(Id from, core::Outgoing outgoing, paxos::Tick at) {
     const auto delay = delays_.find({from, outgoing.to.number});
     letters_.push_back(
         {from, std::move(outgoing), at + (delay == delays_.end() ? 0 : delay->second)});
@@ -163,10 +163,10 @@ bool Stage::is_lost(const Letter& letter) const {
     return message != nullptr && loses_ && loses_(letter.from, to, *message);
 }
 
-void Stage::take(const daemon::Turn::Answer& answer) {
-    if (const auto* done = std::get_if<daemon::Turn::Submitted>(&answer)) {
+void Stage::take(const core::Turn::Answer& answer) {
+    if (const auto* done = std::get_if<core::Turn::Submitted>(&answer)) {
         submitted_.emplace(done->ticket, done->result);
-    } else if (const auto* alive = std::get_if<daemon::Turn::KeptAlive>(&answer)) {
+    } else if (const auto* alive = std::get_if<core::Turn::KeptAlive>(&answer)) {
         kept_.emplace(alive->ticket, alive->result);
     }
 }

@@ -34,7 +34,7 @@ public:
     };
     explicit Stage(const Cast& cast);
 
-    daemon::Core& core(Id id) { return *members_.at(id).core; }
+    core::Core& core(Id id) { return *members_.at(id).core; }
     paxos::Tick now() const { return now_; }
 
     // ---- What happens ---------------------------------------------------------------------------
@@ -97,24 +97,24 @@ private:
         void write(paxos::Tick now);
     };
     struct Member {
-        std::unique_ptr<daemon::Core> core{};
+        std::unique_ptr<core::Core> core{};
         Disk disk{};
         bool stopped{};
         bool frozen{};
-        bool has_unsynced{};                   // Records lie behind the frozen disk.
-        std::vector<daemon::Outgoing> held{};  // What waits for these.
+        bool has_unsynced{};                 // Records lie behind the frozen disk.
+        std::vector<core::Outgoing> held{};  // What waits for these.
     };
     struct Letter {
         Id from{};
-        daemon::Outgoing outgoing{};
+        core::Outgoing outgoing{};
         paxos::Tick at{};  // Not before that.
     };
 
     void settle();
-    void post(Id from, daemon::Outgoing outgoing, paxos::Tick at);
+    void post(Id from, core::Outgoing outgoing, paxos::Tick at);
     bool take_turns();
     bool deliver();
-    void take(const daemon::Turn::Answer& answer);
+    void take(const core::Turn::Answer& answer);
     bool is_lost(const Letter& letter) const;
 
     std::map<Id, Member> members_;

@@ -69,7 +69,7 @@ void Client::get(const std::string& key) {
                                                                   Register::get().of(key));
     read(
         stale,
-        [this, key, stale, call](const daemon::Core& core) -> Copied {
+        [this, key, stale, call](const core::Core& core) -> Copied {
             const auto found = core.machine().key(key);
             const std::uint64_t applied = core.machine().applied();
             return [this, key, stale, call, found, applied] {
@@ -205,7 +205,7 @@ void Client::look_back() {
     const bool stale = past_prng_.chance(world_.settings().stale_clients_percent);
     read(
         stale,
-        [this, back, lists, prefix, key, limit](const daemon::Core& core) -> Copied {
+        [this, back, lists, prefix, key, limit](const core::Core& core) -> Copied {
             const auto& machine = core.machine();
             const auto revision = machine.applied() - std::min(machine.applied(), back);
             const auto& archive = world_.observer().archive();
@@ -267,13 +267,13 @@ void Client::keep_alive(SessionId id) {
             if (session_ && session_->id == id) keep_alive(id);
         };
         send(
-            [id, ttl](daemon::Core& core, std::uint64_t ticket) {
+            [id, ttl](core::Core& core, std::uint64_t ticket) {
                 core.keep_alive(ticket, id, ttl / 2 / millisecond);
             },
-            [this, id, ttl, sent, call, forget](const daemon::Core&,
-                                                const daemon::Turn::Answer& answer) -> Copied {
+            [this, id, ttl, sent, call, forget](const core::Core&,
+                                                const core::Turn::Answer& answer) -> Copied {
                 const auto* kept =
-                    std::get_if<api::KeptAlive>(&std::get<daemon::Turn::KeptAlive>(answer).result);
+                    std::get_if<api::KeptAlive>(&std::get<core::Turn::KeptAlive>(answer).result);
                 if (kept == nullptr) return forget;
                 return [this, id, ttl, sent, call, found = kept->found] {
                     auto& sessions = world_.histories().sessions;
@@ -377,14 +377,13 @@ void Client::submit(Operation operation) {
 
 void Client::attempt(const std::shared_ptr<Operation>& operation) {
     const api::Submission submission{operation->command, operation->key, timeout()};
-    send(
-        [submission](daemon::Core& core, std::uint64_t ticket) { core.submit(ticket, submission); },
-        [this, operation](const daemon::Core&, const daemon::Turn::Answer& answer) -> Copied {
-            const auto& result = std::get<daemon::Turn::Submitted>(answer).result;
-            return [this, operation, result] { on_result(operation, result); };
-        },
-        [this, operation] { on_result(operation, std::nullopt); },
-        world_.settings().request_timeout + operation->wait_ms * millisecond + second);
+    send([submission](core::Core& core, std::uint64_t ticket) { core.submit(ticket, submission); },
+         [this, operation](const core::Core&, const core::Turn::Answer& answer) -> Copied {
+             const auto& result = std::get<core::Turn::Submitted>(answer).result;
+             return [this, operation, result] { on_result(operation, result); };
+         },
+         [this, operation] { on_result(operation, std::nullopt); },
+         world_.settings().request_timeout + operation->wait_ms * millisecond + second);
 }
 
 void Client::on_result(const std::shared_ptr<Operation>& operation,
@@ -490,25 +489,23 @@ void Client::check_repeat(const Operation& operation, const api::Executed& first
 // The same request again, long after its answer: it does nothing.
 void Client::ask_again(const Operation& operation, const api::Executed& first) {
     const api::Submission submission{operation.command, operation.key, timeout()};
-    send(
-        [submission](daemon::Core& core, std::uint64_t ticket) { core.submit(ticket, submission); },
-        [this, first, operation](const daemon::Core&,
-                                 const daemon::Turn::Answer& answer) -> Copied {
-            const auto& result = std::get<daemon::Turn::Submitted>(answer).result;
-            const auto* executed = std::get_if<api::Executed>(&result);
-            if (executed == nullptr ||
-                std::holds_alternative<statemachine::RequestTooOld>(executed->outcome)) {
-                return [] {};
-            }
-            world_.counters().count("request repeated after its answer");
-            check_repeat(operation, first, *executed);
-            return [] {};
-        },
-        [] {}, world_.settings().request_timeout + operation.wait_ms * millisecond + second);
+    send([submission](core::Core& core, std::uint64_t ticket) { core.submit(ticket, submission); },
+         [this, first, operation](const core::Core&, const core::Turn::Answer& answer) -> Copied {
+             const auto& result = std::get<core::Turn::Submitted>(answer).result;
+             const auto* executed = std::get_if<api::Executed>(&result);
+             if (executed == nullptr ||
+                 std::holds_alternative<statemachine::RequestTooOld>(executed->outcome)) {
+                 return [] {};
+             }
+             world_.counters().count("request repeated after its answer");
+             check_repeat(operation, first, *executed);
+             return [] {};
+         },
+         [] {}, world_.settings().request_timeout + operation.wait_ms * millisecond + second);
 }
 
 void Client::send(Member::Ask ask,
-                  std::function<Copied(const daemon::Core&, const daemon::Turn::Answer&)> copy,
+                  std::function<Copied(const core::Core&, const core::Turn::Answer&)> copy,
                   Copied unknown, Time limit) {
     auto settled = std::make_shared<bool>(false);
     const auto settle = [settled](const Copied& then) {
@@ -527,7 +524,7 @@ void Client::send(Member::Ask ask,
         world_.network().delay(),
         [this, &member, settle, answers, unknown, ask = std::move(ask), copy = std::move(copy)] {
             member.call(ask, [this, settle, answers, unknown, copy](
-                                 const daemon::Core* core, const daemon::Turn::Answer* answer) {
+                                 const core::Core* core, const core::Turn::Answer* answer) {
                 const Copied then = core == nullptr ? unknown : copy(*core, *answer);
                 if (!answers) return;
                 world_.schedule().after(world_.network().delay(), [settle, then] { settle(then); });
@@ -535,7 +532,7 @@ void Client::send(Member::Ask ask,
         });
 }
 
-void Client::read(bool stale, std::function<Copied(const daemon::Core&)> copy, unsigned attempts) {
+void Client::read(bool stale, std::function<Copied(const core::Core&)> copy, unsigned attempts) {
     const bool unconfirmed =
         stale || world_.settings().sabotage == Sabotage::reads_are_not_confirmed;
     const api::ReadOptions options{
@@ -550,7 +547,7 @@ void Client::read(bool stale, std::function<Copied(const daemon::Core&)> copy, u
     // What anybody executed before a linearizable read was asked it has to see.
     const auto seen_anywhere = unconfirmed ? 0 : world_.observer().executed_anywhere();
     send(
-        [this, options](daemon::Core& core, std::uint64_t ticket) {
+        [this, options](core::Core& core, std::uint64_t ticket) {
             const auto& replica = core.replica();
             if (!options.stale && replica.role() == paxos::Role::leader &&
                 replica.ballot() < world_.observer().leading()) {
@@ -558,9 +555,9 @@ void Client::read(bool stale, std::function<Copied(const daemon::Core&)> copy, u
             }
             core.read(ticket, options);
         },
-        [this, copy, again, seen_anywhere](const daemon::Core& core,
-                                           const daemon::Turn::Answer& answer) -> Copied {
-            if (std::get<daemon::Turn::ReadReady>(answer).failure) return again;
+        [this, copy, again, seen_anywhere](const core::Core& core,
+                                           const core::Turn::Answer& answer) -> Copied {
+            if (std::get<core::Turn::ReadReady>(answer).failure) return again;
             expect(core.machine().applied() >= seen_anywhere,
                    "a read sees what was executed anywhere before it was asked");
             const Copied copied = copy(core);

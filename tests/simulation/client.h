@@ -141,9 +141,9 @@ private:
                       const api::Executed& again) const;
     void ask_again(const Operation& operation, const api::Executed& first);
     void send(Member::Ask ask,
-              std::function<Copied(const daemon::Core&, const daemon::Turn::Answer&)> copy,
+              std::function<Copied(const core::Core&, const core::Turn::Answer&)> copy,
               Copied unknown, Time limit);
-    void read(bool stale, std::function<Copied(const daemon::Core&)> copy, unsigned attempts);
+    void read(bool stale, std::function<Copied(const core::Core&)> copy, unsigned attempts);
     Time random_think();
     std::chrono::milliseconds timeout() const;
 

@@ -54,7 +54,7 @@ void Client::inspect(const std::string& lock) {
     const auto call = world_.histories().locks.inspect(number_, world_.schedule().now(), lock);
     read(
         false,
-        [this, lock, call](const daemon::Core& core) -> Copied {
+        [this, lock, call](const core::Core& core) -> Copied {
             const auto found = core.machine().lock(lock);
             return [this, call, found] {
                 world_.histories().locks.answer_inspection(call, world_.schedule().now(), found);

@@ -150,7 +150,7 @@ void Client::read_store() {
         world_.histories().stores.call(number_, world_.schedule().now(), std::move(input));
     read(
         false,
-        [this, call](const daemon::Core& core) -> Copied {
+        [this, call](const core::Core& core) -> Copied {
             Store::Output output{.succeeded = true};
             for (const auto& key : store_keys) {
                 const auto found = core.machine().key(key);
@@ -221,7 +221,7 @@ void Client::look_for_ephemeral() {
     const std::string key = *session_->keys.begin();
     read(
         false,
-        [this, id, key](const daemon::Core& core) -> Copied {
+        [this, id, key](const core::Core& core) -> Copied {
             const auto found = core.machine().key(key);
             return [this, id, key, found] {
                 const bool lives = session_ && session_->id == id &&

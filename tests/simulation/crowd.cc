@@ -22,11 +22,10 @@ void Crowd::come(Member& through) {
         const std::uint64_t locks = prng_.chance(10) ? prng_.between(4, 20) : prng_.below(3);
         const bool waits = prng_.chance(30);
         through.call(
-            [open](daemon::Core& core, std::uint64_t ticket) { core.submit(ticket, open); },
-            [this, &through, locks, waits](const daemon::Core*,
-                                           const daemon::Turn::Answer* answer) {
+            [open](core::Core& core, std::uint64_t ticket) { core.submit(ticket, open); },
+            [this, &through, locks, waits](const core::Core*, const core::Turn::Answer* answer) {
                 if (answer == nullptr || !through.is_up()) return;
-                const auto& result = std::get<daemon::Turn::Submitted>(*answer).result;
+                const auto& result = std::get<core::Turn::Submitted>(*answer).result;
                 const auto* executed = std::get_if<api::Executed>(&result);
                 if (executed == nullptr) return;
                 const auto* opened = std::get_if<statemachine::SessionOpened>(&executed->outcome);
@@ -47,8 +46,8 @@ void Crowd::lock(Member& through, const std::string& name, statemachine::Session
         {},
         std::chrono::milliseconds(world_.settings().request_timeout / millisecond)};
     through.call(
-        [acquire](daemon::Core& core, std::uint64_t ticket) { core.submit(ticket, acquire); },
-        [](const daemon::Core*, const daemon::Turn::Answer*) {});
+        [acquire](core::Core& core, std::uint64_t ticket) { core.submit(ticket, acquire); },
+        [](const core::Core*, const core::Turn::Answer*) {});
 }
 
 }  // namespace gavel::simulation

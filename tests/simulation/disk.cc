@@ -14,7 +14,7 @@ namespace {
 constexpr std::size_t learn_bytes = 4 * 1024;
 
 // A copy of what was durable at a moment, read in small pieces.
-class Copy final : public daemon::SnapshotReader {
+class Copy final : public core::SnapshotReader {
 public:
     Copy(std::map<statemachine::RowKey, std::string> rows, std::string globals,
          statemachine::Revision applied, std::uint64_t bytes)
@@ -30,7 +30,7 @@ public:
             held += row->first.key.size() + row->second.size();
             chunk.rows.push_back({row->first, row->second});
         }
-        daemon::complete(chunk, *proto::decode_globals(globals_));
+        core::complete(chunk, *proto::decode_globals(globals_));
         return chunk;
     }
 
@@ -85,14 +85,14 @@ paxos::Durable Disk::recover(paxos::Slot applied) {
     for (auto it = kept_.log.log.upper_bound(applied); it != kept_.log.log.end(); ++it) {
         found.log.emplace(it->first, through_codec(it->second));
     }
-    return persistence::recover(std::move(found), applied);
+    return paxos::recover(std::move(found), applied);
 }
 
 paxos::Durable Disk::survey() const {
     paxos::Durable found = kept_.log;
     const paxos::Slot applied{kept_.applied};
     found.log.erase(found.log.begin(), found.log.upper_bound(applied));
-    return persistence::recover(std::move(found), applied);
+    return paxos::recover(std::move(found), applied);
 }
 
 // ---- The log ------------------------------------------------------------------------------------
@@ -111,7 +111,7 @@ Time Disk::sync_time() {
     return time;
 }
 
-void Disk::append(std::vector<paxos::Record> records, std::vector<daemon::Outgoing> once_durable) {
+void Disk::append(std::vector<paxos::Record> records, std::vector<core::Outgoing> once_durable) {
     if (records.empty() && once_durable.empty()) return;
     if (settings_.sabotage == Sabotage::answers_before_durable) {
         callbacks_.released(std::exchange(once_durable, {}));
@@ -158,7 +158,7 @@ void Disk::start_log() {
 }
 
 void Disk::write(const std::vector<paxos::Record>& records) {
-    for (const auto& record : records) persistence::replay(record, kept_.log);
+    for (const auto& record : records) paxos::replay(record, kept_.log);
     ++kept_.writes;
     callbacks_.durable(records);
 }
@@ -219,7 +219,7 @@ paxos::LearnAnswer Disk::read(const paxos::LogRead& wanted) const {
 
 // ---- The state ----------------------------------------------------------------------------------
 
-void Disk::commit_state(daemon::StateBatch batch) {
+void Disk::commit_state(core::StateBatch batch) {
     held_state_ = std::move(batch);
     held_until_ = handed_ + (collecting_.records.empty() ? 0 : 1);
     start_state();
@@ -233,7 +233,7 @@ void Disk::start_state() {
     begin(Transaction::state, 2 * sync_time(), [this] { on_state_durable(); });
 }
 
-void Disk::write(const daemon::StateBatch& batch) {
+void Disk::write(const core::StateBatch& batch) {
     for (const auto& row : batch.rows) {
         if (std::holds_alternative<std::monostate>(row.value)) {
             kept_.rows.erase(row.key);
@@ -254,7 +254,7 @@ void Disk::on_state_durable() {
 
 // ---- Snapshots ----------------------------------------------------------------------------------
 
-std::unique_ptr<daemon::SnapshotReader> Disk::snapshot() const {
+std::unique_ptr<core::SnapshotReader> Disk::snapshot() const {
     if (!kept_.globals) return nullptr;
     return std::make_unique<Copy>(kept_.rows, *kept_.globals, kept_.applied,
                                   settings_.snapshot_bytes);
@@ -267,7 +267,7 @@ bool Disk::idle() const {
 void Disk::install(const statemachine::Machine& snapshot, std::function<void()> done) {
     collecting_ = {};
     cut_target_ = {};
-    installing_ = daemon::StateBatch{.rows = snapshot.rows(), .globals = snapshot.globals()};
+    installing_ = core::StateBatch{.rows = snapshot.rows(), .globals = snapshot.globals()};
     begin(Transaction::install, 4 * sync_time(), [this, done = std::move(done)] {
         take_over(*std::exchange(installing_, {}));
         cutting_ = kept_.replaced;
@@ -278,7 +278,7 @@ void Disk::install(const statemachine::Machine& snapshot, std::function<void()> 
     });
 }
 
-void Disk::take_over(const daemon::StateBatch& snapshot) {
+void Disk::take_over(const core::StateBatch& snapshot) {
     kept_.rows.clear();
     write(snapshot);
     kept_.replaced = {snapshot.globals.applied};

@@ -47,7 +47,7 @@ public:
     struct Callbacks {
         // Records, durable now, in order; then what waited for them.
         std::function<void(const std::vector<paxos::Record>&)> durable{};
-        std::function<void(std::vector<daemon::Outgoing>)> released{};
+        std::function<void(std::vector<core::Outgoing>)> released{};
         std::function<void(paxos::Slot)> cut{};
         // A transaction begins that will take so long.
         std::function<void(Transaction, Time)> begins{};
@@ -71,15 +71,15 @@ public:
         kept_.others[member] = acquaintance;
     }
 
-    void append(std::vector<paxos::Record> records, std::vector<daemon::Outgoing> once_durable);
+    void append(std::vector<paxos::Record> records, std::vector<core::Outgoing> once_durable);
     bool state_is_idle() const { return !state_busy_ && !held_state_; }
-    void commit_state(daemon::StateBatch batch);
+    void commit_state(core::StateBatch batch);
     statemachine::Revision durable_applied() const { return kept_.applied; }
     void cut(paxos::Slot through);
     paxos::LearnAnswer read(const paxos::LogRead& wanted) const;
 
     // The state as it is now, for another member; null: there is none yet.
-    std::unique_ptr<daemon::SnapshotReader> snapshot() const;
+    std::unique_ptr<core::SnapshotReader> snapshot() const;
     bool idle() const;
     // The state is replaced by this one; the log is cut up to there by a second transaction.
     void install(const statemachine::Machine& snapshot, std::function<void()> done);
@@ -99,7 +99,7 @@ public:
 private:
     struct Batch {
         std::vector<paxos::Record> records{};
-        std::vector<daemon::Outgoing> once_durable{};
+        std::vector<core::Outgoing> once_durable{};
     };
 
     Time sync_time();
@@ -112,8 +112,8 @@ private:
     void on_log_durable();
     void on_state_durable();
     void write(const std::vector<paxos::Record>& records);
-    void write(const daemon::StateBatch& batch);
-    void take_over(const daemon::StateBatch& snapshot);
+    void write(const core::StateBatch& batch);
+    void take_over(const core::StateBatch& snapshot);
     void cut_now(paxos::Slot through);
     // Counts what becomes of the transaction under way when the member crashes.
     bool survives(const char* transaction);
@@ -135,9 +135,9 @@ private:
     std::uint64_t handed_ = 0;
     std::uint64_t done_ = 0;
     bool state_busy_ = false;
-    std::optional<daemon::StateBatch> held_state_;
-    std::optional<daemon::StateBatch> syncing_state_;
-    std::optional<daemon::StateBatch> installing_;
+    std::optional<core::StateBatch> held_state_;
+    std::optional<core::StateBatch> syncing_state_;
+    std::optional<core::StateBatch> installing_;
     std::uint64_t held_until_ = 0;
     paxos::Slot cut_target_{};
     Time stalled_until_ = 0;

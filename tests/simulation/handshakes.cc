@@ -25,15 +25,15 @@ bool is_more(const Acquaintance& known, const Directory& directory) {
 // By what it shows that it has forgotten something.
 const char* evidence(const Acquaintance& known, const proto::Hello& hello) {
     if (known.incarnation != hello.incarnation) return "refused: another directory";
-    const auto regression = daemon::find_regression(known, hello);
+    const auto regression = core::find_regression(known, hello);
     if (!regression) return "refused: by the state";
     switch (*regression) {
-        case daemon::Regression::earlier_start:
+        case core::Regression::earlier_start:
             return "refused: an earlier start";
-        case daemon::Regression::another_start:
+        case core::Regression::another_start:
             return hello.boot == known.boot ? "refused: another start"
                                             : "refused: another start, some starts ago";
-        case daemon::Regression::fewer_writes:
+        case core::Regression::fewer_writes:
             break;
     }
     return "refused: fewer writes";

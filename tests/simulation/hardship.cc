@@ -20,7 +20,7 @@ constexpr Time ask_again_after = 50 * millisecond;
 constexpr Time check_every = 50 * millisecond;
 constexpr Time for_good = 1'000'000 * second;
 
-void whatever(const daemon::Core*, const daemon::Turn::Answer*) {}
+void whatever(const core::Core*, const core::Turn::Answer*) {}
 
 bool has_majority(const std::set<MemberId>& some, const std::set<MemberId>& voters) {
     const auto count =
@@ -298,7 +298,7 @@ void Hardship::let_a_promise_come_late() {
     }
     run_for(20 * millisecond);
     leader.call(
-        [next](daemon::Core& core, std::uint64_t ticket) {
+        [next](core::Core& core, std::uint64_t ticket) {
             core.hand_over(ticket, {.to = next.number, .force = true}, 1'000);
         },
         whatever);
@@ -364,15 +364,15 @@ Member::Ask Hardship::write_at(const Member& member) const {
     const api::Submission put{statemachine::PutKey{.key = "h" + std::to_string(member.id().number)},
                               {},
                               std::chrono::milliseconds(elections(4) / millisecond)};
-    return [put](daemon::Core& core, std::uint64_t ticket) { core.submit(ticket, put); };
+    return [put](core::Core& core, std::uint64_t ticket) { core.submit(ticket, put); };
 }
 
 void Hardship::ask(Member& member) {
     member.call(write_at(member), [this, &member, trial = trial_, asked = world_.schedule().now()](
-                                      const daemon::Core*, const daemon::Turn::Answer* answer) {
+                                      const core::Core*, const core::Turn::Answer* answer) {
         if (trial != trial_) return;
         if (answer != nullptr) {
-            on_answer(member, asked, std::get<daemon::Turn::Submitted>(*answer).result);
+            on_answer(member, asked, std::get<core::Turn::Submitted>(*answer).result);
         }
         world_.schedule().after(ask_again_after, [this, &member, trial] {
             if (trial == trial_) ask(member);

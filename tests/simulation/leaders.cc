@@ -5,7 +5,7 @@
 
 namespace gavel::simulation {
 
-void Leaders::on_turn(paxos::MemberId member, const daemon::Core& core) {
+void Leaders::on_turn(paxos::MemberId member, const core::Core& core) {
     const auto& replica = core.replica();
     if (replica.role() != paxos::Role::leader) return on_stop(member);
     const auto& membership = replica.membership();

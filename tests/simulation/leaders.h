@@ -19,7 +19,7 @@ public:
         starts_.emplace(slot, ballot);
     }
     // A turn of a member ended. Every LeaderStart that it executed is known.
-    void on_turn(paxos::MemberId member, const daemon::Core& core);
+    void on_turn(paxos::MemberId member, const core::Core& core);
     // It runs no more, for now.
     void on_stop(paxos::MemberId member) { leading_.erase(member); }
 

@@ -44,7 +44,7 @@ Member::Member(Surroundings around, paxos::MemberId id, std::uint64_t incarnatio
                      note_others();
                  },
              .released =
-                 [this](std::vector<daemon::Outgoing> messages) { release(std::move(messages)); },
+                 [this](std::vector<core::Outgoing> messages) { release(std::move(messages)); },
              .cut = [this](paxos::Slot through) { around_.observer.on_cut(id_, through); },
              .begins = [this](Disk::Transaction transaction,
                               Time lasts) { on_transaction(transaction, lasts); }}) {
@@ -88,23 +88,23 @@ void Member::make_core(statemachine::Machine machine) {
     const Settings& settings = around_.settings;
     const paxos::Slot applied{machine.applied()};
     const std::uint64_t boot = disk_.directory().boot;
-    core_ = std::make_unique<daemon::Core>(
-        daemon::Core::Config{.self = id_,
-                             .boot = boot,
-                             .incarnation = disk_.directory().incarnation,
-                             .seed = prng_.next(),
-                             .protocol = {.heartbeat_ms = settings.heartbeat_ms,
-                                          .election_timeout_ms = settings.election_timeout_ms,
-                                          .learner_mode = learner_mode()},
-                             .client_address = {},
-                             .version = {},
-                             .limits = settings.core_limits,
-                             .paxos_limits = settings.paxos_limits},
+    core_ = std::make_unique<core::Core>(
+        core::Core::Config{.self = id_,
+                           .boot = boot,
+                           .incarnation = disk_.directory().incarnation,
+                           .seed = prng_.next(),
+                           .protocol = {.heartbeat_ms = settings.heartbeat_ms,
+                                        .election_timeout_ms = settings.election_timeout_ms,
+                                        .learner_mode = learner_mode()},
+                           .client_address = {},
+                           .version = {},
+                           .limits = settings.core_limits,
+                           .paxos_limits = settings.paxos_limits},
         std::move(machine), disk_.recover(applied), monotonic(), wall());
     for (const auto& [member, known] : others_->known()) core_->met({member}, known.incarnation);
     fetched_ = {};
     fetched_rather_than_learned_ = false;
-    source_ = std::make_unique<daemon::SnapshotSource>(daemon::SnapshotSource::Callbacks{
+    source_ = std::make_unique<core::SnapshotSource>(core::SnapshotSource::Callbacks{
         .open = [this] { return disk_.snapshot(); },
         .run =
             [this](std::function<void()> job, std::function<void()> done) {
@@ -272,7 +272,7 @@ void Member::jump_clock(std::int64_t by_ms) {
 }
 
 void Member::begin_shutdown() {
-    enter([](daemon::Core& core) { core.begin_shutdown(); });
+    enter([](core::Core& core) { core.begin_shutdown(); });
 }
 
 void Member::spoil_disk() {
@@ -347,7 +347,7 @@ const statemachine::Globals& Member::globals() const {
 // The numbers after the founders' are those of members that joined.
 bool Member::may_vote() const {
     return id_.number > around_.settings.members ||
-           daemon::founder_may_vote(id_.number, globals(), *others_);
+           core::founder_may_vote(id_.number, globals(), *others_);
 }
 
 bool Member::may_always_vote() const {
@@ -370,7 +370,7 @@ void Member::greet_founders() {
 
 std::optional<proto::Refusal> Member::admit(const proto::Hello& hello) {
     const bool dismissed = core_ && core_->is_dismissed(hello.member);
-    auto refusal = daemon::admit(hello, globals(), dismissed, *others_);
+    auto refusal = core::admit(hello, globals(), dismissed, *others_);
     if (!refusal && core_ && hello.member < globals().next_member) {
         core_->met({hello.member}, hello.incarnation);
     }
@@ -379,12 +379,12 @@ std::optional<proto::Refusal> Member::admit(const proto::Hello& hello) {
 
 void Member::on_connected(const proto::Hello& hello) {
     others_->on_mutual(hello);
-    enter([from = hello.member](daemon::Core& core) { core.connected({from}); });
+    enter([from = hello.member](core::Core& core) { core.connected({from}); });
     if (unmet_ && may_vote()) make_core(std::move(*std::exchange(unmet_, {})));
 }
 
 void Member::on_farewell(const proto::Farewell& farewell) {
-    if (!daemon::is_believed(farewell, globals(), *others_)) {
+    if (!core::is_believed(farewell, globals(), *others_)) {
         around_.reached.count("farewell of a stranger");
         return;
     }
@@ -408,7 +408,7 @@ void Member::heard(paxos::MemberId from, Stamp stamp) {
 
 bool Member::would_believe(paxos::MemberId other) const {
     const proto::Farewell farewell{.hello = {.member = other.number}};
-    return daemon::is_believed(farewell, globals(), *others_);
+    return core::is_believed(farewell, globals(), *others_);
 }
 
 // The disk has something to do anyhow: that costs nothing.
@@ -421,7 +421,7 @@ void Member::note_others() {
 
 // ---- Inputs -------------------------------------------------------------------------------------
 
-void Member::enter(std::function<void(daemon::Core&)> take, bool of_client) {
+void Member::enter(std::function<void(core::Core&)> take, bool of_client) {
     if (!core_) return;
     inbox_.push_back({std::move(take), of_client});
     schedule_turn();
@@ -439,7 +439,7 @@ void Member::schedule_turn() {
 
 void Member::receive(paxos::MemberId from, std::string bytes) {
     if (!core_) return;
-    enter([this, from, bytes = std::move(bytes)](daemon::Core& core) {
+    enter([this, from, bytes = std::move(bytes)](core::Core& core) {
         auto message = proto::decode_peer_message(bytes);
         expect(message.has_value(), "what a member encoded another can decode");
         around_.trace.line(around_.schedule.now(), id_.number, "receives from", from.number,
@@ -450,14 +450,14 @@ void Member::receive(paxos::MemberId from, std::string bytes) {
 
 void Member::peer_died(paxos::MemberId peer) {
     around_.reached.count("peer known dead");
-    enter([peer](daemon::Core& core) { core.peer_died(peer); });
+    enter([peer](core::Core& core) { core.peer_died(peer); });
 }
 
 void Member::call(Ask ask, Answered answered) {
     if (!core_) return answered(nullptr, nullptr);
     const std::uint64_t ticket = ++last_ticket_;
     waiting_.emplace(ticket, std::move(answered));
-    enter([ticket, ask = std::move(ask)](daemon::Core& core) { ask(core, ticket); }, true);
+    enter([ticket, ask = std::move(ask)](core::Core& core) { ask(core, ticket); }, true);
 }
 
 void Member::subscribe(Sink sink) { sinks_.push_back(std::move(sink)); }
@@ -504,7 +504,7 @@ void Member::tick() {
 void Member::turn() {
     turn_scheduled_ = false;
     for (auto& input : std::exchange(inbox_, {})) input.take(*core_);
-    daemon::Turn turn = core_->end_turn();
+    core::Turn turn = core_->end_turn();
     invariant(!turn.diverged, "no member finds its state different from the others'");
     invariant(turn.undecodable.empty(), "every member can decode what is chosen");
     around_.observer.on_turn(id_, *core_, turn);
@@ -518,7 +518,7 @@ void Member::turn() {
     spend(std::move(turn));
 }
 
-void Member::spend(daemon::Turn turn) {
+void Member::spend(core::Turn turn) {
     for (const auto& role : turn.roles) {
         around_.trace.line(around_.schedule.now(), id_.number, "role",
                            static_cast<unsigned>(role.role), role.ballot.number());
@@ -553,14 +553,14 @@ void Member::spend(daemon::Turn turn) {
 void Member::send(paxos::MemberId to, const proto::PeerMessage& message) {
     around_.observer.on_send(id_, to, message);
     if (to == id_) {
-        enter([this, message](daemon::Core& core) { core.receive(id_, message); });
+        enter([this, message](core::Core& core) { core.receive(id_, message); });
     } else {
         around_.network.send(id_, to, proto::encode(message), {run(), disk_.directory().writes});
     }
 }
 
 // What waited for the disk.
-void Member::release(std::vector<daemon::Outgoing> messages) {
+void Member::release(std::vector<core::Outgoing> messages) {
     if (!core_ || crash_point("crash when a batch is durable and its answers wait")) return;
     if (is_paused()) return held_back_.push_back(std::move(messages));
     for (const auto& outgoing : messages) {
@@ -569,14 +569,14 @@ void Member::release(std::vector<daemon::Outgoing> messages) {
     }
 }
 
-void Member::answer(const daemon::Turn::Answer& answer) {
+void Member::answer(const core::Turn::Answer& answer) {
     const std::uint64_t ticket = std::visit([](const auto& each) { return each.ticket; }, answer);
     const auto found = waiting_.find(ticket);
     expect(found != waiting_.end(), "a request is answered once");
     const Answered answered = std::move(found->second);
     waiting_.erase(found);
     around_.trace.line(around_.schedule.now(), id_.number, "answers", ticket, answer.index());
-    if (const auto* submitted = std::get_if<daemon::Turn::Submitted>(&answer)) {
+    if (const auto* submitted = std::get_if<core::Turn::Submitted>(&answer)) {
         if (const auto* executed = std::get_if<api::Executed>(&submitted->result)) {
             around_.observer.on_answer(id_, *executed);
         }

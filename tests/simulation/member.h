@@ -34,9 +34,9 @@ public:
         Reached& reached;
         Trace& trace;
     };
-    using Ask = std::function<void(daemon::Core&, std::uint64_t ticket)>;
+    using Ask = std::function<void(core::Core&, std::uint64_t ticket)>;
     // Null: the connection broke before there was an answer.
-    using Answered = std::function<void(const daemon::Core*, const daemon::Turn::Answer*)>;
+    using Answered = std::function<void(const core::Core*, const core::Turn::Answer*)>;
     using Changes = std::vector<statemachine::Ptr<statemachine::Change>>;
     // Null: the connection broke.
     using Sink = std::function<void(const Changes*)>;
@@ -50,7 +50,7 @@ public:
     bool has_ended() const { return ended_; }
     // It has a core, or will have one: a snapshot is being installed, or it has to meet others.
     bool runs() const { return core_ != nullptr || installing_ || unmet_; }
-    const daemon::Core& core() const { return *core_; }
+    const core::Core& core() const { return *core_; }
 
     void start();
     void crash();
@@ -96,7 +96,7 @@ public:
 
 private:
     struct Input {
-        std::function<void(daemon::Core&)> take{};
+        std::function<void(core::Core&)> take{};
         bool of_client{};
     };
 
@@ -105,20 +105,20 @@ private:
     bool may_vote() const;
     void note_others();
     const statemachine::Globals& globals() const;
-    void enter(std::function<void(daemon::Core&)> take, bool of_client = false);
+    void enter(std::function<void(core::Core&)> take, bool of_client = false);
     void resume();
     void release_held_back();
     void schedule_turn();
     void turn();
-    void spend(daemon::Turn turn);
+    void spend(core::Turn turn);
     void tick();
     void begin_anew_from(std::unique_ptr<statemachine::Machine> snapshot);
     void install_once_idle();
     void crash_for_a_while();
     void drop_clients();
     void send(paxos::MemberId to, const proto::PeerMessage& message);
-    void release(std::vector<daemon::Outgoing> messages);
-    void answer(const daemon::Turn::Answer& answer);
+    void release(std::vector<core::Outgoing> messages);
+    void answer(const core::Turn::Answer& answer);
     bool crash_point(const char* where);
     void on_transaction(Disk::Transaction transaction, Time lasts);
     bool is_paused() const { return around_.schedule.now() < paused_until_; }
@@ -135,20 +135,20 @@ private:
     bool forgetful_ = false;
 
     std::uint64_t run_ = 0;  // Changed by start and crash: what was scheduled before is void.
-    std::unique_ptr<daemon::Core> core_;
+    std::unique_ptr<core::Core> core_;
     bool ended_ = false;
-    std::optional<daemon::Acquaintances> others_;
+    std::optional<core::Acquaintances> others_;
     std::unique_ptr<statemachine::Machine> unmet_;  // Until it has met every founder.
-    std::unique_ptr<daemon::SnapshotSource> source_;
+    std::unique_ptr<core::SnapshotSource> source_;
     std::unique_ptr<statemachine::Machine> installing_;
     bool crashes_once_installed_ = false;
-    daemon::SnapshotSink::Reached fetched_{};
+    core::SnapshotSink::Reached fetched_{};
     bool fetched_rather_than_learned_ = false;
     std::vector<Input> inbox_;
     bool turn_scheduled_ = false;
     Time paused_until_ = 0;
     bool tick_missed_ = false;
-    std::vector<std::vector<daemon::Outgoing>> held_back_;  // While it was paused.
+    std::vector<std::vector<core::Outgoing>> held_back_;  // While it was paused.
     Time state_handed_at_ = 0;
     Time lacks_room_until_ = 0;
     std::int64_t clock_offset_ms_ = 0;

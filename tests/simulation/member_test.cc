@@ -30,8 +30,8 @@ TEST(Member, GoesOnAfterItWasHealedAndNotWithin) {
     cluster.member.pause(60 * second);
     bool answered = false;
     cluster.member.call(
-        [](daemon::Core& core, std::uint64_t ticket) { core.read(ticket, {.stale = true}); },
-        [&](const daemon::Core*, const daemon::Turn::Answer*) { answered = true; });
+        [](core::Core& core, std::uint64_t ticket) { core.read(ticket, {.stale = true}); },
+        [&](const core::Core*, const core::Turn::Answer*) { answered = true; });
     cluster.run_for(second);
 
     cluster.member.heal();

@@ -43,7 +43,7 @@ statemachine::Machine Observer::fresh_machine(const Settings& settings) {
 // ---- What is durable, and what that chooses -----------------------------------------------------
 
 void Observer::on_start(MemberId member, std::uint64_t boot, Slot restored,
-                        const daemon::Core& core) {
+                        const core::Core& core) {
     Seen& seen = members_[member];
     expect(sabotaged_ || core.replica().promised() >= seen.promised,
            "a promise outlives a restart");
@@ -69,7 +69,7 @@ void Observer::on_kept(const paxos::Durable& log, Slot restored) const {
     }
 }
 
-void Observer::on_snapshot(MemberId member, const daemon::Core& core,
+void Observer::on_snapshot(MemberId member, const core::Core& core,
                            const statemachine::Machine& snapshot) {
     const Revision slot = snapshot.applied();
     expect(slot <= chosen_prefix() && snapshot.hash() == hash_at(slot),
@@ -283,7 +283,7 @@ void Observer::check_members() {
 void Observer::check_retirement(MemberId member, Slot at) const {
     const auto& removed = machine_.globals().removed;
     const auto left = std::ranges::find(removed, member.number, &statemachine::RemovedMember::id);
-    expect(daemon::is_gone(machine_.globals(), member.number), "who ends was removed");
+    expect(core::is_gone(machine_.globals(), member.number), "who ends was removed");
     if (left == removed.end()) return;  // Long ago.
     expect(has_followers({left->first_slot}, at),
            "nobody leaves before a majority of those who follow has what it had");
@@ -304,7 +304,7 @@ void Observer::on_dismissed(MemberId member, MemberId by) const {
 
 bool Observer::is_replaced(statemachine::MemberNumber member) const {
     const auto& globals = machine_.globals();
-    if (!daemon::is_gone(globals, member)) return false;
+    if (!core::is_gone(globals, member)) return false;
     const auto left = std::ranges::find(globals.removed, member, &statemachine::RemovedMember::id);
     return left == globals.removed.end() ||
            has_followers({left->first_slot}, Slot{globals.applied}.next());
@@ -348,7 +348,7 @@ bool Observer::has_the_chosen(Slot slot, const std::set<MemberId>& lost) const {
 
 // docs/recovery.md: the new cluster has every command that was chosen by a majority with one of the
 // directories in it, up to the first slot that was chosen without them.
-void Observer::on_carried_over(const daemon::CarriedOver& carried, Slot applied,
+void Observer::on_carried_over(const core::CarriedOver& carried, Slot applied,
                                const std::set<MemberId>& lost) const {
     expect(!carried.contradiction, "no two directories say that different values were chosen");
     std::size_t at = 0;
@@ -425,7 +425,7 @@ void Observer::check_message(MemberId from, const paxos::Message& message) {
 
 // ---- What members execute -----------------------------------------------------------------------
 
-void Observer::on_turn(MemberId member, const daemon::Core& core, const daemon::Turn& turn) {
+void Observer::on_turn(MemberId member, const core::Core& core, const core::Turn& turn) {
     core.replica().check_invariants();
     Seen& seen = members_[member];
     const Revision applied = core.machine().applied();
@@ -449,7 +449,7 @@ void Observer::on_turn(MemberId member, const daemon::Core& core, const daemon::
 }
 
 // The stream of changes is complete and in order: it is the stream of the observer's own machine.
-void Observer::check_changes(Seen& seen, const daemon::Turn& turn) {
+void Observer::check_changes(Seen& seen, const core::Turn& turn) {
     for (const auto& change : turn.changes) {
         const auto expected = changes_.upper_bound(seen.change);
         expect(expected != changes_.end() && expected->first == change->revision,
@@ -462,7 +462,7 @@ void Observer::check_changes(Seen& seen, const daemon::Turn& turn) {
            "subscribers see a change when it is executed");
 }
 
-void Observer::count_reached(Seen& seen, const daemon::Core& core) {
+void Observer::count_reached(Seen& seen, const core::Core& core) {
     const auto& now = core.replica().reached();
     const auto& before = seen.reached;
     const auto count = [this](const char* what, std::uint64_t times) {
@@ -485,7 +485,7 @@ void Observer::on_answer(MemberId by, const api::Executed& answer) const {
     expect(answer.revision <= chosen_prefix() && answer.applied <= chosen_prefix(),
            "a client is told only of what is chosen");
     if (std::holds_alternative<statemachine::RequestTooOld>(answer.outcome)) {
-        expect(daemon::is_gone(machine_.globals(), by.number),
+        expect(core::is_gone(machine_.globals(), by.number),
                "a request that is still waited for is never too old");
         return;
     }

@@ -34,11 +34,11 @@ public:
 
     // A member starts from that much durable state.
     void on_start(paxos::MemberId member, std::uint64_t boot, paxos::Slot restored,
-                  const daemon::Core& core);
+                  const core::Core& core);
     // Its log as it is from then on, which it may hand on as far as `restored`.
     void on_kept(const paxos::Durable& log, paxos::Slot restored) const;
     // A member has fetched the state of another, and goes on from there.
-    void on_snapshot(paxos::MemberId member, const daemon::Core& core,
+    void on_snapshot(paxos::MemberId member, const core::Core& core,
                      const statemachine::Machine& snapshot);
     void on_durable(paxos::MemberId member, const std::vector<paxos::Record>& records);
     void on_cut(paxos::MemberId member, paxos::Slot through);
@@ -60,14 +60,14 @@ public:
     void on_state_durable(paxos::MemberId member, statemachine::Revision applied);
     // The directories of all but those `lost` were recovered: the furthest state of slot `applied`,
     // and on top of it what their logs tell.
-    void on_carried_over(const daemon::CarriedOver& carried, paxos::Slot applied,
+    void on_carried_over(const core::CarriedOver& carried, paxos::Slot applied,
                          const std::set<paxos::MemberId>& lost) const;
     // A message leaves a member.
     void on_send(paxos::MemberId from, paxos::MemberId to, const proto::PeerMessage& message);
     // It runs no more, for now.
     void on_stop(paxos::MemberId member) { leaders_.on_stop(member); }
     // A turn of a member ended.
-    void on_turn(paxos::MemberId member, const daemon::Core& core, const daemon::Turn& turn);
+    void on_turn(paxos::MemberId member, const core::Core& core, const core::Turn& turn);
     // A client is told so.
     void on_answer(paxos::MemberId by, const api::Executed& answer) const;
     // That session was granted the lock with that token by then, and had it still.
@@ -141,8 +141,8 @@ private:
     void check_members();
     void check_retirement(paxos::MemberId member, paxos::Slot at) const;
     bool has_followers(paxos::Slot first, paxos::Slot at) const;
-    void check_changes(Seen& seen, const daemon::Turn& turn);
-    void count_reached(Seen& seen, const daemon::Core& core);
+    void check_changes(Seen& seen, const core::Turn& turn);
+    void count_reached(Seen& seen, const core::Core& core);
 
     const Settings& settings_;
     const Schedule& schedule_;

@@ -38,7 +38,7 @@ struct Settings {
     std::uint64_t tick_ms{};
     paxos::LearnerMode learner_mode{};
     bool learner_modes_differ{};  // Each start of a member has one of its own.
-    daemon::Core::Limits core_limits{};
+    core::Core::Limits core_limits{};
     paxos::Limits paxos_limits{};
     statemachine::Limits state_limits{};
     Time chaos{};  // How long faults are injected and clients work; then all is healed.

@@ -15,7 +15,7 @@ namespace {
 
 // As whoever serves HTTP does: by what this member knows now. The value says it, too, so that
 // nobody needs to believe the command.
-PutKey judged(const daemon::Core& core, std::string key, std::size_t size) {
+PutKey judged(const core::Core& core, std::string key, std::size_t size) {
     Revision governing = 0;
     std::size_t longest = 0;
     for (const auto& schema : core.machine().schemas()) {
@@ -51,9 +51,9 @@ void Tenant::act() {
     const std::string key = "q/" + std::to_string(prng_.below(12));
     const std::size_t size = prng_.below(60);
     if (prng_.chance(60)) {
-        ask(member, [key, size](const daemon::Core& core) { return judged(core, key, size); });
+        ask(member, [key, size](const core::Core& core) { return judged(core, key, size); });
     } else {
-        ask(member, [command = rule(key)](const daemon::Core&) { return command; });
+        ask(member, [command = rule(key)](const core::Core&) { return command; });
     }
     think();
 }
@@ -89,37 +89,36 @@ Tenant::Made Tenant::tight() {
     const std::string key = "q/" + std::to_string(squeeze_prng_.below(12));
     const std::uint64_t dice = squeeze_prng_.below(20);
     if (dice < 4) {
-        return [this](const daemon::Core& core) -> Command { return tight_quota(core, "q/"); };
+        return [this](const core::Core& core) -> Command { return tight_quota(core, "q/"); };
     }
     if (dice < 6) {
-        return [this](const daemon::Core& core) -> Command { return tight_quota(core, ""); };
+        return [this](const core::Core& core) -> Command { return tight_quota(core, ""); };
     }
     if (dice < 13) {
-        return [this](const daemon::Core& core) -> Command { return transaction(core); };
+        return [this](const core::Core& core) -> Command { return transaction(core); };
     }
     if (dice < 15) {
-        return [back = squeeze_prng_.below(60)](const daemon::Core& core) -> Command {
+        return [back = squeeze_prng_.below(60)](const core::Core& core) -> Command {
             const Revision now = core.machine().applied();
             return RollBack{.target = "q/", .is_prefix = true, .to = now - std::min(now, back)};
         };
     }
-    if (dice < 16) return [](const daemon::Core&) -> Command { return DeletePrefix{.key = "q"}; };
+    if (dice < 16) return [](const core::Core&) -> Command { return DeletePrefix{.key = "q"}; };
     if (dice < 17) {
-        return
-            [](const daemon::Core&) -> Command { return OpenSession{.name = "q", .ttl = 1'000}; };
+        return [](const core::Core&) -> Command { return OpenSession{.name = "q", .ttl = 1'000}; };
     }
     if (dice < 18) {
-        return [](const daemon::Core&) -> Command {
+        return [](const core::Core&) -> Command {
             return AcquireLock{.name = "q", .wait = 500, .ttl = 1'000};
         };
     }
-    return [key, size = squeeze_prng_.below(8)](const daemon::Core& core) -> Command {
+    return [key, size = squeeze_prng_.below(8)](const core::Core& core) -> Command {
         return judged(core, key, size);
     };
 }
 
 // Mostly so that the next but one has no room, or that there is too much already.
-SetQuota Tenant::tight_quota(const daemon::Core& core, const std::string& prefix) {
+SetQuota Tenant::tight_quota(const core::Core& core, const std::string& prefix) {
     SetQuota quota{.prefix = prefix};
     if (squeeze_prng_.chance(30)) return quota;
     std::uint64_t keys = 0, bytes = 0;
@@ -138,7 +137,7 @@ SetQuota Tenant::tight_quota(const daemon::Core& core, const std::string& prefix
     return quota;
 }
 
-Transact Tenant::transaction(const daemon::Core& core) {
+Transact Tenant::transaction(const core::Core& core) {
     const auto key = [this] { return "q/" + std::to_string(squeeze_prng_.below(12)); };
     const auto branch = [&] {
         std::vector<Operation> operations;
@@ -166,10 +165,10 @@ Transact Tenant::transaction(const daemon::Core& core) {
 
 void Tenant::ask(Member& member, Made command) {
     member.call(
-        [command = std::move(command)](daemon::Core& core, std::uint64_t ticket) {
+        [command = std::move(command)](core::Core& core, std::uint64_t ticket) {
             core.submit(ticket, {command(core), {}, std::chrono::milliseconds(1'000)});
         },
-        [](const daemon::Core*, const daemon::Turn::Answer*) {});
+        [](const core::Core*, const core::Turn::Answer*) {});
 }
 
 }  // namespace gavel::simulation

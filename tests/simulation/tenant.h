@@ -27,11 +27,11 @@ private:
     void think();
     void act();
     statemachine::Command rule(const std::string& key);
-    using Made = std::function<statemachine::Command(const daemon::Core&)>;
+    using Made = std::function<statemachine::Command(const core::Core&)>;
     void squeeze();
     Made tight();
-    statemachine::SetQuota tight_quota(const daemon::Core& core, const std::string& prefix);
-    statemachine::Transact transaction(const daemon::Core& core);
+    statemachine::SetQuota tight_quota(const core::Core& core, const std::string& prefix);
+    statemachine::Transact transaction(const core::Core& core);
     static void ask(Member& member, Made command);
 
     World& world_;

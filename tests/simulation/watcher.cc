@@ -45,18 +45,18 @@ void Watcher::attach() {
     // Waits there until as much is executed as was seen elsewhere.
     const api::ReadOptions options{
         .stale = true, .min_revision = since_, .timeout = std::chrono::seconds(5)};
-    member.call([options](daemon::Core& core, std::uint64_t ticket) { core.read(ticket, options); },
-                [this, &member, current, again](const daemon::Core* core,
-                                                const daemon::Turn::Answer* answer) {
-                    if (!current()) return;
-                    if (core == nullptr || std::get<daemon::Turn::ReadReady>(*answer).failure) {
-                        return again();
-                    }
-                    on_attached(member, *core, again);
-                });
+    member.call(
+        [options](core::Core& core, std::uint64_t ticket) { core.read(ticket, options); },
+        [this, &member, current, again](const core::Core* core, const core::Turn::Answer* answer) {
+            if (!current()) return;
+            if (core == nullptr || std::get<core::Turn::ReadReady>(*answer).failure) {
+                return again();
+            }
+            on_attached(member, *core, again);
+        });
 }
 
-void Watcher::on_attached(Member& member, const daemon::Core& core, const Again& again) {
+void Watcher::on_attached(Member& member, const core::Core& core, const Again& again) {
     const std::uint64_t attachment = attachment_;
     catch_up(member, core.machine());
     member.subscribe([this, attachment, again](const Member::Changes* changes) {
@@ -102,11 +102,11 @@ void Watcher::read_on(Member& member, std::uint64_t attachment, const Again& aga
         if (attachment != attachment_ || !member.is_up()) return;
         const api::ReadOptions options{.stale = true, .timeout = std::chrono::seconds(5)};
         member.call(
-            [options](daemon::Core& core, std::uint64_t ticket) { core.read(ticket, options); },
-            [this, &member, attachment, again](const daemon::Core* core,
-                                               const daemon::Turn::Answer* answer) {
+            [options](core::Core& core, std::uint64_t ticket) { core.read(ticket, options); },
+            [this, &member, attachment, again](const core::Core* core,
+                                               const core::Turn::Answer* answer) {
                 if (attachment != attachment_) return;
-                if (core == nullptr || std::get<daemon::Turn::ReadReady>(*answer).failure) {
+                if (core == nullptr || std::get<core::Turn::ReadReady>(*answer).failure) {
                     return again();
                 }
                 take_piece(core->machine());

@@ -152,7 +152,7 @@ void World::look_at_what_is_left() {
         applied = std::max(applied, paxos::Slot{disk.durable_applied()});
     }
     if (!logs.empty()) {
-        observer_.on_carried_over(daemon::carry_over(logs, applied, {}), applied, lost);
+        observer_.on_carried_over(core::carry_over(logs, applied, {}), applied, lost);
     }
     schedule_.after(1 + losses_.below(2 * look_every), [this] { look_at_what_is_left(); });
 }
@@ -310,11 +310,10 @@ void World::propose(Member& at, const statemachine::ChangeMembers& change) {
     undecided_.insert(change.based_on);
     const api::Submission submission{change, {}, std::chrono::seconds(4)};
     at.call(
-        [submission](daemon::Core& core, std::uint64_t ticket) { core.submit(ticket, submission); },
-        [this, based_on = change.based_on](const daemon::Core*,
-                                           const daemon::Turn::Answer* answer) {
+        [submission](core::Core& core, std::uint64_t ticket) { core.submit(ticket, submission); },
+        [this, based_on = change.based_on](const core::Core*, const core::Turn::Answer* answer) {
             if (answer == nullptr) return;
-            const auto& result = std::get<daemon::Turn::Submitted>(*answer).result;
+            const auto& result = std::get<core::Turn::Submitted>(*answer).result;
             const auto* executed = std::get_if<api::Executed>(&result);
             if (executed == nullptr) return;
             undecided_.erase(undecided_.find(based_on));
@@ -328,7 +327,7 @@ void World::propose(Member& at, const statemachine::ChangeMembers& change) {
 // A newcomer is started, with an empty disk.
 void World::admit(MemberId id, Time after) {
     if (find(id) != nullptr) return;
-    const auto recorded = daemon::recorded_incarnation(observer_.machine().globals(), id.number);
+    const auto recorded = core::recorded_incarnation(observer_.machine().globals(), id.number);
     members_.push_back(std::make_unique<Member>(
         surroundings(), id, recorded != 0 ? recorded : Settings::incarnation_of(id.number)));
     schedule_.after(after, [one = members_.back().get()] {
@@ -344,7 +343,7 @@ void World::admit_whoever_is_missing() {
 }
 
 bool World::is_member(const Member& member) const {
-    return !daemon::is_gone(observer_.machine().globals(), member.id().number);
+    return !core::is_gone(observer_.machine().globals(), member.id().number);
 }
 
 // One whose peers of old have all ended is told by nobody, or by strangers.
@@ -441,7 +440,7 @@ void World::wipe(Member& victim) {
     if (victim.id().number > settings_.members || !may_forget(victim)) return;
     const Directory empty{.incarnation = 9'000'000 + fate_.below(1'000'000)};
     const bool recorded =
-        daemon::recorded_incarnation(observer_.machine().globals(), victim.id().number) != 0;
+        core::recorded_incarnation(observer_.machine().globals(), victim.id().number) != 0;
     const bool remembered = std::ranges::any_of(members_, [&](const auto& other) {
         return other->id() != victim.id() && other->id().number <= settings_.members &&
                (other->has_ended() || Handshakes::knows_more(*other, victim.id(), empty));

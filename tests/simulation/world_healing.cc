@@ -70,7 +70,7 @@ void World::demand_progress() {
 void World::demand_replacement() {
     if (!forgetful_ || settings_.sabotage != Sabotage::none) return;
     const auto is_replaced = [this] {
-        return daemon::is_gone(observer_.machine().globals(), forgetful_->number);
+        return core::is_gone(observer_.machine().globals(), forgetful_->number);
     };
     const Time deadline = schedule_.now() + patience();
     while (!is_replaced() && schedule_.now() < deadline) {
@@ -85,15 +85,15 @@ void World::demand_service(Member& member) {
         statemachine::PutKey{"last", "of " + std::to_string(member.id().number)},
         {},
         std::chrono::milliseconds(patience() / millisecond)};
-    const auto answered = [executed](const daemon::Core*, const daemon::Turn::Answer* answer) {
+    const auto answered = [executed](const core::Core*, const core::Turn::Answer* answer) {
         if (answer == nullptr) return;
-        const auto& result = std::get<daemon::Turn::Submitted>(*answer).result;
+        const auto& result = std::get<core::Turn::Submitted>(*answer).result;
         *executed = *executed || std::holds_alternative<api::Executed>(result);
     };
     const Time limit = schedule_.now() + patience();
     while (!*executed && schedule_.now() < limit) {
         // Again and again: one that refuses, being full, may not do so for long.
-        member.call([submission](daemon::Core& core,
+        member.call([submission](core::Core& core,
                                  std::uint64_t ticket) { core.submit(ticket, submission); },
                     answered);
         for (int waits = 0; waits < 100 && !*executed; ++waits) {

@@ -52,7 +52,7 @@ void travel(const std::string& entry) {
     EXPECT_TRUE(read && *read == logged);
 }
 
-class Reader final : public daemon::SnapshotReader {
+class Reader final : public core::SnapshotReader {
 public:
     explicit Reader(std::unique_ptr<persistence::StateReader> reader)
         : reader_(std::move(reader)) {}
@@ -63,7 +63,7 @@ public:
         if (!piece) return std::nullopt;
         proto::SnapshotChunk chunk{
             .applied = applied(), .after = after, .rows = std::move(piece->rows)};
-        if (piece->last) daemon::complete(chunk, reader_->globals());
+        if (piece->last) core::complete(chunk, reader_->globals());
         return chunk;
     }
 
@@ -108,7 +108,7 @@ void Way::store(const Machine& machine) {
 std::unique_ptr<Machine> Way::fetched(const Machine& machine) const {
     constexpr paxos::Tick now{1};
     std::optional<proto::SnapshotChunk> answer;
-    daemon::SnapshotSource source(
+    core::SnapshotSource source(
         {.open = [this] { return std::make_unique<Reader>(store_.snapshot().value()); },
          .run =
              [](const auto& job, const auto& done) {
@@ -120,7 +120,7 @@ std::unique_ptr<Machine> Way::fetched(const Machine& machine) const {
                  answer = std::move(chunk);
                  return true;
              }});
-    daemon::SnapshotSink sink(machine.limits(), machine.globals().alpha);
+    core::SnapshotSink sink(machine.limits(), machine.globals().alpha);
     for (auto question = sink.want(m1, {}, now); question;) {
         answer.reset();
         source.on_ask(m2, sent(question->ask), now);

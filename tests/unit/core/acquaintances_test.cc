@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-namespace gavel::daemon {
+namespace gavel::core {
 namespace {
 
 using proto::Acquaintance;
@@ -228,4 +228,4 @@ TEST_F(Acquainted, CostNoWriteWhenNothingIsNew) {
 }
 
 }  // namespace
-}  // namespace gavel::daemon
+}  // namespace gavel::core

@@ -2,7 +2,7 @@
 
 #include <gmock/gmock.h>
 
-namespace gavel::daemon {
+namespace gavel::core {
 namespace {
 
 using proto::Farewell;
@@ -79,4 +79,4 @@ TEST_F(Admission, LetsAFounderVoteOnceItHasMetAll) {
 }
 
 }  // namespace
-}  // namespace gavel::daemon
+}  // namespace gavel::core

@@ -7,7 +7,7 @@
 #include "base/prng.h"
 #include "paxos/quorum.h"
 
-namespace gavel::daemon {
+namespace gavel::core {
 namespace {
 
 using paxos::Ballot;
@@ -247,4 +247,4 @@ TEST(CarryOver, LosesNothingThatAMajorityWithASurvivorInItChose) {
 }
 
 }  // namespace
-}  // namespace gavel::daemon
+}  // namespace gavel::core

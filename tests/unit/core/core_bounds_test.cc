@@ -5,7 +5,7 @@
 #include "core/core.h"
 #include "proto/codec.h"
 
-namespace gavel::daemon {
+namespace gavel::core {
 namespace {
 
 using namespace std::chrono_literals;
@@ -287,4 +287,4 @@ TEST(CoreBounds, AReadDoesNotWaitForWhatALostLeaderHadUnderWay) {
 }
 
 }  // namespace
-}  // namespace gavel::daemon
+}  // namespace gavel::core

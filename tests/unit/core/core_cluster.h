@@ -14,7 +14,7 @@
 
 #include "core/core.h"
 
-namespace gavel::daemon {
+namespace gavel::core {
 
 using paxos::MemberId;
 using paxos::Tick;
@@ -178,4 +178,4 @@ inline statemachine::PutKey put(std::string key, std::string value) {
     return {.key = std::move(key), .value = Bytes(std::move(value)), .content_type = "text/plain"};
 }
 
-}  // namespace gavel::daemon
+}  // namespace gavel::core

@@ -5,7 +5,7 @@
 #include "core/core.h"
 #include "tests/unit/core/core_cluster.h"
 
-namespace gavel::daemon {
+namespace gavel::core {
 namespace {
 
 using namespace std::chrono_literals;
@@ -376,4 +376,4 @@ TEST(CoreLocks, FreeAllThatASessionHadThatWentWithItsLastWait) {
 }
 
 }  // namespace
-}  // namespace gavel::daemon
+}  // namespace gavel::core

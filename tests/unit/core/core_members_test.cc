@@ -7,7 +7,7 @@
 #include "proto/codec.h"
 #include "tests/unit/core/core_cluster.h"
 
-namespace gavel::daemon {
+namespace gavel::core {
 namespace {
 
 using Cluster = CoreCluster;
@@ -186,4 +186,4 @@ TEST(CoreMembers, RaiseAnAlarmWhenTheyAreNotHeardFrom) {
 }
 
 }  // namespace
-}  // namespace gavel::daemon
+}  // namespace gavel::core

@@ -5,7 +5,7 @@
 #include "proto/codec.h"
 #include "tests/unit/core/core_cluster.h"
 
-namespace gavel::daemon {
+namespace gavel::core {
 namespace {
 
 using paxos::Slot;
@@ -106,4 +106,4 @@ TEST(CoreSkipping, IsOverOnceTheStateIsBeyondIt) {
 }
 
 }  // namespace
-}  // namespace gavel::daemon
+}  // namespace gavel::core

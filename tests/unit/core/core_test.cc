@@ -6,7 +6,7 @@
 
 #include "tests/unit/core/core_cluster.h"
 
-namespace gavel::daemon {
+namespace gavel::core {
 namespace {
 
 using namespace std::chrono_literals;
@@ -718,4 +718,4 @@ TEST(Core, SaysOfNobodyThatItLeadsWhomItDoesNotHear) {
 }
 
 }  // namespace
-}  // namespace gavel::daemon
+}  // namespace gavel::core

@@ -2,7 +2,7 @@
 
 #include <gmock/gmock.h>
 
-namespace gavel::daemon {
+namespace gavel::core {
 namespace {
 
 using paxos::MemberId;
@@ -90,4 +90,4 @@ TEST(HashBook, TellsTheLatestOfItsOwnAndKeepsABoundedNumber) {
 }
 
 }  // namespace
-}  // namespace gavel::daemon
+}  // namespace gavel::core

@@ -2,7 +2,7 @@
 
 #include <gmock/gmock.h>
 
-namespace gavel::daemon {
+namespace gavel::core {
 namespace {
 
 using paxos::Tick;
@@ -267,4 +267,4 @@ TEST(LeaseBook, GivesEverySessionAFullTimeUnderANewLeader) {
 }
 
 }  // namespace
-}  // namespace gavel::daemon
+}  // namespace gavel::core

@@ -8,7 +8,7 @@
 #include "proto/codec.h"
 #include "statemachine/machine.h"
 
-namespace gavel::daemon {
+namespace gavel::core {
 
 // Hands out a state as older members do: the holders of locks before schemas and quotas, though a
 // piece goes on behind the last row of the one before.
@@ -41,4 +41,4 @@ private:
     statemachine::Table cut_in_;
 };
 
-}  // namespace gavel::daemon
+}  // namespace gavel::core

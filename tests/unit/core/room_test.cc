@@ -5,7 +5,7 @@
 #include "statemachine/rows.h"
 #include "tests/unit/core/core_cluster.h"
 
-namespace gavel::daemon {
+namespace gavel::core {
 namespace {
 
 using statemachine::DeleteKey;
@@ -161,4 +161,4 @@ TEST(Alarms, AreNotRaisedWhereNothingMayBeAndNothingIs) {
 }
 
 }  // namespace
-}  // namespace gavel::daemon
+}  // namespace gavel::core

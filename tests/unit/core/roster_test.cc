@@ -2,7 +2,7 @@
 
 #include <gmock/gmock.h>
 
-namespace gavel::daemon {
+namespace gavel::core {
 namespace {
 
 using paxos::MemberId;
@@ -82,4 +82,4 @@ TEST(Roster, ReadsTheContactsItWrites) {
 }
 
 }  // namespace
-}  // namespace gavel::daemon
+}  // namespace gavel::core

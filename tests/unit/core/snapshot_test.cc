@@ -9,7 +9,7 @@
 #include "proto/codec.h"
 #include "tests/unit/core/old_reader.h"
 
-namespace gavel::daemon {
+namespace gavel::core {
 namespace {
 
 using paxos::MemberId;
@@ -594,4 +594,4 @@ TEST(SnapshotSink, EndsAFetchThatIsOvertaken) {
 }
 
 }  // namespace
-}  // namespace gavel::daemon
+}  // namespace gavel::core

@@ -17,7 +17,7 @@ using statemachine::Table;
 using testing::HasSubstr;
 
 // A state's rows, two in each piece.
-class Rows final : public SnapshotReader {
+class Rows final : public core::SnapshotReader {
 public:
     explicit Rows(const Machine& state) : rows_(state.rows()), globals_(state.globals()) {}
 
@@ -29,7 +29,7 @@ public:
         for (; at != rows_.end() && chunk.rows.size() < 2; ++at) {
             chunk.rows.push_back({at->key, proto::encode(at->value)});
         }
-        if (at == rows_.end()) complete(chunk, globals_);
+        if (at == rows_.end()) core::complete(chunk, globals_);
         return chunk;
     }
 
@@ -63,7 +63,7 @@ protected:
     std::string write(const BackupHeader& header) {
         return write(header, std::make_unique<Rows>(state_));
     }
-    std::string write(const BackupHeader& header, std::unique_ptr<SnapshotReader> reader) {
+    std::string write(const BackupHeader& header, std::unique_ptr<core::SnapshotReader> reader) {
         BackupWriter writer(std::move(reader), header);
         std::string bytes;
         for (pieces_ = 0;;) {
@@ -121,7 +121,7 @@ TEST_F(BackupOfAMember, IsReadBackThoughItHasItsTablesInTheOldOrder) {
 
     // Without a cut, and with those after which all holders come again.
     for (const Table cut_in : {Table{}, Table::schemas, Table::quotas}) {
-        const auto backup = read(write(latest, std::make_unique<OldReader>(state_, cut_in)));
+        const auto backup = read(write(latest, std::make_unique<core::OldReader>(state_, cut_in)));
 
         ASSERT_TRUE(backup) << backup.error().what;
         EXPECT_EQ(backup->state.hash(), state_.hash());
@@ -134,7 +134,8 @@ TEST_F(BackupOfAMember, IsReadBackThoughItHasItsTablesInTheOldOrder) {
 TEST_F(BackupOfAMember, IsReadBackThoughAnOlderMemberLeftOutSchemasAndQuotas) {
     const BackupHeader latest = after_rules_and_a_lock();
 
-    const auto backup = read(write(latest, std::make_unique<OldReader>(state_, Table::holders)));
+    const auto backup =
+        read(write(latest, std::make_unique<core::OldReader>(state_, Table::holders)));
 
     ASSERT_TRUE(backup) << backup.error().what;
     EXPECT_TRUE(backup->without_rules);
@@ -162,7 +163,7 @@ TEST_F(BackupOfAMember, IsRefusedWhenItIsCutOrDamaged) {
 
 TEST_F(BackupOfAMember, IsRefusedWhenItIsNotWhatItsHashSays) {
     // Well framed, but one row short: only the hash of the state tells.
-    class OneShort final : public SnapshotReader {
+    class OneShort final : public core::SnapshotReader {
     public:
         explicit OneShort(const Machine& state) : rows_(state), applied_(state.applied()) {}
         std::uint64_t applied() const override { return applied_; }

@@ -103,15 +103,15 @@ TEST_F(ClientsTest, AreToldWhatTheyWaitForAndOnce) {
                leases = ask_for_leases("asker"), operator_ = hand_over("operator");
     machine.apply_noop(1);
 
-    clients.deliver(Turn::Submitted{second, api::Executed{}}, machine);
-    clients.deliver(Turn::ReadReady{reader, {}}, machine);
-    clients.deliver(Turn::ReadReady{failed, Failure{Failure::Kind::timed_out}}, machine);
-    clients.deliver(Turn::KeptAlive{session, api::KeptAlive{}}, machine);
-    clients.deliver(Turn::Leases{leases, {{7, std::chrono::milliseconds(5)}}}, machine);
-    clients.deliver(Turn::HandedOver{operator_, api::Led{}}, machine);
-    clients.deliver(Turn::Submitted{first, api::Executed{}}, machine);
-    clients.deliver(Turn::Submitted{first, api::Executed{}}, machine);
-    clients.deliver(Turn::Submitted{operator_ + 1, api::Executed{}}, machine);
+    clients.deliver(core::Turn::Submitted{second, api::Executed{}}, machine);
+    clients.deliver(core::Turn::ReadReady{reader, {}}, machine);
+    clients.deliver(core::Turn::ReadReady{failed, Failure{Failure::Kind::timed_out}}, machine);
+    clients.deliver(core::Turn::KeptAlive{session, api::KeptAlive{}}, machine);
+    clients.deliver(core::Turn::Leases{leases, {{7, std::chrono::milliseconds(5)}}}, machine);
+    clients.deliver(core::Turn::HandedOver{operator_, api::Led{}}, machine);
+    clients.deliver(core::Turn::Submitted{first, api::Executed{}}, machine);
+    clients.deliver(core::Turn::Submitted{first, api::Executed{}}, machine);
+    clients.deliver(core::Turn::Submitted{operator_ + 1, api::Executed{}}, machine);
 
     EXPECT_THAT(told, ElementsAre("second done", "reader at 1", "failed failed", "session kept",
                                   "asker 1 leases", "operator led", "first done"));
@@ -122,14 +122,15 @@ TEST_F(ClientsTest, AreServedTheirReadsOverSeveralTurnsWhenThoseTakeLong) {
     const auto first = read("first"), second = read("second"), third = read("third"),
                writer = submit("writer");
 
-    const bool at_once = clients.deliver({Turn::ReadReady{first, {}}, Turn::ReadReady{second, {}},
-                                          Turn::Submitted{writer, api::Executed{}}},
-                                         machine, milliseconds(0));
+    const bool at_once =
+        clients.deliver({core::Turn::ReadReady{first, {}}, core::Turn::ReadReady{second, {}},
+                         core::Turn::Submitted{writer, api::Executed{}}},
+                        machine, milliseconds(0));
     EXPECT_FALSE(at_once);
     EXPECT_THAT(told, ElementsAre("writer done", "first at 0"));
 
     machine.apply_noop(1);
-    EXPECT_FALSE(clients.deliver({Turn::ReadReady{third, {}}}, machine, milliseconds(0)));
+    EXPECT_FALSE(clients.deliver({core::Turn::ReadReady{third, {}}}, machine, milliseconds(0)));
     EXPECT_TRUE(clients.deliver({}, machine, milliseconds(0)));
     EXPECT_THAT(told, ElementsAre("writer done", "first at 0", "second at 1", "third at 1"));
 }
@@ -139,12 +140,13 @@ TEST_F(ClientsTest, AreNotHeldUpByLargeReadsOfOthers) {
     const auto first = large_read("first large", later), second = large_read("second large", later),
                reader = read("reader"), next = read("next");
 
-    EXPECT_FALSE(clients.deliver(
-        {Turn::ReadReady{first, {}}, Turn::ReadReady{second, {}}, Turn::ReadReady{reader, {}}},
-        machine, milliseconds(0)));
+    EXPECT_FALSE(
+        clients.deliver({core::Turn::ReadReady{first, {}}, core::Turn::ReadReady{second, {}},
+                         core::Turn::ReadReady{reader, {}}},
+                        machine, milliseconds(0)));
     EXPECT_THAT(told, ElementsAre("reader at 0", "first large at 0"));
 
-    EXPECT_TRUE(clients.deliver({Turn::ReadReady{next, {}}}, machine, milliseconds(0)));
+    EXPECT_TRUE(clients.deliver({core::Turn::ReadReady{next, {}}}, machine, milliseconds(0)));
     EXPECT_THAT(told,
                 ElementsAre("reader at 0", "first large at 0", "next at 0", "second large at 0"));
 }
@@ -152,8 +154,9 @@ TEST_F(ClientsTest, AreNotHeldUpByLargeReadsOfOthers) {
 TEST_F(ClientsTest, AreToldWhenTheirLargeReadsComeTooLate) {
     const auto late = large_read("late", {}), in_time = large_read("in time", later);
 
-    EXPECT_TRUE(clients.deliver({Turn::ReadReady{late, {}}, Turn::ReadReady{in_time, {}}}, machine,
-                                std::chrono::hours(1)));
+    EXPECT_TRUE(
+        clients.deliver({core::Turn::ReadReady{late, {}}, core::Turn::ReadReady{in_time, {}}},
+                        machine, std::chrono::hours(1)));
 
     EXPECT_THAT(told, ElementsAre("late failed", "in time at 0"));
 }
@@ -166,7 +169,7 @@ TEST_F(ClientsTest, AreNotLeftWaitingForACoreThatEnds) {
     hand_over("operator");
 
     clients.fail(Failure::Kind::shutting_down);
-    clients.deliver(Turn::Submitted{writer, api::Executed{}}, machine);
+    clients.deliver(core::Turn::Submitted{writer, api::Executed{}}, machine);
     clients.fail(Failure::Kind::shutting_down);
 
     EXPECT_THAT(told, testing::UnorderedElementsAre("writer unknown", "reader shutting down",

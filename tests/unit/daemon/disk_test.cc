@@ -26,9 +26,11 @@ constexpr paxos::MemberId m1{1}, m2{2}, m3{3};
 
 paxos::Ballot ballot(std::uint64_t round) { return {.round = round, .member = m1}; }
 
-Outgoing message_to(paxos::MemberId to) { return {to, paxos::Message(paxos::Learn{})}; }
+core::Outgoing message_to(paxos::MemberId to) { return {to, paxos::Message(paxos::Learn{})}; }
 
-StateBatch state_at(Revision applied) { return {.rows = {}, .globals = {.applied = applied}}; }
+core::StateBatch state_at(Revision applied) {
+    return {.rows = {}, .globals = {.applied = applied}};
+}
 
 // A disk on real files. What its writers report waits until the test says so: this is the core
 // thread.
@@ -41,7 +43,7 @@ protected:
         auto state = StateStore::open({folder_.path(), log.value().identity(), small_map});
         disk_ = std::make_unique<Disk>(std::move(log.value()), std::move(state.value()), 0,
                                        [this](auto report) { post(std::move(report)); });
-        disk_->released = [this](std::vector<Outgoing> messages) {
+        disk_->released = [this](std::vector<core::Outgoing> messages) {
             for (const auto& message : messages) {
                 released_.push_back(message.to);
                 promised_then_.push_back(promised_on_disk());

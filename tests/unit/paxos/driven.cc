@@ -36,7 +36,7 @@ Effects Driven::step(const Input& input) {
 
 void Driven::settle(Effects effects, Effects& all) {
     replica_.check_invariants();
-    for (const auto& record : effects.records) persistence::replay(record, disk_);
+    for (const auto& record : effects.records) paxos::replay(record, disk_);
     std::vector<Envelope> own;
     std::erase_if(effects.once_durable, [&](const Envelope& envelope) {
         if (envelope.peer != self_) return false;

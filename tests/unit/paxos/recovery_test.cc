@@ -2,10 +2,8 @@
 
 #include <gtest/gtest.h>
 
-namespace gavel::persistence {
+namespace gavel::paxos {
 namespace {
-
-using namespace paxos;  // NOLINT(google-build-using-namespace)
 
 constexpr Ballot older{.round = 5, .member = {1}};
 constexpr Ballot newer{.round = 7, .member = {2}};
@@ -139,4 +137,4 @@ TEST(Recovery, OfAnEmptyLogBehindAStateStandsAtTheState) {
 }
 
 }  // namespace
-}  // namespace gavel::persistence
+}  // namespace gavel::paxos
