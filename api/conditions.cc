@@ -4,16 +4,13 @@
 #include <span>
 #include <string_view>
 
+#include "api/http.h"
 #include "api/resources/resources.h"
 
 namespace gavel::api {
 namespace {
 
 using statemachine::Machine;
-
-bool among(std::span<const std::string_view> names, std::string_view name) {
-    return std::ranges::find(names, name) != names.end();
-}
 
 // A program may put its lock into each of its requests. Those that only keep or let go of what is
 // its own are done all the same, or the lock would stay.

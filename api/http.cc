@@ -1,5 +1,7 @@
 #include "api/http.h"
 
+#include <algorithm>
+
 namespace gavel::api {
 
 std::string_view to_string(Method method) {
@@ -116,6 +118,10 @@ std::string_view reason_phrase(unsigned status) {
         default:
             return "Unknown";
     }
+}
+
+bool among(std::span<const std::string_view> names, std::string_view name) {
+    return std::ranges::find(names, name) != names.end();
 }
 
 }  // namespace gavel::api

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -57,5 +58,8 @@ std::string lower(std::string_view text);
 
 // "Not Found" for 404.
 std::string_view reason_phrase(unsigned status);
+
+inline bool is_digit(char c) { return c >= '0' && c <= '9'; }
+bool among(std::span<const std::string_view> names, std::string_view name);
 
 }  // namespace gavel::api

@@ -17,13 +17,13 @@ using statemachine::Role;
 using Level = PlanReason::Level;
 using MemberList = std::vector<Member>;
 
-const Member* find(const MemberList& members, MemberNumber id) {
+const Member* find_member(const MemberList& members, MemberNumber id) {
     const auto at = std::ranges::find(members, id, &Member::id);
     return at != members.end() ? &*at : nullptr;
 }
 
 bool votes(const MemberList& members, MemberNumber id) {
-    const auto* member = find(members, id);
+    const auto* member = find_member(members, id);
     return member != nullptr && member->role == Role::voter;
 }
 
@@ -134,14 +134,14 @@ void judge_voters(const Status& status, const MemberList& present, MemberPlan& p
     const auto leader = status.leader_id;
     const bool leads_on = std::ranges::find(after.ids, leader) != after.ids.end();
     if (votes(present, leader) && !leads_on) {
-        reasons.push_back({Level::note, "leader-leaves",
-                           called(*find(present, leader)) + " leads; another voter takes over",
-                           leader});
+        reasons.push_back(
+            {Level::note, "leader-leaves",
+             called(*find_member(present, leader)) + " leads; another voter takes over", leader});
     }
 }
 
-void judge(const Status& status, const MemberWish& wish, const MemberList& present,
-           const MemberList& changed, MemberPlan& plan) {
+void judge_wish(const Status& status, const MemberWish& wish, const MemberList& present,
+                const MemberList& changed, MemberPlan& plan) {
     if (plan.before.ids != plan.after.ids) judge_voters(status, present, plan);
     const auto* add = std::get_if<statemachine::AddMember>(&wish);
     if (add != nullptr && add->wants_vote) {
@@ -197,13 +197,13 @@ MemberPlan plan_members(const Status& status, const MemberWish& wish,
     if (auto* changed = std::get_if<statemachine::MembersChanged>(&plan.expected)) {
         MemberList members = globals.epochs.back().members;
         for (auto& member : members) {
-            if (find(present, member.id) == nullptr) member.id = 0;
+            if (find_member(present, member.id) == nullptr) member.id = 0;
         }
         plan.epoch = changed->epoch;
         plan.from_slot = changed->first_slot;
         plan.members = planned(status, members);
         plan.after = voters_of(plan.members);
-        judge(status, wish, present, members, plan);
+        judge_wish(status, wish, present, members, plan);
         return plan;
     }
     plan.verdict = MemberPlan::Verdict::impossible;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "api/durations.h"
+#include "api/http.h"
 #include "api/numbers.h"
 #include "base/hex.h"
 #include "base/utf8.h"
@@ -11,10 +12,6 @@ namespace gavel::api {
 namespace {
 
 constexpr std::size_t parameters_max = 256;
-
-bool among(std::span<const std::string_view> names, std::string_view name) {
-    return std::find(names.begin(), names.end(), name) != names.end();
-}
 
 Problem unknown(std::string_view name, std::span<const std::string_view> known) {
     std::string detail = "there is no parameter '" + std::string(name.substr(0, 64)) + "' here";

@@ -28,7 +28,7 @@ std::string escape(std::string_view text, bool literal) {
 }
 
 // As one argument of a request.
-std::string quoted(std::string_view text) {
+std::string in_quotes(std::string_view text) {
     std::string escaped;
     for (const char c : escape(text, true)) {
         if (c == '"') {
@@ -47,18 +47,20 @@ ManualPage::ManualPage(const Title& title) {
     for (char& c : upper) {
         if (c >= 'a' && c <= 'z') c = static_cast<char>(c - 'a' + 'A');
     }
-    text_ = ".TH " + quoted(upper) + " " + std::to_string(title.section) + " " + "\"" +
-            std::string(title.date) + "\" " + quoted(title.version) + " \"Gavel\"\n.SH NAME\n" +
+    text_ = ".TH " + in_quotes(upper) + " " + std::to_string(title.section) + " " + "\"" +
+            std::string(title.date) + "\" " + in_quotes(title.version) + " \"Gavel\"\n.SH NAME\n" +
             escape(title.name, true) + " \\- " + escape(title.summary, false) + "\n";
 }
 
-void ManualPage::section(std::string_view heading) { text_ += ".SH " + quoted(heading) + "\n"; }
+void ManualPage::section(std::string_view heading) { text_ += ".SH " + in_quotes(heading) + "\n"; }
 
-void ManualPage::subsection(std::string_view heading) { text_ += ".SS " + quoted(heading) + "\n"; }
+void ManualPage::subsection(std::string_view heading) {
+    text_ += ".SS " + in_quotes(heading) + "\n";
+}
 
 void ManualPage::command(std::string_view line) {
     if (!text_.ends_with(".SH \"SYNOPSIS\"\n")) text_ += ".br\n";
-    text_ += ".B " + quoted(line) + "\n";
+    text_ += ".B " + in_quotes(line) + "\n";
 }
 
 void ManualPage::paragraph(std::string_view text) {
@@ -67,7 +69,7 @@ void ManualPage::paragraph(std::string_view text) {
 }
 
 void ManualPage::item(std::string_view term, std::string_view text) {
-    text_ += ".TP\n.B " + quoted(term) + "\n" +
+    text_ += ".TP\n.B " + in_quotes(term) + "\n" +
              (text.empty() ? std::string("\\&") : escape(text, false)) + "\n";
 }
 

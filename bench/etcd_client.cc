@@ -28,10 +28,6 @@ std::string base64(std::string_view bytes) {
 
 const std::string key_pattern = base64("bench/") + "############";
 
-std::string host_of(const Endpoint& endpoint) {
-    return endpoint.address().to_string() + ":" + std::to_string(endpoint.port());
-}
-
 class EtcdClient final : public Client {
 public:
     explicit EtcdClient(Setup setup)

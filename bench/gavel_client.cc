@@ -8,10 +8,6 @@ namespace {
 constexpr std::size_t key_digits = 9;
 constexpr std::size_t serial_digits = 12;
 
-std::string host_of(const Endpoint& endpoint) {
-    return endpoint.address().to_string() + ":" + std::to_string(endpoint.port());
-}
-
 std::string padded(std::uint64_t key) {
     std::string digits = std::to_string(key);
     return std::string(key_digits - std::min(key_digits, digits.size()), '0') + digits;

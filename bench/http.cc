@@ -219,4 +219,8 @@ std::uint64_t json_number(std::string_view json, std::string_view name) {
     return number_in(json_field(json, name), 10);
 }
 
+std::string host_of(const Endpoint& endpoint) {
+    return endpoint.address().to_string() + ":" + std::to_string(endpoint.port());
+}
+
 }  // namespace gavel::bench

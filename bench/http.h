@@ -75,4 +75,7 @@ private:
 std::string_view json_field(std::string_view json, std::string_view name);
 std::uint64_t json_number(std::string_view json, std::string_view name);
 
+// The value of the header field Host.
+std::string host_of(const Endpoint& endpoint);
+
 }  // namespace gavel::bench

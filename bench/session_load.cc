@@ -8,8 +8,8 @@ namespace gavel::bench {
 
 namespace {
 
-constexpr auto setup_max = std::chrono::minutes(10);
-constexpr auto drain_max = std::chrono::seconds(5);
+constexpr auto sessions_setup_max = std::chrono::minutes(10);
+constexpr auto sessions_drain_max = std::chrono::seconds(5);
 
 // Many sessions, carried by few connections: each is kept alive a third of its time after the last
 // time, evenly spread, as many clients would do it. A keep-alive that is late because all
@@ -31,7 +31,7 @@ public:
                 answer.ok ? open_next(*carrier) : give_up(answer);
             });
         }
-        io_.run_for(setup_max);
+        io_.run_for(sessions_setup_max);
         if (sessions_.size() < options_.sessions) {
             const int status = result_.errors.empty() ? 0 : result_.errors.begin()->first;
             throw std::runtime_error("only " + std::to_string(sessions_.size()) +
@@ -92,7 +92,7 @@ private:
         begin_ = Clock::now();
         for (auto& carrier : carriers_) free_.push_back(carrier.get());
         keep_due();
-        io_.run_until(begin_ + options_.warmup + options_.duration + drain_max);
+        io_.run_until(begin_ + options_.warmup + options_.duration + sessions_drain_max);
         io_.restart();
     }
 
@@ -135,7 +135,7 @@ private:
     void end_all() {
         idle_ = 0;
         for (auto& carrier : carriers_) end_next(*carrier);
-        io_.run_for(setup_max);
+        io_.run_for(sessions_setup_max);
     }
 
     void end_next(Client& carrier) {

@@ -8,10 +8,10 @@ namespace gavel::bench {
 
 namespace {
 
-constexpr std::size_t opening_at_once = 64;
+constexpr std::size_t watches_opening_at_once = 64;
 constexpr std::uint64_t keys_written = 1000;
-constexpr auto setup_max = std::chrono::seconds(120);
-constexpr auto drain_max = std::chrono::seconds(10);
+constexpr auto watches_setup_max = std::chrono::seconds(120);
+constexpr auto watches_drain_max = std::chrono::seconds(10);
 
 // Equal for equal sequences only, as far as 64 bits can tell.
 std::uint64_t folded(std::uint64_t sequence, std::uint64_t mark) {
@@ -29,8 +29,8 @@ public:
     }
 
     Result run() {
-        for (std::size_t i = 0; i < opening_at_once; ++i) open_next();
-        io_.run_for(setup_max);
+        for (std::size_t i = 0; i < watches_opening_at_once; ++i) open_next();
+        io_.run_for(watches_setup_max);
         if (watching_ < watchers_.size()) {
             throw std::runtime_error("only " + std::to_string(watching_) + " of " +
                                      std::to_string(watchers_.size()) +
@@ -41,7 +41,7 @@ public:
         begin_ = Clock::now() + options_.warmup;
         end_ = begin_ + options_.duration;
         writer_->open([this](Answer answer) { answer.ok ? write() : give_up(answer); });
-        io_.run_until(end_ + drain_max);
+        io_.run_until(end_ + watches_drain_max);
         return finish();
     }
 

@@ -24,7 +24,7 @@ std::string type_of(const CLI::Option& option) {
     return type.substr(0, type.find(':'));
 }
 
-Parameter describe(const CLI::Option& option) {
+Parameter parameter_of(const CLI::Option& option) {
     Parameter parameter{
         .help = option.get_description(),
         .required = option.get_required(),
@@ -43,7 +43,7 @@ Parameter describe(const CLI::Option& option) {
 CommandNode describe_under(const CLI::App& app, const std::string& path) {
     CommandNode node{.path = path, .help = app.get_description(), .footer = app.get_footer()};
     for (const auto* option : app.get_options()) {
-        Parameter parameter = describe(*option);
+        Parameter parameter = parameter_of(*option);
         auto& list = parameter.is_positional() ? node.arguments : node.options;
         list.push_back(std::move(parameter));
     }

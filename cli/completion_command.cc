@@ -31,12 +31,12 @@ using Clock = std::chrono::steady_clock;
 using std::chrono::milliseconds;
 
 // A person waits for the answer with a finger on TAB.
-constexpr milliseconds patience{800};
+constexpr milliseconds completion_patience{800};
 constexpr milliseconds attempt_limit{400};
 constexpr std::size_t names_max = 200;
 
 nlohmann::json ask(const std::vector<Endpoint>& endpoints, const std::string& target) {
-    const auto deadline = Clock::now() + patience;
+    const auto deadline = Clock::now() + completion_patience;
     for (const auto& endpoint : endpoints) {
         const auto left = std::chrono::floor<milliseconds>(deadline - Clock::now());
         if (left <= milliseconds{0}) break;

@@ -15,7 +15,7 @@ namespace {
 
 using std::chrono::milliseconds;
 
-constexpr milliseconds patience{3000};
+constexpr milliseconds doctor_patience{3000};
 // An election has ended by then, if it can, and whoever is there was heard from once more.
 constexpr milliseconds passing{2500};
 constexpr int exit_problems = 1;
@@ -51,7 +51,7 @@ void print_for_people(const Context& context, const Survey& survey,
                 << ": " << printable(summary(survey)) << '\n';
 }
 
-nlohmann::json to_json(const Finding& finding) {
+nlohmann::json finding_json(const Finding& finding) {
     return {{"level", to_string(finding.level)},
             {"code", finding.code},
             {"who", finding.who},
@@ -59,7 +59,7 @@ nlohmann::json to_json(const Finding& finding) {
             {"advice", finding.advice}};
 }
 
-nlohmann::json to_json(const Asked& asked) {
+nlohmann::json finding_json(const Asked& asked) {
     nlohmann::json document{{"url", asked.url}, {"given", asked.given}};
     document["member_id"] = nullptr;
     document["error"] = nullptr;
@@ -73,7 +73,7 @@ nlohmann::json to_json(const Asked& asked) {
 
 void print(const Context& context, const Survey& survey, const std::vector<Finding>& findings) {
     auto all = nlohmann::json::array();
-    for (const auto& finding : findings) all.push_back(to_json(finding));
+    for (const auto& finding : findings) all.push_back(finding_json(finding));
     const Margin margin = margin_of(survey);
     nlohmann::json document{
         {"healthy", is_healthy(findings)}, {"cluster_id", survey.best()->status.cluster},
@@ -92,14 +92,14 @@ void print(const Context& context, const Survey& survey, const std::vector<Findi
             return;
         case Format::json:
             document["asked"] = nlohmann::json::array();
-            for (const auto& asked : survey.asked) document["asked"].push_back(to_json(asked));
+            for (const auto& asked : survey.asked) document["asked"].push_back(finding_json(asked));
             document["findings"] = all;
             return print_json(context, document);
     }
 }
 
 int doctor(const Context& context) {
-    Survey survey = take_survey(context.endpoints, patience);
+    Survey survey = take_survey(context.endpoints, doctor_patience);
     if (survey.best() == nullptr) {
         for (const auto& asked : survey.asked) context.fail(asked.error);
         return context.fail("no member answers; is one running there? (gaveld, gavel playground)");
@@ -107,7 +107,7 @@ int doctor(const Context& context) {
     auto findings = diagnose(survey);
     if (is_passing(findings) || may_have_ended(survey)) {
         Client(context.endpoints).pause(passing);
-        Survey later = take_survey(context.endpoints, patience);
+        Survey later = take_survey(context.endpoints, doctor_patience);
         if (later.best() != nullptr) {
             survey = std::move(later);
             findings = diagnose(survey);

@@ -16,7 +16,7 @@ namespace {
 using nlohmann::json;
 
 // As JSON writes them (RFC 8259, section 6): strtod takes others, too.
-bool is_number(std::string_view text) {
+bool is_json_number(std::string_view text) {
     const auto take_one_of = [&text](std::string_view characters) {
         const bool found = !text.empty() && characters.find(text.front()) != std::string_view::npos;
         if (found) text.remove_prefix(1);
@@ -42,7 +42,7 @@ bool is_beyond_double(const char* number, std::size_t length) {
     const std::string_view text(number, length);
     const bool may_be = length > std::numeric_limits<double>::max_exponent10 ||
                         text.find_first_of("eE") != std::string_view::npos;
-    return may_be && is_number(text) && std::isinf(std::strtod(number, nullptr));
+    return may_be && is_json_number(text) && std::isinf(std::strtod(number, nullptr));
 }
 
 // The numbers of a text, in order. In `readable`, a copy of it, 0 takes the place of those that are

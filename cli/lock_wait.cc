@@ -17,15 +17,15 @@ namespace {
 
 using std::chrono::milliseconds;
 using Clock = std::chrono::steady_clock;
-using Kind = LockWaitEnd::Kind;
+using EndKind = LockWaitEnd::Kind;
 
 // The longest wait that the API takes. It is never used up while we live, since the request is
 // repeated before; if we die, the session ends first.
 constexpr milliseconds longest_wait = std::chrono::minutes{10};
 constexpr milliseconds answer_time{3000};
 constexpr milliseconds account_time{1000};  // For what is good to know, and no more.
-constexpr milliseconds first_pause{50};
-constexpr milliseconds longest_pause{1000};
+constexpr milliseconds first_wait_pause{50};
+constexpr milliseconds longest_wait_pause{1000};
 
 std::string held_sentence(const LockWait& wait, const Failure& failure) {
     const auto problem = parse_json(failure.body);
@@ -44,9 +44,9 @@ std::string held_sentence(const LockWait& wait, const Failure& failure) {
 LockWaitEnd read_grant(const HttpResponse& answer) {
     const auto grant = parse_json(answer.body);
     if (grant.is_object() && grant.contains("token") && grant["token"].is_number_unsigned()) {
-        return {.kind = Kind::granted, .token = grant["token"].get<std::uint64_t>()};
+        return {.kind = EndKind::granted, .token = grant["token"].get<std::uint64_t>()};
     }
-    return {.kind = Kind::failed,
+    return {.kind = EndKind::failed,
             .failure = {.status = answer.status,
                         .code = "bad-answer",
                         .detail = "the answer has no token",
@@ -66,16 +66,16 @@ Call acquire_call(const LockWait& wait, milliseconds how_long) {
 
 // What an attempt without a grant means; nothing: try again.
 std::optional<LockWaitEnd> judge(const LockWait& wait, const Failure& failure) {
-    if (failure.code == "interrupted") return LockWaitEnd{.kind = Kind::interrupted};
-    if (failure.code == "session-not-found") return LockWaitEnd{.kind = Kind::session_ended};
+    if (failure.code == "interrupted") return LockWaitEnd{.kind = EndKind::interrupted};
+    if (failure.code == "session-not-found") return LockWaitEnd{.kind = EndKind::session_ended};
     // It was granted, and lost again before anybody could say so.
-    if (failure.code == "stale-token") return LockWaitEnd{.kind = Kind::lost};
+    if (failure.code == "stale-token") return LockWaitEnd{.kind = EndKind::lost};
     if (failure.code == "lock-held") {
-        if (wait.no_wait) return LockWaitEnd{.kind = Kind::busy, .failure = failure};
+        if (wait.no_wait) return LockWaitEnd{.kind = EndKind::busy, .failure = failure};
         return std::nullopt;
     }
     if (failure.retryable && !wait.no_wait) return std::nullopt;
-    return LockWaitEnd{.kind = Kind::failed, .failure = failure};
+    return LockWaitEnd{.kind = EndKind::failed, .failure = failure};
 }
 
 }  // namespace
@@ -83,7 +83,7 @@ std::optional<LockWaitEnd> judge(const LockWait& wait, const Failure& failure) {
 LockWaitEnd wait_for_lock(Client& client, const LockWait& wait,
                           const std::function<void(const std::string&)>& on_held) {
     milliseconds how_long{0};  // The first attempt does not queue: it tells who holds the lock.
-    milliseconds pause = first_pause;
+    milliseconds pause = first_wait_pause;
     bool told = false;
     bool to_deadline = false;
     for (;;) {
@@ -98,19 +98,19 @@ LockWaitEnd wait_for_lock(Client& client, const LockWait& wait,
         told = told || held;
         // The wait is over where the lock is kept, perhaps a moment before it is over by our clock.
         // The session that ends with its last wait is gone with it: there is nothing to ask again.
-        if (held && to_deadline) return {.kind = Kind::timed_out, .failure = failure};
+        if (held && to_deadline) return {.kind = EndKind::timed_out, .failure = failure};
         how_long = longest_wait;
         if (wait.deadline) {
             const auto left = std::chrono::ceil<milliseconds>(*wait.deadline - Clock::now());
-            if (left.count() <= 0) return {.kind = Kind::timed_out, .failure = failure};
+            if (left.count() <= 0) return {.kind = EndKind::timed_out, .failure = failure};
             to_deadline = left <= how_long;
             how_long = std::min(how_long, left);
         }
         if (held || failure.code == "timed-out") {
-            pause = first_pause;
+            pause = first_wait_pause;
         } else {
-            if (!client.pause(std::min(pause, how_long))) return {.kind = Kind::interrupted};
-            pause = std::min(pause * 2, longest_pause);
+            if (!client.pause(std::min(pause, how_long))) return {.kind = EndKind::interrupted};
+            pause = std::min(pause * 2, longest_wait_pause);
         }
     }
 }

@@ -44,7 +44,7 @@ std::string lock_mode(const nlohmann::json& lock) {
     return holders.empty() ? std::string() : text_of(holders[0], "mode");
 }
 
-int list(const Context& context, const std::string& prefix) {
+int list_locks(const Context& context, const std::string& prefix) {
     Client client(context.endpoints);
     const auto locks = fetch_all(client, "/v1/locks?prefix=" + percent_encode(prefix), "locks");
     if (!locks) return context.fail(locks.error());
@@ -107,7 +107,7 @@ void print_explanation(const Context& context, const nlohmann::json& lock) {
     }
 }
 
-int show(const Context& context, const std::string& name) {
+int show_lock(const Context& context, const std::string& name) {
     Client client(context.endpoints);
     const auto lock = call_json(client, {.target = "/v1/locks/" + percent_encode(name)});
     if (!lock) return context.fail(lock.error());
@@ -205,15 +205,16 @@ void add_locks_commands(CLI::App& app, Action& action) {
     auto* ls = group->add_subcommand("ls", "List the locks");
     ls->add_option("PREFIX", *prefix, "Default: all locks");
     ls->callback([&action, prefix] {
-        action = [prefix](Context& context) { return list(context, *prefix); };
+        action = [prefix](Context& context) { return list_locks(context, *prefix); };
     });
 
     auto name = std::make_shared<std::string>();
     auto* show_command =
         group->add_subcommand("show", "Show who holds a lock and who waits for it");
     show_command->add_option("NAME", *name, "The lock")->required();
-    show_command->callback(
-        [&action, name] { action = [name](Context& context) { return show(context, *name); }; });
+    show_command->callback([&action, name] {
+        action = [name](Context& context) { return show_lock(context, *name); };
+    });
 
     add_release(*group, action);
     add_break(*group, action);

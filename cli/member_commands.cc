@@ -22,8 +22,8 @@ using nlohmann::json;
 using std::chrono::milliseconds;
 
 // A change is answered when the new set governs, or after ten seconds.
-constexpr milliseconds attempt_limit{12'000};
-constexpr milliseconds patience{35'000};
+constexpr milliseconds change_attempt_limit{12'000};
+constexpr milliseconds change_patience{35'000};
 
 struct Terms {
     bool dry_run = false;
@@ -67,7 +67,7 @@ std::string role_of(const json& member) {
 }
 
 // "member 4 (n4)"
-std::string called(const json& member) {
+std::string member_called(const json& member) {
     return "member " + text_of(member, "member_id") + " (" + text_of(member, "name") + ")";
 }
 
@@ -162,17 +162,17 @@ int show_plan(const Context& context, const json& plan, const Terms& terms) {
 
 // Changes.
 
-Result<json, Failure> ask(Client& client, Call call, const Terms& terms) {
+Result<json, Failure> ask_for_change(Client& client, Call call, const Terms& terms) {
     call.target += query_of(terms);
     call.needs_key = !terms.dry_run;
-    call.attempt_limit = attempt_limit;
-    call.patience = patience;
+    call.attempt_limit = change_attempt_limit;
+    call.patience = change_patience;
     return call_json(client, call);
 }
 
-int change(const Context& context, Client& client, Call call, const Terms& terms,
-           const std::string& done) {
-    const auto answer = ask(client, std::move(call), terms);
+int change_members(const Context& context, Client& client, Call call, const Terms& terms,
+                   const std::string& done) {
+    const auto answer = ask_for_change(client, std::move(call), terms);
     if (!answer) return context.fail(answer.error());
     if (terms.dry_run) return show_plan(context, *answer, terms);
     if (context.format == Format::value) {
@@ -194,8 +194,8 @@ int add(const Context& context, const Newcomer& newcomer, const Terms& terms) {
               {"role", newcomer.voter ? "voter" : "learner"}};
     if (!newcomer.client_address.empty()) body["client_address"] = newcomer.client_address;
     Client client(context.endpoints);
-    const auto answer =
-        ask(client, {.method = "POST", .target = "/v1/members", .body = body.dump()}, terms);
+    const auto answer = ask_for_change(
+        client, {.method = "POST", .target = "/v1/members", .body = body.dump()}, terms);
     if (!answer) return context.fail(answer.error());
     if (terms.dry_run) return show_plan(context, *answer, terms);
     if (context.format == Format::value) {
@@ -203,8 +203,8 @@ int add(const Context& context, const Newcomer& newcomer, const Terms& terms) {
     } else if (context.format != Format::table) {
         print_json(context, *answer);
     } else {
-        context.out << "added " << called(*answer) << ": " << role_of(*answer) << ", from slot "
-                    << text_of(*answer, "from_slot") << " on\n";
+        context.out << "added " << member_called(*answer) << ": " << role_of(*answer)
+                    << ", from slot " << text_of(*answer, "from_slot") << " on\n";
     }
     return exit_success;
 }
@@ -219,7 +219,7 @@ Named find(const json& members, const std::string& text) {
     const bool is_id = text.find_first_not_of("0123456789") == std::string::npos;
     for (const auto& member : members) {
         if (text_of(member, is_id ? "member_id" : "name") == text) {
-            return {text_of(member, "member_id"), called(member)};
+            return {text_of(member, "member_id"), member_called(member)};
         }
     }
     return {};
@@ -250,7 +250,8 @@ int change_one(const Context& context, const std::string& text, const Call& call
     if (!named) return context.fail(named.error());
     Call complete = call;
     complete.target = "/v1/members/" + percent_encode(named->at(0).id) + call.target;
-    return change(context, client, std::move(complete), terms, verb + ' ' + named->at(0).called);
+    return change_members(context, client, std::move(complete), terms,
+                          verb + ' ' + named->at(0).called);
 }
 
 int replace(const Context& context, const std::vector<std::string>& texts, const Terms& terms) {
@@ -263,9 +264,10 @@ int replace(const Context& context, const std::vector<std::string>& texts, const
         ids += (ids.empty() ? "" : ",") + each.id;
         shown += (shown.empty() ? "" : ", ") + each.id;
     }
-    return change(context, client,
-                  {.method = "PUT", .target = "/v1/members", .body = "{\"voters\":[" + ids + "]}"},
-                  terms, "made " + shown + " the voters");
+    return change_members(
+        context, client,
+        {.method = "PUT", .target = "/v1/members", .body = "{\"voters\":[" + ids + "]}"}, terms,
+        "made " + shown + " the voters");
 }
 
 int transfer(const Context& context, const std::string& text, bool force) {
@@ -293,8 +295,8 @@ int transfer(const Context& context, const std::string& text, bool force) {
     const auto answer = call_json(client, {.method = "POST",
                                            .target = force ? "/v1/leader?force=true" : "/v1/leader",
                                            .body = body.dump(),
-                                           .attempt_limit = attempt_limit,
-                                           .patience = attempt_limit});
+                                           .attempt_limit = change_attempt_limit,
+                                           .patience = change_attempt_limit});
     if (!answer) return context.fail(answer.error());
     const std::string leader = text_of(*answer, "leader_id");
     if (context.format == Format::value) {

@@ -71,7 +71,7 @@ int list_quotas(const Context& context) {
     return exit_success;
 }
 
-int change(const Context& context, const Call& call, const std::string& done) {
+int change_quota(const Context& context, const Call& call, const std::string& done) {
     Client client(context.endpoints);
     const auto answer = call_json(client, call);
     if (!answer) return context.fail(answer.error());
@@ -92,19 +92,19 @@ int set_quota(const Context& context, const QuotaOptions& options) {
     if (options.bytes) bounds["bytes"] = *options.bytes;
     if (options.keys) bounds["keys"] = *options.keys;
     if (options.sessions) bounds["sessions"] = *options.sessions;
-    return change(context,
-                  {.method = "PUT",
-                   .target = quota_target(options.prefix),
-                   .body = bounds.dump(),
-                   .content_type = "application/json",
-                   .needs_key = true},
-                  "set the quota of " + whose(options.prefix));
+    return change_quota(context,
+                        {.method = "PUT",
+                         .target = quota_target(options.prefix),
+                         .body = bounds.dump(),
+                         .content_type = "application/json",
+                         .needs_key = true},
+                        "set the quota of " + whose(options.prefix));
 }
 
-int remove(const Context& context, const QuotaOptions& options) {
-    return change(context,
-                  {.method = "DELETE", .target = quota_target(options.prefix), .needs_key = true},
-                  "removed the quota of " + whose(options.prefix));
+int remove_quota(const Context& context, const QuotaOptions& options) {
+    return change_quota(
+        context, {.method = "DELETE", .target = quota_target(options.prefix), .needs_key = true},
+        "removed the quota of " + whose(options.prefix));
 }
 
 void add_set(CLI::App& group, Action& action) {
@@ -146,7 +146,7 @@ void add_quota_commands(CLI::App& app, Action& action) {
     auto* rm = group->add_subcommand("rm", "Remove a quota");
     rm->add_option("PREFIX", options->prefix, "Of the keys with it; default: of everything");
     rm->callback([&action, options] {
-        action = [options](Context& context) { return remove(context, *options); };
+        action = [options](Context& context) { return remove_quota(context, *options); };
     });
 }
 

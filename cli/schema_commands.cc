@@ -35,7 +35,7 @@ int list_schemas(const Context& context) {
     return exit_success;
 }
 
-int get(const Context& context, const SchemaOptions& options) {
+int get_schema(const Context& context, const SchemaOptions& options) {
     Client client(context.endpoints);
     const Call call{.target = schema_target(options.prefix)};
     if (context.format == Format::json || context.format == Format::jsonl) {
@@ -51,7 +51,8 @@ int get(const Context& context, const SchemaOptions& options) {
     return exit_success;
 }
 
-int print_change(const Context& context, const nlohmann::json& answer, const std::string& done) {
+int print_schema_change(const Context& context, const nlohmann::json& answer,
+                        const std::string& done) {
     if (context.format == Format::json || context.format == Format::jsonl) {
         print_json(context, answer);
     } else if (context.format == Format::value) {
@@ -76,15 +77,15 @@ int set_schema(const Context& context, const SchemaOptions& options) {
                  .content_type = "application/schema+json",
                  .needs_key = true});
     if (!answer) return context.fail(answer.error());
-    return print_change(context, *answer, "set the schema of " + options.prefix);
+    return print_schema_change(context, *answer, "set the schema of " + options.prefix);
 }
 
-int remove(const Context& context, const SchemaOptions& options) {
+int remove_schema(const Context& context, const SchemaOptions& options) {
     Client client(context.endpoints);
     const auto answer = call_json(
         client, {.method = "DELETE", .target = schema_target(options.prefix), .needs_key = true});
     if (!answer) return context.fail(answer.error());
-    return print_change(context, *answer, "removed the schema of " + options.prefix);
+    return print_schema_change(context, *answer, "removed the schema of " + options.prefix);
 }
 
 // One line for each reason, under the key.
@@ -167,9 +168,9 @@ void add_schema_commands(CLI::App& app, Action& action) {
     group->require_subcommand(1);
     group->add_subcommand("ls", "List the schemas")->callback([&action] { action = list_schemas; });
     for (const auto& command :
-         {Command{"get", "Print a schema", nullptr, false, get},
+         {Command{"get", "Print a schema", nullptr, false, get_schema},
           Command{"set", "Set a schema", "The JSON Schema; - for standard input", true, set_schema},
-          Command{"rm", "Remove a schema", nullptr, false, remove},
+          Command{"rm", "Remove a schema", nullptr, false, remove_schema},
           Command{"check", "List the values that do not fit",
                   "The JSON Schema; - for standard input; default: the one that is set", false,
                   check}}) {

@@ -23,7 +23,7 @@ struct NewOptions {
     std::vector<std::string> metadata{};  // NAME=VALUE each.
 };
 
-std::string joined(const nlohmann::json& session, const char* member) {
+std::string joined_names(const nlohmann::json& session, const char* member) {
     std::string text;
     std::size_t shown = 0;
     for (const auto& name : session.value(member, nlohmann::json::array())) {
@@ -47,8 +47,8 @@ void print_session(const Context& context, const nlohmann::json& session) {
          {"name", "ttl", "expires_in", "leader_start", "lock_delay", "created_at"}) {
         table.add({member, text_of(session, member)});
     }
-    table.add({"held", joined(session, "held")});
-    table.add({"waiting", joined(session, "waiting")});
+    table.add({"held", joined_names(session, "held")});
+    table.add({"waiting", joined_names(session, "waiting")});
     table.add({"keys", text_of(session, "keys")});
     table.add({"metadata", text_of(session, "metadata")});
     table.print(context.out, context.color);
@@ -75,7 +75,7 @@ int list_sessions(const Context& context) {
     const auto sessions = fetch_all(client, "/v1/sessions?", "sessions");
     if (!sessions) return context.fail(sessions.error());
     const auto names = [](const char* member) {
-        return [member](const nlohmann::json& session) { return joined(session, member); };
+        return [member](const nlohmann::json& session) { return joined_names(session, member); };
     };
     print_list(context, *sessions,
                {column("SESSION", "id"),
@@ -88,7 +88,7 @@ int list_sessions(const Context& context) {
     return exit_success;
 }
 
-int show(const Context& context, const std::string& id) {
+int show_session(const Context& context, const std::string& id) {
     Client client(context.endpoints);
     const auto session = call_json(client, {.target = "/v1/sessions/" + percent_encode(id)});
     if (!session) return context.fail(session.error());
@@ -162,7 +162,7 @@ void add_session_commands(CLI::App& app, Action& action) {
     group->add_subcommand("ls", "List the sessions")->callback([&action] {
         action = list_sessions;
     });
-    add_by_id(*group, action, "show", "Show one session", show);
+    add_by_id(*group, action, "show", "Show one session", show_session);
     add_by_id(*group, action, "keep", "Send one keep-alive", keep);
     add_by_id(*group, action, "end", "End a session: its locks are released", end);
 }

@@ -89,7 +89,7 @@ void compare_clocks(const json& document, system_clock::time_point sent,
     asked.clock_error = std::chrono::ceil<milliseconds>(half) + milliseconds{1};
 }
 
-Asked ask(const Endpoint& endpoint, bool given, milliseconds patience, int interrupt_fd) {
+Asked ask_member(const Endpoint& endpoint, bool given, milliseconds patience, int interrupt_fd) {
     Asked asked{.url = endpoint.url(), .given = given};
     Client client({endpoint}, interrupt_fd);
     const auto get = [&](const char* target) {
@@ -124,13 +124,13 @@ void ask_all(const std::vector<Endpoint>& endpoints, bool given, milliseconds pa
     std::vector<std::thread> threads;
     for (std::size_t i = 0; i < endpoints.size(); ++i) {
         threads.emplace_back(
-            [&, i] { into[before + i] = ask(endpoints[i], given, patience, interrupt_fd); });
+            [&, i] { into[before + i] = ask_member(endpoints[i], given, patience, interrupt_fd); });
     }
     for (auto& thread : threads) thread.join();
 }
 
-void add_new(const Endpoint& endpoint, const std::vector<Asked>& asked,
-             std::vector<Endpoint>& endpoints) {
+void add_unasked(const Endpoint& endpoint, const std::vector<Asked>& asked,
+                 std::vector<Endpoint>& endpoints) {
     const bool known =
         std::ranges::find(endpoints, endpoint) != endpoints.end() ||
         std::ranges::any_of(asked, [&](const Asked& a) { return a.url == endpoint.url(); });
@@ -164,7 +164,7 @@ Survey take_survey(const std::vector<Endpoint>& endpoints, milliseconds patience
                    int interrupt_fd) {
     Survey survey;
     std::vector<Endpoint> given;
-    for (const auto& endpoint : endpoints) add_new(endpoint, {}, given);
+    for (const auto& endpoint : endpoints) add_unasked(endpoint, {}, given);
     ask_all(given, true, patience, interrupt_fd, survey.asked);
 
     std::vector<Endpoint> named;
@@ -172,7 +172,7 @@ Survey take_survey(const std::vector<Endpoint>& endpoints, milliseconds patience
         for (const auto& member : each.members) {
             const auto endpoint = parse_endpoint(member.client_address);
             if (!member.client_address.empty() && endpoint) {
-                add_new(*endpoint, survey.asked, named);
+                add_unasked(*endpoint, survey.asked, named);
             }
         }
     }

@@ -13,14 +13,14 @@ using Lines = std::vector<std::string_view>;
 constexpr std::size_t table_cells_max = 4'000'000;
 constexpr std::size_t context_lines = 3;
 
-struct Edit {
+struct LineEdit {
     char mark{};  // ' ', '-' or '+'
     std::string_view line{};
 };
 
 // Each with the end of line that it has: a text that lacks its last one differs from one that does
 // not.
-Lines lines_of(std::string_view text) {
+Lines split_into_lines(std::string_view text) {
     Lines lines;
     while (!text.empty()) {
         const auto end = std::min(text.find('\n'), text.size() - 1) + 1;
@@ -30,17 +30,17 @@ Lines lines_of(std::string_view text) {
     return lines;
 }
 
-void add(std::vector<Edit>& edits, char mark, Lines::const_iterator first,
-         Lines::const_iterator last) {
+void add_edits(std::vector<LineEdit>& edits, char mark, Lines::const_iterator first,
+               Lines::const_iterator last) {
     for (; first != last; ++first) edits.push_back({mark, *first});
 }
 
 // By the longest common subsequence, of which the table holds the lengths from each place on.
-void compare(std::vector<Edit>& edits, const Lines& from, const Lines& to) {
+void compare(std::vector<LineEdit>& edits, const Lines& from, const Lines& to) {
     const std::size_t width = to.size() + 1;
     if ((from.size() + 1) * width > table_cells_max) {
-        add(edits, '-', from.begin(), from.end());
-        add(edits, '+', to.begin(), to.end());
+        add_edits(edits, '-', from.begin(), from.end());
+        add_edits(edits, '+', to.begin(), to.end());
         return;
     }
     std::vector<std::uint32_t> common((from.size() + 1) * width);
@@ -67,7 +67,7 @@ void compare(std::vector<Edit>& edits, const Lines& from, const Lines& to) {
     }
 }
 
-std::vector<Edit> edits_between(const Lines& from, const Lines& to) {
+std::vector<LineEdit> line_edits_between(const Lines& from, const Lines& to) {
     const auto [differs, other] = std::ranges::mismatch(from, to);
     const auto same = differs - from.begin();
     Lines rest_from(differs, from.end());
@@ -80,10 +80,10 @@ std::vector<Edit> edits_between(const Lines& from, const Lines& to) {
     rest_from.resize(rest_from.size() - tail);
     rest_to.resize(rest_to.size() - tail);
 
-    std::vector<Edit> edits;
-    add(edits, ' ', from.begin(), from.begin() + same);
+    std::vector<LineEdit> edits;
+    add_edits(edits, ' ', from.begin(), from.begin() + same);
     compare(edits, rest_from, rest_to);
-    add(edits, ' ', from.end() - static_cast<std::ptrdiff_t>(tail), from.end());
+    add_edits(edits, ' ', from.end() - static_cast<std::ptrdiff_t>(tail), from.end());
     return edits;
 }
 
@@ -93,7 +93,7 @@ std::string range(std::size_t first, std::size_t count) {
 }
 
 // The edits from `first` to `last`; before them stand so many lines of each text.
-std::string hunk(const std::vector<Edit>& edits, std::size_t first, std::size_t last,
+std::string hunk(const std::vector<LineEdit>& edits, std::size_t first, std::size_t last,
                  std::size_t from_before, std::size_t to_before) {
     std::size_t from_count = 0;
     std::size_t to_count = 0;
@@ -113,7 +113,7 @@ std::string hunk(const std::vector<Edit>& edits, std::size_t first, std::size_t 
 }  // namespace
 
 std::string text_diff(std::string_view from, std::string_view to) {
-    const auto edits = edits_between(lines_of(from), lines_of(to));
+    const auto edits = line_edits_between(split_into_lines(from), split_into_lines(to));
     const auto changed = [&](std::size_t i) { return edits[i].mark != ' '; };
     std::string text;
     std::size_t from_before = 0;

@@ -25,7 +25,7 @@ namespace {
 using std::chrono::milliseconds;
 using Clock = std::chrono::steady_clock;
 
-constexpr milliseconds patience{2000};
+constexpr milliseconds top_patience{2000};
 constexpr milliseconds standard_interval{1000};
 
 struct TopOptions {
@@ -33,7 +33,7 @@ struct TopOptions {
     bool once = false;
 };
 
-nlohmann::json to_json(const TopRow& row) {
+nlohmann::json row_json(const TopRow& row) {
     nlohmann::json document{{"member_id", row.id}, {"name", row.name}, {"role", row.role}};
     if (!row.answers) return document;
     document["applied"] = row.status.applied;
@@ -52,7 +52,7 @@ nlohmann::json to_json(const TopRow& row) {
     return document;
 }
 
-nlohmann::json to_json(const TopView& view) {
+nlohmann::json row_json(const TopView& view) {
     nlohmann::json document{{"cluster_id", view.cluster},  {"epoch", view.epoch},
                             {"voters", view.voters},       {"tolerated", view.tolerated},
                             {"sessions", view.sessions},   {"keys", view.keys},
@@ -61,7 +61,7 @@ nlohmann::json to_json(const TopView& view) {
     document["leader"] = nullptr;
     if (!view.leader.empty()) document["leader"] = view.leader;
     document["members"] = nlohmann::json::array();
-    for (const auto& row : view.rows) document["members"].push_back(to_json(row));
+    for (const auto& row : view.rows) document["members"].push_back(row_json(row));
     return document;
 }
 
@@ -94,7 +94,7 @@ private:
     std::optional<int> take() {
         before_ = std::move(now_);
         const auto begun = Clock::now();
-        now_ = take_survey(context_.endpoints, patience, signals_.fd());
+        now_ = take_survey(context_.endpoints, top_patience, signals_.fd());
         apart_ = std::chrono::duration_cast<milliseconds>(begun - taken_);
         taken_ = begun;
         return signals_.take();
@@ -129,7 +129,7 @@ private:
         }
         const TopView view = view_of(before_, now_, apart_);
         if (context_.format == Format::json || context_.format == Format::jsonl) {
-            return print_json(context_, to_json(view));
+            return print_json(context_, row_json(view));
         }
         if (context_.format == Format::value) {
             for (const auto& row : view.rows) context_.out << row.name << ' ' << row.role << '\n';

@@ -37,13 +37,13 @@ namespace {
 using std::chrono::milliseconds;
 
 // Three bookmarks, of which the server sends one each 15 s, may be missing.
-constexpr milliseconds silence_limit{50000};
+constexpr milliseconds watch_silence_limit{50000};
 // A stream that begins now is opened at once, and what changes before that is not in it. For a
 // snapshot a leader is asked, and a member that is behind a position waits up to 10 s.
 constexpr milliseconds opening_limit{5000};
 constexpr milliseconds waiting_limit{12000};
-constexpr milliseconds first_pause{50};
-constexpr milliseconds longest_pause{2000};
+constexpr milliseconds first_watch_pause{50};
+constexpr milliseconds longest_watch_pause{2000};
 
 struct WatchOptions {
     std::optional<std::string> prefix{};
@@ -73,7 +73,7 @@ public:
     int run() {
         std::set<std::string> refused;
         bool was_open = false;
-        milliseconds pause = first_pause;
+        milliseconds pause = first_watch_pause;
         for (;;) {
             opened_ = false;
             const auto answer = open_stream();
@@ -93,7 +93,7 @@ public:
                 // and would end the next one, too.
                 client_.use_next_endpoint();
             }
-            pause = opened_ ? first_pause : std::min(pause * 2, longest_pause);
+            pause = opened_ ? first_watch_pause : std::min(pause * 2, longest_watch_pause);
             if (!client_.pause(pause)) return interrupted();
         }
     }
@@ -102,7 +102,7 @@ private:
     Result<HttpResponse, Failure> open_stream() {
         const bool may_wait = options_.snapshot || position_.complete();
         Call call{.target = target(),
-                  .attempt_limit = silence_limit,
+                  .attempt_limit = watch_silence_limit,
                   .header_limit = may_wait ? waiting_limit : opening_limit};
         call.headers.emplace_back("Accept", "text/event-stream");
         if (has_moved()) call.headers.emplace_back("Last-Event-ID", position_.complete()->text);

@@ -8,11 +8,9 @@
 
 namespace gavel::core {
 
-using paxos::Role;
-
 void Core::on_role(const paxos::RoleReport& role) {
     turn_.roles.push_back(role);
-    if (role.role != Role::leader) {
+    if (role.role != paxos::Role::leader) {
         leader_start_.reset();
         starts_anew_ = false;
         stop_leasing();
@@ -47,7 +45,7 @@ void Core::propose_start() {
 // Its LeaderStart is executed: everything that earlier leaders proposed is, too. From here on
 // sessions have a full time to live.
 void Core::start_leading() {
-    if (replica_.role() != Role::leader) return;
+    if (replica_.role() != paxos::Role::leader) return;
     leader_started_ = true;
     leases_.start(machine_, now_);
 }
@@ -68,7 +66,7 @@ void Core::stop_leasing() {
 }
 
 void Core::on(paxos::MemberId from, proto::Forward forward) {
-    if (replica_.role() != Role::leader) return;
+    if (replica_.role() != paxos::Role::leader) return;
     // What is chosen must be executed by every member: nothing is proposed that cannot be read.
     // Each forwards what it numbered itself, or a window of requests would be kept for anybody.
     const auto entry = proto::decode_entry(forward.entry.view());
@@ -80,7 +78,7 @@ void Core::on(paxos::MemberId from, proto::Forward forward) {
 bool Core::enqueue(Bytes entry) {
     const bool full = queue_.size() >= config_.limits.queued_commands ||
                       queue_bytes_ + entry.size() > config_.limits.queued_bytes;
-    if (full || replica_.role() != Role::leader) return false;
+    if (full || replica_.role() != paxos::Role::leader) return false;
     queue_bytes_ += entry.size();
     queue_.push_back(std::move(entry));
     return true;
@@ -119,7 +117,7 @@ void Core::on_overload(bool overloaded) {
 // Logs fill alike, and disks are slow alike: where nobody has room another leader would be no
 // better off, and one that is far behind would learn first, while nobody leads.
 void Core::leave_leading() {
-    if (replica_.role() != Role::leader ||
+    if (replica_.role() != paxos::Role::leader ||
         now_ - std::max(left_leading_at_, led_since_) <= held_back_ms_max) {
         return;
     }

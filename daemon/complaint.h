@@ -5,6 +5,8 @@
 
 namespace gavel::daemon {
 
+inline constexpr int exit_failure = 1;
+
 // Text from outside, fit for one line of a terminal: control characters are escaped.
 std::string one_line(std::string_view text);
 

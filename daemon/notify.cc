@@ -6,7 +6,7 @@
 namespace gavel::daemon::notify {
 namespace {
 
-void tell(const std::string& state) { static_cast<void>(sd_notify(0, state.c_str())); }
+void tell_systemd(const std::string& state) { static_cast<void>(sd_notify(0, state.c_str())); }
 
 // A status is one line: what follows a line's end would be read as another assignment.
 std::string one_line(std::string text) {
@@ -18,21 +18,21 @@ std::string one_line(std::string text) {
 
 }  // namespace
 
-void ready(const std::string& text) { tell("READY=1\nSTATUS=" + one_line(text)); }
+void ready(const std::string& text) { tell_systemd("READY=1\nSTATUS=" + one_line(text)); }
 
-void status(const std::string& text) { tell("STATUS=" + one_line(text)); }
+void status(const std::string& text) { tell_systemd("STATUS=" + one_line(text)); }
 
 void reloading() {
     timespec now{};
     clock_gettime(CLOCK_MONOTONIC, &now);
     const auto usec = now.tv_sec * 1'000'000 + now.tv_nsec / 1'000;
-    tell("RELOADING=1\nMONOTONIC_USEC=" + std::to_string(usec));
+    tell_systemd("RELOADING=1\nMONOTONIC_USEC=" + std::to_string(usec));
 }
 
-void stopping() { tell("STOPPING=1\nSTATUS=stopping"); }
+void stopping() { tell_systemd("STOPPING=1\nSTATUS=stopping"); }
 
 void extend_timeout(std::chrono::microseconds by) {
-    tell("EXTEND_TIMEOUT_USEC=" + std::to_string(by.count()));
+    tell_systemd("EXTEND_TIMEOUT_USEC=" + std::to_string(by.count()));
 }
 
 std::optional<std::chrono::microseconds> watchdog_interval() {
@@ -41,6 +41,6 @@ std::optional<std::chrono::microseconds> watchdog_interval() {
     return std::chrono::microseconds(usec / 2);
 }
 
-void watchdog() { tell("WATCHDOG=1"); }
+void watchdog() { tell_systemd("WATCHDOG=1"); }
 
 }  // namespace gavel::daemon::notify

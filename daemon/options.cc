@@ -100,7 +100,7 @@ Result<GivenTexts, ConfigError> read_environment(const Environment& environment)
 }
 
 // A value of the file as it would stand on the command line.
-std::optional<std::string> text_of(const toml::node& node) {
+std::optional<std::string> text_of_toml(const toml::node& node) {
     if (const auto text = node.value_exact<std::string>()) return *text;
     if (const auto number = node.value_exact<std::int64_t>()) return std::to_string(*number);
     if (const auto truth = node.value_exact<bool>()) return *truth ? "true" : "false";
@@ -133,7 +133,7 @@ Result<GivenTexts, ConfigError> read_file(const std::string& path) {
         const std::string where =
             path + ":" + std::to_string(key.source().begin.line) + ": " + name;
         if (find_setting(name) == nullptr) return ConfigError{where + ": no option has this name"};
-        const auto text = text_of(node);
+        const auto text = text_of_toml(node);
         if (!text)
             return ConfigError{where +
                                ": a text, a whole number, true, false or a list of the first two"};

@@ -29,7 +29,6 @@ namespace {
 
 using std::chrono::milliseconds;
 
-constexpr int exit_failure = 1;
 constexpr int removed_signal = SIGUSR1;  // From this process to itself: it is no member any more.
 constexpr milliseconds hand_over_patience{2'000};
 constexpr milliseconds drain_bound{5'000};

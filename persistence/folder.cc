@@ -22,7 +22,7 @@ StorageError system_error(const fs::path& path, const char* what) {
     return {path.string() + ": " + what + ": " + std::generic_category().message(errno)};
 }
 
-std::string read_owner(int file) {
+std::string read_lock_holder(int file) {
     std::array<char, 16> text{};
     const ssize_t size = ::pread(file, text.data(), text.size(), 0);
     std::string pid(text.data(), size > 0 ? static_cast<std::size_t>(size) : 0);
@@ -31,7 +31,7 @@ std::string read_owner(int file) {
 }
 
 // Only a help for whoever finds the directory locked; the lock itself is the kernel's.
-void write_owner(int file) {
+void write_lock_holder(int file) {
     const std::string pid = std::to_string(::getpid()) + "\n";
     if (::ftruncate(file, 0) != 0 || ::pwrite(file, pid.data(), pid.size(), 0) < 0) return;
 }
@@ -46,9 +46,9 @@ Result<FolderLock, StorageError> FolderLock::take(const fs::path& folder) {
     if (::flock(file, LOCK_EX | LOCK_NB) != 0) {
         if (errno != EWOULDBLOCK) return system_error(path, "cannot be locked");
         return StorageError{folder.string() + ": in use by another gaveld, process " +
-                            read_owner(file)};
+                            read_lock_holder(file)};
     }
-    write_owner(file);
+    write_lock_holder(file);
     return lock;
 }
 
@@ -61,7 +61,8 @@ Result<FolderLock, StorageError> FolderLock::share(const fs::path& folder) {
     FolderLock lock(file);
     if (::flock(file, LOCK_SH | LOCK_NB) != 0) {
         if (errno != EWOULDBLOCK) return system_error(path, "cannot be locked");
-        return StorageError{folder.string() + ": in use by a gaveld, process " + read_owner(file)};
+        return StorageError{folder.string() + ": in use by a gaveld, process " +
+                            read_lock_holder(file)};
     }
     return lock;
 }

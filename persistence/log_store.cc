@@ -22,8 +22,8 @@ namespace fs = std::filesystem;
 using lmdb::Transaction;
 using paxos::Slot;
 
-constexpr const char* environment_name = "log";
-constexpr MDB_dbi tables_max = 8;
+constexpr const char* log_environment = "log";
+constexpr MDB_dbi log_tables_max = 8;
 constexpr std::uint64_t first_batch = 1;
 // Records in one half of the journal: they are kept in memory until they settle, and one
 // transaction moves them.
@@ -114,7 +114,7 @@ Result<Found, StorageError> look(const fs::path& folder, Transaction& transactio
     const auto known = table.acquaintances(transaction);
     if (!known) return in(folder, known.error());
 
-    auto unsettled = Unsettled::open(folder / environment_name, *identity, marks->settled);
+    auto unsettled = Unsettled::open(folder / log_environment, *identity, marks->settled);
     if (!unsettled) return unsettled.error();
     return Found{std::move(*identity), tables, *marks, std::move(*unsettled)};
 }
@@ -134,7 +134,7 @@ auto or_end_process(Work work) {
     try {
         return work();
     } catch (const DiskError& error) {
-        end_process(environment_name, error);
+        end_process(log_environment, error);
     }
 }
 
@@ -188,7 +188,7 @@ struct LogStore::Impl {
 
 Result<LogStore, StorageError> LogStore::open(Options options, std::optional<Identity> fresh) {
     const fs::path folder = plain(options.folder);
-    const bool made = has_environment(folder, environment_name);
+    const bool made = has_environment(folder, log_environment);
     if (!made && !fresh) return in(folder, {"no Gavel data is here", true});
     if (!made) {
         if (auto error = unfit_for_new_member(folder, options.beside_state)) return *error;
@@ -197,10 +197,10 @@ Result<LogStore, StorageError> LogStore::open(Options options, std::optional<Ide
     auto lock = FolderLock::take(folder);
     if (!lock) return lock.error();
 
-    const fs::path place = folder / environment_name;
+    const fs::path place = folder / log_environment;
     if (auto error = make_folder(place)) return *error;
     try {
-        lmdb::Environment environment(place.string(), options.map_bytes, tables_max);
+        lmdb::Environment environment(place.string(), options.map_bytes, log_tables_max);
         if (made && !has_all_pages(place / "data.mdb")) {
             return in(place,
                       {"its file is shorter than its pages: it was cut off or copied in part"});
@@ -225,7 +225,7 @@ Result<LogStore, StorageError> LogStore::open(Options options, std::optional<Ide
             error.code == MDB_INCOMPATIBLE) {
             return in(folder, {"not a Gavel data directory: its log is not one of ours"});
         }
-        return in(folder, {explain(environment_name, error)});
+        return in(folder, {explain(log_environment, error)});
     }
 }
 
@@ -406,7 +406,7 @@ Result<paxos::Durable, StorageError> LogStore::recover(Slot applied, Slot replac
         impl_->cut = recovered.cut.number;
         return recovered;
     } catch (const DiskError& error) {
-        return StorageError{explain(environment_name, error)};
+        return StorageError{explain(log_environment, error)};
     }
 }
 

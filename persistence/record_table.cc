@@ -11,7 +11,7 @@ using lmdb::IntegerKey;
 using lmdb::Transaction;
 
 // What LMDB needs of a page that holds nothing but one value (PAGEHDRSZ of mdb.c).
-constexpr std::size_t page_header_bytes = 16;
+constexpr std::size_t overflow_header_bytes = 16;
 
 }  // namespace
 
@@ -40,7 +40,7 @@ RecordTable::RecordTable(const lmdb::Environment& environment, MDB_dbi table, MD
                          std::string_view owner, std::string_view name)
     : table_(table),
       pieces_(pieces),
-      page_room_(environment.page_bytes() - page_header_bytes),
+      page_room_(environment.page_bytes() - overflow_header_bytes),
       seal_(owner, name) {}
 
 void RecordTable::put(Transaction& transaction, std::string_view key, std::string_view payload,

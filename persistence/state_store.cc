@@ -26,8 +26,8 @@ using statemachine::Row;
 using statemachine::RowValue;
 using statemachine::Table;
 
-constexpr const char* environment_name = "state";
-constexpr MDB_dbi tables_max = 16;
+constexpr const char* state_environment = "state";
+constexpr MDB_dbi state_tables_max = 16;
 
 constexpr std::string_view globals_key = "globals";
 constexpr std::string_view replaced_key = "replaced";
@@ -128,22 +128,22 @@ std::optional<StorageError> cut_off(const fs::path& place) {
     return in(place, {"its file is shorter than its pages: it was cut off or copied in part"});
 }
 
-StorageError refusal(const fs::path& place, const DiskError& error) {
+StorageError state_refusal(const fs::path& place, const DiskError& error) {
     if (error.code == MDB_NOTFOUND || error.code == MDB_INVALID || error.code == MDB_INCOMPATIBLE) {
         return in(place, {"not a Gavel state: its tables are not ours"});
     }
-    return in(place, {explain(environment_name, error)});
+    return in(place, {explain(state_environment, error)});
 }
 
 }  // namespace
 
 Result<StateStore, StorageError> StateStore::open_to_read(const fs::path& folder) {
-    const fs::path place = plain(folder) / environment_name;
-    if (!has_environment(plain(folder), environment_name)) {
+    const fs::path place = plain(folder) / state_environment;
+    if (!has_environment(plain(folder), state_environment)) {
         return in(place, {"no state is here", true});
     }
     try {
-        auto environment = lmdb::Environment::read_only(place.string(), tables_max);
+        auto environment = lmdb::Environment::read_only(place.string(), state_tables_max);
         if (const auto error = cut_off(place)) return *error;
         Transaction transaction(environment, Transaction::Kind::read);
         if (is_blank(transaction)) return in(place, {"no state is here", true});
@@ -154,17 +154,17 @@ Result<StateStore, StorageError> StateStore::open_to_read(const fs::path& folder
         return StateStore(
             std::make_unique<Impl>(std::move(environment), tables, std::move(*owner)));
     } catch (const DiskError& error) {
-        return refusal(place, error);
+        return state_refusal(place, error);
     }
 }
 
 Result<StateStore, StorageError> StateStore::open(Options options) {
-    const fs::path place = plain(options.folder) / environment_name;
-    const bool made = has_environment(plain(options.folder), environment_name);
+    const fs::path place = plain(options.folder) / state_environment;
+    const bool made = has_environment(plain(options.folder), state_environment);
     if (auto error = make_folder(place)) return *error;
     try {
         lmdb::Environment environment(place.string(), options.map_bytes + options.beyond_bytes,
-                                      tables_max);
+                                      state_tables_max);
         if (made) {
             if (const auto error = cut_off(place)) return *error;
         }
@@ -187,7 +187,7 @@ Result<StateStore, StorageError> StateStore::open(Options options) {
         impl->pass_a_commit();  // The last run may have ended right after replace() had written.
         return StateStore(std::move(impl));
     } catch (const DiskError& error) {
-        return refusal(place, error);
+        return state_refusal(place, error);
     }
 }
 
@@ -208,7 +208,7 @@ void StateStore::commit(std::span<const Row> rows, const Globals& globals) {
         impl_->meta.put(transaction, globals_key, proto::encode(globals));
         transaction.commit();
     } catch (const DiskError& error) {
-        end_process(environment_name, error);
+        end_process(state_environment, error);
     }
 }
 
@@ -249,7 +249,7 @@ Result<std::optional<Globals>, StorageError> StateStore::load(
         }
         return globals;
     } catch (const DiskError& error) {
-        return StorageError{explain(environment_name, error)};
+        return StorageError{explain(state_environment, error)};
     }
 }
 
@@ -315,7 +315,7 @@ void StateStore::replace(std::span<const Row> rows, const Globals& globals) {
         transaction.commit();
         impl_->pass_a_commit();  // The next one needs the pages of the old state.
     } catch (const DiskError& error) {
-        end_process(environment_name, error);
+        end_process(state_environment, error);
     }
 }
 
@@ -333,7 +333,7 @@ Revision StateStore::replaced() const {
         if (globals && *globals) return (*globals)->applied;
         throw DiskError{"read where the state came from", MDB_CORRUPTED};
     } catch (const DiskError& error) {
-        end_process(environment_name, error);
+        end_process(state_environment, error);
     }
 }
 
@@ -367,7 +367,7 @@ Result<std::unique_ptr<StateReader>, StorageError> StateStore::snapshot() const 
         return std::unique_ptr<StateReader>(new StateReader(std::make_unique<StateReader::Impl>(
             *impl_, std::move(transaction), std::move(**globals))));
     } catch (const DiskError& error) {
-        return StorageError{explain(environment_name, error)};
+        return StorageError{explain(state_environment, error)};
     }
 }
 
@@ -396,7 +396,7 @@ Result<StateReader::Piece, StorageError> StateReader::read(const statemachine::R
             }
         }
     } catch (const DiskError& error) {
-        return StorageError{explain(environment_name, error)};
+        return StorageError{explain(state_environment, error)};
     }
     piece.last = true;
     return piece;
@@ -409,7 +409,7 @@ std::uint64_t StateStore::bytes_held() const {
         const Transaction transaction(impl_->environment, Transaction::Kind::read);
         return lmdb::pages_freed_since(transaction, *oldest) * impl_->environment.page_bytes();
     } catch (const DiskError& error) {
-        end_process(environment_name, error);
+        end_process(state_environment, error);
     }
 }
 
@@ -421,7 +421,7 @@ std::uint64_t StateStore::bytes_used() const {
         for (const MDB_dbi table : impl_->tables.rows) bytes += transaction.bytes_of(table);
         return bytes;
     } catch (const DiskError& error) {
-        end_process(environment_name, error);
+        end_process(state_environment, error);
     }
 }
 

@@ -303,11 +303,11 @@ SchemaChanged take_one(schema::SchemaChanged& from, Check&) { return {.present =
 
 }  // namespace
 
-void put(const Outcome& from, schema::Outcome& to) {
+void put_outcome(const Outcome& from, schema::Outcome& to) {
     std::visit([&to](const auto& outcome) { put_one(outcome, to); }, from);
 }
 
-Outcome take(schema::Outcome& from, Check& check) {
+Outcome take_outcome(schema::Outcome& from, Check& check) {
     using Case = schema::Outcome;
     const auto taken = [&check](auto* outcome) -> Outcome {
         return take_one(check.known(*outcome), check);

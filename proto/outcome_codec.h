@@ -10,7 +10,7 @@ class Outcome;
 // Not for other rooms: only the row codec remembers outcomes.
 namespace gavel::proto {
 
-void put(const statemachine::Outcome& from, schema::Outcome& to);
-statemachine::Outcome take(schema::Outcome& from, Check& check);
+void put_outcome(const statemachine::Outcome& from, schema::Outcome& to);
+statemachine::Outcome take_outcome(schema::Outcome& from, Check& check);
 
 }  // namespace gavel::proto

@@ -149,7 +149,7 @@ void put_into(const RequestRecord& from, schema::RequestRecord& to) {
     to.set_boot(from.request.boot);
     to.set_number(from.request.number);
     to.set_revision(from.revision);
-    put(from.outcome, *to.mutable_outcome());
+    put_outcome(from.outcome, *to.mutable_outcome());
 }
 
 void put_into(const IdempotencyRecord& from, schema::IdempotencyRecord& to) {
@@ -157,7 +157,7 @@ void put_into(const IdempotencyRecord& from, schema::IdempotencyRecord& to) {
     to.set_fingerprint(from.fingerprint);
     to.set_revision(from.revision);
     to.set_expires_at(from.expires_at);
-    put(from.outcome, *to.mutable_outcome());
+    put_outcome(from.outcome, *to.mutable_outcome());
 }
 
 void put_into(const Schema& from, schema::Schema& to) {
@@ -329,9 +329,9 @@ Change take(schema::Change& from, Check& check) {
 }
 
 template <class M>
-Outcome take_outcome(M& from, Check& check) {
+Outcome outcome_in(M& from, Check& check) {
     check.that(from.has_outcome());
-    return take(*from.mutable_outcome(), check);
+    return take_outcome(*from.mutable_outcome(), check);
 }
 
 RequestRecord take(schema::RequestRecord& from, Check& check) {
@@ -339,7 +339,7 @@ RequestRecord take(schema::RequestRecord& from, Check& check) {
                         .boot = from.boot(),
                         .number = from.number()},
             .revision = from.revision(),
-            .outcome = take_outcome(from, check)};
+            .outcome = outcome_in(from, check)};
 }
 
 IdempotencyRecord take(schema::IdempotencyRecord& from, Check& check) {
@@ -347,7 +347,7 @@ IdempotencyRecord take(schema::IdempotencyRecord& from, Check& check) {
             .fingerprint = from.fingerprint(),
             .revision = from.revision(),
             .expires_at = from.expires_at(),
-            .outcome = take_outcome(from, check)};
+            .outcome = outcome_in(from, check)};
 }
 
 Schema take(schema::Schema& from, Check& check) {

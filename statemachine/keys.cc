@@ -10,7 +10,7 @@ namespace gavel::statemachine {
 
 namespace {
 
-std::int64_t footprint(const Ptr<KeyValue>& value) {
+std::int64_t signed_footprint(const Ptr<KeyValue>& value) {
     return value ? static_cast<std::int64_t>(value->key.size() + value->value.size()) : 0;
 }
 
@@ -134,9 +134,9 @@ std::optional<Outcome> Keys::refusal(const Step& step, std::span<const KeyChange
         const Revision schema = after ? schemas_.governing(after->key) : 0;
         if (after && after->schema != schema) return SchemaChanged{schema};
         keys += (after ? 1 : 0) - (before ? 1 : 0);
-        bytes += footprint(after) - footprint(before);
+        bytes += signed_footprint(after) - signed_footprint(before);
         growths.push_back({after ? after->key : before->key, (after ? 1 : 0) - (before ? 1 : 0),
-                           footprint(after) - footprint(before)});
+                           signed_footprint(after) - signed_footprint(before)});
         if (before && before->session != 0) --ephemeral[before->session];
         if (after && after->session != 0) ++ephemeral[after->session];
     }
@@ -188,8 +188,8 @@ void Keys::change(Step& step, Table::const_iterator at, const KeyChange& change)
 // Once the table has changed.
 void Keys::count(const KeyChange& change) {
     const auto& [before, after] = change;
-    const auto was = static_cast<std::uint64_t>(footprint(before));
-    const auto is = static_cast<std::uint64_t>(footprint(after));
+    const auto was = static_cast<std::uint64_t>(signed_footprint(before));
+    const auto is = static_cast<std::uint64_t>(signed_footprint(after));
     if (before && after) {
         tally_.replace(change.key(), was, is);
     } else if (after) {
@@ -203,7 +203,7 @@ void Keys::count(const KeyChange& change) {
 
 void Keys::walk(std::string_view from, const Tally::Visit& visit) const {
     for (auto at = keys_.lower_bound(from); at != keys_.end(); ++at) {
-        if (!visit(at->name, static_cast<std::uint64_t>(footprint(at->value)))) return;
+        if (!visit(at->name, static_cast<std::uint64_t>(signed_footprint(at->value)))) return;
     }
 }
 
@@ -220,7 +220,7 @@ void Keys::leave(const Entry& entry) {
 
 void Keys::load(Ptr<KeyValue> value, std::uint64_t hash) {
     const std::string_view name = value->key;
-    const auto bytes = static_cast<std::uint64_t>(footprint(value));
+    const auto bytes = static_cast<std::uint64_t>(signed_footprint(value));
     const std::size_t before = keys_.size();
     join(*keys_.insert(keys_.end(), Entry{name, std::move(value), hash}));
     if (keys_.size() > before) tally_.add(name, bytes);
@@ -262,7 +262,7 @@ void Keys::check_invariants() const {
     std::size_t ephemeral = 0;
     for (const Entry& entry : keys_) {
         ++use.keys;
-        use.bytes += static_cast<std::uint64_t>(footprint(entry.value));
+        use.bytes += static_cast<std::uint64_t>(signed_footprint(entry.value));
         if (entry.value->session != 0) ++ephemeral;
         invariant(entry.name.data() == entry.value->key.data(),
                   "a key's name is that of its value");

@@ -17,9 +17,9 @@ MemberList::iterator find(MemberList& members, MemberNumber id) {
 }
 
 // A set in the making: the changes of one command, one after the other.
-class Draft {
+class MembersDraft {
 public:
-    Draft(const Limits& limits, MemberList members, MemberNumber next)
+    MembersDraft(const Limits& limits, MemberList members, MemberNumber next)
         : limits_(limits), members_(std::move(members)), next_(next) {}
 
     using Refusal = std::optional<MembersRefused>;
@@ -153,7 +153,7 @@ Outcome Members::change(Revision slot, const ChangeMembers& command,
     const bool unbound = command.based_on == 0 && only_adds(command);
     if (!unbound && command.based_on != newest.number) return EpochMismatch{newest.number};
 
-    Draft draft(limits_, newest.members, globals_.next_member);
+    MembersDraft draft(limits_, newest.members, globals_.next_member);
     for (const MemberChange& change : command.changes) {
         const auto refusal =
             std::visit([&draft](const auto& one) { return draft.apply(one); }, change);

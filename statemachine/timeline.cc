@@ -13,16 +13,16 @@ namespace {
 constexpr std::size_t looked_at_max = 10'000;
 
 // What an event takes in the history beside its texts: a roll back is one change of it.
-constexpr std::uint64_t event_overhead_bytes = 128;
+constexpr std::uint64_t restored_overhead_bytes = 128;
 
 RollBackRefused refusal(RollBackRefused::Reason reason, std::string_view key = {},
                         Revision oldest = 0) {
     return {.reason = reason, .key = std::string(key), .oldest = oldest};
 }
 
-std::uint64_t footprint(const RollBackPlan::Change& change, const RollBack& command) {
+std::uint64_t restored_footprint(const RollBackPlan::Change& change, const RollBack& command) {
     const std::uint64_t words =
-        event_overhead_bytes + command.author.size() + command.reason.size();
+        restored_overhead_bytes + command.author.size() + command.reason.size();
     if (!change.past) return words + change.present->key.size();
     return words + change.past->key.size() + change.past->value.size() +
            change.past->content_type.size();
@@ -115,7 +115,7 @@ RollBackPlan Timeline::plan(const RollBack& command, Revision applied) const {
         // They live and end with their sessions.
         if (is_ephemeral(one.present) || is_ephemeral(then.value)) continue;
         plan.changes.push_back({one.present, then.value});
-        bytes += footprint(plan.changes.back(), command);
+        bytes += restored_footprint(plan.changes.back(), command);
         if (plan.changes.size() > limits_.rolled_back_keys) {
             return refuse(refusal(Reason::too_many_keys));
         }

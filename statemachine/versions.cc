@@ -9,7 +9,7 @@ namespace gavel::statemachine {
 
 namespace {
 
-constexpr int expired_per_command_max = 8;
+constexpr int versions_expired_per_command_max = 8;
 constexpr int made_room_for_per_command = 64;
 
 // What a piece takes beside its texts, about, in memory: the value, its name in the order of being
@@ -97,7 +97,7 @@ void Versions::add(Step& step, KeyRecord change) {
 }
 
 void Versions::expire(Step& step) {
-    for (int i = 0; i < expired_per_command_max && !turns_.empty(); ++i) {
+    for (int i = 0; i < versions_expired_per_command_max && !turns_.empty(); ++i) {
         if (turns_.begin()->over_at + limits_.version_ms > step.time) return;
         forget_next(step);
     }

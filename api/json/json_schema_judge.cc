@@ -24,7 +24,7 @@ using Reason = JsonSchema::Reason;
 constexpr std::uint64_t effort_per_byte = 4;  // To read the value.
 constexpr unsigned deep_max = 512;
 
-struct TooMuch {
+struct EffortSpent {
     std::string_view why{};
 };
 
@@ -73,7 +73,7 @@ public:
     std::vector<Reason> judge(const Node& root, const json& value) {
         try {
             fits(root, value, true);
-        } catch (const TooMuch& end) {
+        } catch (const EffortSpent& end) {
             reasons_.insert(reasons_.begin(), Reason{"", std::string(end.why)});
             if (reasons_.size() > JsonSchema::reasons_max) reasons_.pop_back();
         }
@@ -85,7 +85,8 @@ private:
     class Deeper {
     public:
         explicit Deeper(Judge& judge) : judge_(judge) {
-            if (++judge_.deep_ > deep_max) throw TooMuch{"the schema or the value goes too deep"};
+            if (++judge_.deep_ > deep_max)
+                throw EffortSpent{"the schema or the value goes too deep"};
         }
         ~Deeper() { --judge_.deep_; }
         Deeper(const Deeper&) = delete;
@@ -96,7 +97,7 @@ private:
     };
 
     void spend(std::uint64_t effort) {
-        if (!effort_.spend(effort)) throw TooMuch{too_much_effort};
+        if (!effort_.spend(effort)) throw EffortSpent{too_much_effort};
     }
 
     // `tells`: what does not fit is to be told, and not just asked.

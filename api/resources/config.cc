@@ -166,7 +166,7 @@ Response key_response(const Call& call, const Ptr<KeyValue>& value,
 
 namespace {
 
-struct Asked {
+struct KeyAsked {
     statemachine::KeyAt at{};
     Revision oldest{};
     Revision applied{};
@@ -177,10 +177,10 @@ void get_past_key(const CallPtr& call, const ReadOptions& options, KeyConditions
     read(
         call, options,
         [call, revision](const Machine& state) {
-            return Asked{state.key_at(call->name, revision),
-                         state.key_changes(call->name, revision, 0).oldest, state.applied()};
+            return KeyAsked{state.key_at(call->name, revision),
+                            state.key_changes(call->name, revision, 0).oldest, state.applied()};
         },
-        [conditions = std::move(conditions), revision](const Call& back, const Asked& asked) {
+        [conditions = std::move(conditions), revision](const Call& back, const KeyAsked& asked) {
             if (revision > asked.applied) {
                 return problem_response(back, in_the_future(revision, asked.applied));
             }

@@ -28,8 +28,8 @@ struct Changes {
 
 // The newest ones, or those behind the change at `before`. That one is known for as long as any
 // older one is: there was none if the key is known from earlier on.
-Changes take(const Machine& state, const std::string& key, std::optional<Revision> before,
-             std::size_t limit) {
+Changes take_changes(const Machine& state, const std::string& key, std::optional<Revision> before,
+                     std::size_t limit) {
     constexpr Revision now = std::numeric_limits<Revision>::max();
     Changes taken{state.key_changes(key, before.value_or(now), limit), state.applied()};
     if (before) {
@@ -88,7 +88,7 @@ void list_changes(const CallPtr& call, const std::string& key) {
               read(
                   back, reached,
                   [key, before, limit](const Machine& state) {
-                      return take(state, key, before, limit);
+                      return take_changes(state, key, before, limit);
                   },
                   [key](const Call& page, const Changes& changes) {
                       return render_changes(page, key, changes);

@@ -124,7 +124,7 @@ struct Restoring {
     }
 };
 
-void go_on(const CallPtr& call, const std::shared_ptr<Restoring>& restoring) {
+void judge_further(const CallPtr& call, const std::shared_ptr<Restoring>& restoring) {
     Effort turn{.left = effort_per_turn};
     while (restoring->next < restoring->plan.changes.size() && turn.left > 0) {
         if (auto problem = restoring->judge_next(*call, turn)) {
@@ -137,7 +137,7 @@ void go_on(const CallPtr& call, const std::shared_ptr<Restoring>& restoring) {
     if (std::chrono::steady_clock::now() >= restoring->deadline) {
         return respond(call, to_problem(Failure{Failure::Kind::timed_out}, false));
     }
-    call->services.mailbox.post([call, restoring] { go_on(call, restoring); });
+    call->services.mailbox.post([call, restoring] { judge_further(call, restoring); });
 }
 
 }  // namespace
@@ -146,8 +146,8 @@ void judge(const CallPtr& call, const statemachine::RollBackPlan& plan, Deadline
            std::function<void(const CallPtr& call, const RestoredVerdict& verdict)> then) {
     auto schemas = call->services.gateway.schemas();
     if (schemas == nullptr) return then(call, {});
-    go_on(call, std::make_shared<Restoring>(
-                    Restoring{plan, std::move(schemas), deadline, std::move(then)}));
+    judge_further(call, std::make_shared<Restoring>(
+                            Restoring{plan, std::move(schemas), deadline, std::move(then)}));
 }
 
 void write_violations(JsonWriter& json, const std::vector<JsonSchema::Reason>& reasons) {

@@ -12,7 +12,7 @@ using statemachine::Machine;
 using statemachine::Ptr;
 using statemachine::Revision;
 
-struct Asked {
+struct ListAsked {
     std::string prefix{};
     PageAt page{};
     bool keys_only{};
@@ -24,7 +24,7 @@ struct Listed {
     Revision applied{};
 };
 
-Result<Asked, Problem> parse_list(const Call& call) {
+Result<ListAsked, Problem> parse_list(const Call& call) {
     auto prefix = prefix_of(call);
     if (!prefix) return prefix.error();
     auto page = page_at(call, *prefix);
@@ -37,10 +37,10 @@ Result<Asked, Problem> parse_list(const Call& call) {
         return bad_parameter("revision", "is not that of the cursor");
     }
     if (!page->revision) page->revision = *revision;
-    return Asked{*std::move(prefix), *std::move(page), *keys_only};
+    return ListAsked{*std::move(prefix), *std::move(page), *keys_only};
 }
 
-Listed take(const Machine& state, const Asked& asked) {
+Listed take_listed(const Machine& state, const ListAsked& asked) {
     const auto& page = asked.page;
     Listed listed{.revision = page.revision.value_or(state.applied()), .applied = state.applied()};
     if (listed.revision < listed.applied) {
@@ -90,7 +90,8 @@ void list_keys(const CallPtr& call) {
     reach(call, *options, cursor,
           [asked = *std::move(asked)](const CallPtr& back, const ReadOptions& reached) {
               read(
-                  back, reached, [asked](const Machine& state) { return take(state, asked); },
+                  back, reached,
+                  [asked](const Machine& state) { return take_listed(state, asked); },
                   [keys_only = asked.keys_only](const Call& page, const Listed& listed) {
                       return render(page, listed, keys_only);
                   });

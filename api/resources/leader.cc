@@ -36,7 +36,7 @@ Result<HandOverWish, Problem> parse_wish(const Call& call) {
 }
 
 // Voters of the set that governs now.
-bool votes(const Status& status, MemberNumber id) {
+bool is_voter(const Status& status, MemberNumber id) {
     const auto& members = status.epochs.front().members;
     const auto member = std::ranges::find(members, id, &statemachine::Member::id);
     return member != members.end() && member->role == Role::voter;
@@ -48,7 +48,7 @@ std::optional<Problem> check_named(const Status& status, MemberNumber id, bool f
     if (view == status.members.end()) {
         return Problem{ProblemCode::member_not_found, "there is no member " + std::to_string(id)};
     }
-    if (!votes(status, id)) {
+    if (!is_voter(status, id)) {
         return Problem{ProblemCode::cannot_lead,
                        "member " + std::to_string(id) + " (" + view->member.name + ") has no vote"};
     }

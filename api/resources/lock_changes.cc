@@ -24,7 +24,7 @@ using Wanted = statemachine::AcquireLocks::Wanted;
 const std::uint64_t limit_max = statemachine::Limits{}.holders_per_lock;
 
 // A lock as a body asks for it; the mode may follow from the limit.
-struct Wish {
+struct LockWish {
     std::string name{};
     std::optional<LockMode> mode{};
     std::optional<std::uint64_t> limit{};
@@ -40,7 +40,7 @@ std::optional<Problem> read_session(const JsonField& field, SessionId& into) {
 }
 
 // Reads "mode" and "limit"; `handled` tells whether it was one of them.
-std::optional<Problem> read_wish(const JsonField& field, Wish& into, bool& handled) {
+std::optional<Problem> read_wish(const JsonField& field, LockWish& into, bool& handled) {
     handled = field.name == "mode" || field.name == "limit";
     if (field.name == "mode") {
         if (field.kind != JsonField::Kind::text) return bad_field("mode", "is not a text");
@@ -61,7 +61,7 @@ std::optional<Problem> read_wish(const JsonField& field, Wish& into, bool& handl
 }
 
 // A limit alone says that the lock is shared.
-Result<Wanted, Problem> wanted_of(Wish wish) {
+Result<Wanted, Problem> wanted_of(LockWish wish) {
     if (wish.limit && wish.mode == LockMode::exclusive) {
         return bad_field("limit", "does not go with the mode \"exclusive\"");
     }
@@ -90,7 +90,7 @@ Result<statemachine::AcquireLock, Problem> parse_acquire(const Call& call) {
     const auto ttl = ttl_of(call);
     if (!ttl) return ttl.error();
     statemachine::AcquireLock command;
-    Wish wish{.name = call.name, .mode = {}, .limit = {}};
+    LockWish wish{.name = call.name, .mode = {}, .limit = {}};
     std::vector<JsonField> fields;
     if (!call.request.body.empty() || !*ttl) {
         auto parsed = parse_json_object(call.request.body);
@@ -136,7 +136,7 @@ Result<Wanted, Problem> parse_wanted(const JsonField& element) {
     }
     const auto fields = parse_json_object(element.raw);
     if (!fields) return bad_field("locks", "has an element that " + fields.error().why);
-    Wish wish;
+    LockWish wish;
     for (const auto& field : *fields) {
         bool handled = false;
         if (auto problem = read_wish(field, wish, handled)) return *std::move(problem);
@@ -214,7 +214,7 @@ Result<statemachine::AcquireLocks, Problem> parse_acquire_several(const Call& ca
 
 // Answers an acquire, which may have to wait for as long as a place among those who wait is kept.
 template <class Command, class WriteWhat>
-void acquire(const CallPtr& call, Command command, WriteWhat write_what) {
+void answer_acquire(const CallPtr& call, Command command, WriteWhat write_what) {
     if (command.wait > 0) {
         call->waiting = call->services.waits.take();
         if (call->waiting == nullptr) {
@@ -292,8 +292,8 @@ Result<statemachine::ReleaseLock, Problem> parse_release(const Call& call) {
 void acquire_lock(const CallPtr& call) {
     auto command = parse_acquire(*call);
     if (!command) return respond(call, command.error());
-    acquire(call, *std::move(command),
-            [](JsonWriter& json, const Call& back) { json.text("name", back.name); });
+    answer_acquire(call, *std::move(command),
+                   [](JsonWriter& json, const Call& back) { json.text("name", back.name); });
 }
 
 void acquire_locks(const CallPtr& call) {
@@ -301,7 +301,7 @@ void acquire_locks(const CallPtr& call) {
     if (!command) return respond(call, command.error());
     std::vector<std::string> names;
     for (const auto& wanted : command->locks) names.push_back(wanted.name);
-    acquire(call, *std::move(command), [names](JsonWriter& json, const Call&) {
+    answer_acquire(call, *std::move(command), [names](JsonWriter& json, const Call&) {
         json.key("locks").open('[');
         for (const auto& name : names) json.text(name);
         json.close(']');

@@ -51,7 +51,7 @@ LockView named(const Machine& state, Machine::LockView lock, statemachine::TimeM
     return view;
 }
 
-LockView explain(const Machine& state, const std::string& name, statemachine::TimeMs now) {
+LockView view_of_lock(const Machine& state, const std::string& name, statemachine::TimeMs now) {
     auto lock = state.lock(name, shown_of_one);
     return named(state, lock ? *std::move(lock) : Machine::LockView{.name = name}, now);
 }
@@ -62,7 +62,7 @@ void write_metadata(JsonWriter& json, const std::string& metadata) {
     json.raw("metadata", metadata.empty() ? "{}" : metadata);
 }
 
-std::string_view to_string(LockMode mode) {
+std::string_view word_for(LockMode mode) {
     return mode == LockMode::shared ? "shared" : "exclusive";
 }
 
@@ -86,7 +86,7 @@ void write_head(JsonWriter& json, const LockView& view, const Leases& leases) {
     for (std::size_t i = 0; i < view.lock.holders.size(); ++i) {
         const Holder& holder = *view.lock.holders[i];
         json.open('{').text("session", session_id(holder.session));
-        json.text("session_name", view.holder_names[i]).text("mode", to_string(holder.mode));
+        json.text("session_name", view.holder_names[i]).text("mode", word_for(holder.mode));
         json.number("token", holder.token).text("since", format_time(holder.since));
         const auto held_for = std::max<std::int64_t>(view.now - holder.since, 0);
         json.text("held_for", format_duration(milliseconds(held_for)));
@@ -97,7 +97,7 @@ void write_head(JsonWriter& json, const LockView& view, const Leases& leases) {
     json.close(']').number("holder_count", view.lock.holder_count);
 }
 
-std::string_view to_string(statemachine::ReleaseReason reason) {
+std::string_view word_for(statemachine::ReleaseReason reason) {
     switch (reason) {
         case statemachine::ReleaseReason::released:
             return "released";
@@ -114,7 +114,7 @@ std::string_view to_string(statemachine::ReleaseReason reason) {
 void write_last_release(JsonWriter& json, const statemachine::LastRelease& last) {
     json.key("last_release").open('{').text("session", session_id(last.session));
     json.number("token", last.token).text("at", format_time(last.at));
-    json.text("reason", to_string(last.reason));
+    json.text("reason", word_for(last.reason));
     if (last.reason == statemachine::ReleaseReason::forced) {
         json.text("author", last.author).text("comment", last.comment);
     }
@@ -138,7 +138,7 @@ Response explained(const LockView& view, const Leases& leases) {
         const auto& waiter = *view.lock.queue[i];
         json.open('{').text("session", session_id(waiter.session));
         json.text("session_name", view.queue_names[i]).number("position", i + 1);
-        json.text("mode", to_string(waiter.mode)).text("since", format_time(waiter.since));
+        json.text("mode", word_for(waiter.mode)).text("since", format_time(waiter.since));
         write_metadata(json, waiter.metadata);
         json.close('}');
     }
@@ -170,7 +170,7 @@ Response checked(const Call& call, const TokenView& view, Token token, SessionId
     if (view.holder != nullptr) {
         JsonWriter json;
         json.open('{').flag("held", true).text("name", call.name).number("token", token);
-        json.text("mode", to_string(view.holder->mode));
+        json.text("mode", word_for(view.holder->mode));
         json.text("session", session_id(view.holder->session));
         json.number("revision", call.revision).close('}');
         return json_response(200, json.take());
@@ -210,7 +210,7 @@ void explain_lock(const CallPtr& call) {
     read_with_leases(
         call,
         [call](const Machine& state) {
-            return explain(state, call->name, call->services.gateway.time());
+            return view_of_lock(state, call->name, call->services.gateway.time());
         },
         [](const LockView& view) {
             return holders_of({&view, 1});

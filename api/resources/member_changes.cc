@@ -54,7 +54,7 @@ std::optional<Unfit> check_client_address(std::string_view address) {
     return check_address(address);
 }
 
-std::optional<Problem> read_field(const JsonField& field, statemachine::AddMember& into) {
+std::optional<Problem> read_newcomer_field(const JsonField& field, statemachine::AddMember& into) {
     const auto is = [&](std::string_view name) { return field.name == name; };
     if (!is("name") && !is("peer_address") && !is("client_address") && !is("role") &&
         !is("incarnation")) {
@@ -92,7 +92,7 @@ Result<MemberWish, Problem> parse_newcomer(const Call& call) {
     if (!fields) return Problem{ProblemCode::malformed_body, "the body " + fields.error().why};
     statemachine::AddMember add;
     for (const auto& field : *fields) {
-        if (auto problem = read_field(field, add)) return *std::move(problem);
+        if (auto problem = read_newcomer_field(field, add)) return *std::move(problem);
     }
     if (add.name.empty()) return bad_field("name", "is missing");
     if (add.peer_address.empty()) return bad_field("peer_address", "is missing");
@@ -143,7 +143,7 @@ Result<MemberWish, Problem> parse_replacement(const Call& call) {
 
 // What is answered.
 
-void write(JsonWriter& json, std::string_view name, const Voters& voters) {
+void write_planned(JsonWriter& json, std::string_view name, const Voters& voters) {
     json.key(name).open('{').key("voters").open('[');
     for (const auto id : voters.ids) json.number(id);
     json.close(']').number("quorum", voters.quorum());
@@ -151,7 +151,7 @@ void write(JsonWriter& json, std::string_view name, const Voters& voters) {
     json.close('}');
 }
 
-void write(JsonWriter& json, const PlannedMember& planned) {
+void write_planned(JsonWriter& json, const PlannedMember& planned) {
     json.open('{').key("member_id");
     if (planned.member.id != 0) {
         json.number(planned.member.id);
@@ -180,10 +180,10 @@ std::string plan_json(const MemberPlan& plan, std::uint64_t newest) {
     JsonWriter json;
     json.open('{').text("verdict", to_string(plan.verdict)).number("based_on", newest);
     json.number("epoch", plan.epoch).number("from_slot", plan.from_slot);
-    write(json, "before", plan.before);
-    write(json, "after", plan.after);
+    write_planned(json, "before", plan.before);
+    write_planned(json, "after", plan.after);
     json.key("members").open('[');
-    for (const auto& member : plan.members) write(json, member);
+    for (const auto& member : plan.members) write_planned(json, member);
     json.close(']').key("reasons").open('[');
     for (const auto& reason : plan.reasons) {
         json.open('{').text("code", reason.code).text("level", to_string(reason.level));
@@ -304,7 +304,7 @@ void look(const CallPtr& call, Then then) {
 }
 
 // Looks when this member knows what was decided before the call.
-void look_again(const CallPtr& call, Then then) {
+void look_at_members_again(const CallPtr& call, Then then) {
     const ReadOptions now{
         .stale = false, .min_revision = 0, .timeout = call->services.options.request_timeout};
     query(
@@ -354,9 +354,10 @@ void change(const CallPtr& call, const Result<MemberWish, Problem>& wish) {
             show_plan(back, status, plan(status));
         });
     }
-    look_again(call, [plan, force = terms->force](const CallPtr& back, const Status& status) {
-        carry_out(back, status, plan(status), force);
-    });
+    look_at_members_again(call,
+                          [plan, force = terms->force](const CallPtr& back, const Status& status) {
+                              carry_out(back, status, plan(status), force);
+                          });
 }
 
 void set_role(const CallPtr& call, Role role) {

@@ -15,7 +15,7 @@ using statemachine::Role;
 
 // The member as the first of these epochs has it that has it at all.
 template <class At>
-const Member* find(At epoch, At end, MemberNumber id) {
+const Member* find_in_epochs(At epoch, At end, MemberNumber id) {
     for (; epoch != end; ++epoch) {
         const auto at = std::ranges::find(epoch->members, id, &Member::id);
         if (at != epoch->members.end()) return &*at;
@@ -32,11 +32,11 @@ void write_text_or_null(JsonWriter& json, std::string_view name, const std::stri
     }
 }
 
-void write(JsonWriter& json, const MemberView& view, const Status& status) {
+void write_member_view(JsonWriter& json, const MemberView& view, const Status& status) {
     // What it is now, and what it will be.
     const auto& epochs = status.epochs;
-    const auto* now = find(epochs.begin(), epochs.end(), view.member.id);
-    const auto* later = find(epochs.rbegin(), epochs.rend(), view.member.id);
+    const auto* now = find_in_epochs(epochs.begin(), epochs.end(), view.member.id);
+    const auto* later = find_in_epochs(epochs.rbegin(), epochs.rend(), view.member.id);
     json.open('{').number("member_id", view.member.id).text("name", view.member.name);
     json.text("role", to_string((now != nullptr ? *now : view.member).role));
     json.flag("wants_vote", (later != nullptr ? *later : view.member).wants_vote);
@@ -78,7 +78,7 @@ Response members(const Status& status) {
     JsonWriter json;
     json.open('{').number("epoch", status.epoch).number("alpha", status.alpha);
     json.number("leader_id", status.leader_id).key("members").open('[');
-    for (const auto& member : status.members) write(json, member, status);
+    for (const auto& member : status.members) write_member_view(json, member, status);
     json.close(']');
     write_pending(json, status.epochs);
     return json_response(200, json.close('}').take());
@@ -109,7 +109,7 @@ void get_member(const CallPtr& call) {
                 back, {ProblemCode::member_not_found, "there is no member " + std::to_string(id)});
         }
         JsonWriter json;
-        write(json, *view, status);
+        write_member_view(json, *view, status);
         return json_response(200, json.take());
     });
 }

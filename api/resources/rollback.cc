@@ -22,14 +22,14 @@ using statemachine::RolledBack;
 constexpr std::size_t changes_listed_max = 1'000;
 
 // Where it is to go, and back to when.
-struct Wish {
+struct RollBackWish {
     std::optional<std::string> key{};
     std::optional<std::string> prefix{};
     std::optional<Revision> to{};
     std::optional<std::string> reason{};
 };
 
-std::optional<Problem> read_field(const JsonField& field, Wish& wish) {
+std::optional<Problem> read_roll_back_field(const JsonField& field, RollBackWish& wish) {
     const bool is_text = field.kind == JsonField::Kind::text;
     const auto unfit = [&](std::string_view why) { return bad_field(field.name, why); };
     if (field.name == "to_revision") {
@@ -55,9 +55,9 @@ std::optional<Problem> read_field(const JsonField& field, Wish& wish) {
 Result<RollBack, Problem> parse_roll_back(const Call& call) {
     const auto fields = parse_json_object(call.request.body);
     if (!fields) return Problem{ProblemCode::malformed_body, "the body " + fields.error().why};
-    Wish wish;
+    RollBackWish wish;
     for (const auto& field : *fields) {
-        if (auto problem = read_field(field, wish)) return *std::move(problem);
+        if (auto problem = read_roll_back_field(field, wish)) return *std::move(problem);
     }
     if (wish.key.has_value() == wish.prefix.has_value()) {
         return bad_field("key", "or prefix is needed, and not both");

@@ -27,7 +27,7 @@ struct SchemaList {
     statemachine::Revision revision{};
 };
 
-Response listed(const Call&, const SchemaList& list) {
+Response schemas_listed(const Call&, const SchemaList& list) {
     JsonWriter json;
     json.open('{').number("revision", list.revision).key("schemas").open('[');
     for (const auto& schema : list.schemas) {
@@ -38,10 +38,10 @@ Response listed(const Call&, const SchemaList& list) {
     return json_response(200, json.close(']').close('}').take());
 }
 
-Problem not_found() { return {ProblemCode::schema_not_found, "none is set for that prefix"}; }
+Problem no_such_schema() { return {ProblemCode::schema_not_found, "none is set for that prefix"}; }
 
-Response shown(const Call& call, const Ptr<Schema>& schema) {
-    if (schema == nullptr) return problem_response(call, not_found());
+Response schema_shown(const Call& call, const Ptr<Schema>& schema) {
+    if (schema == nullptr) return problem_response(call, no_such_schema());
     Response response;
     response.add("Content-Type", "application/schema+json").add("Cache-Control", "no-cache");
     response.add("Last-Modified", format_http_date(schema->set_at));
@@ -50,9 +50,9 @@ Response shown(const Call& call, const Ptr<Schema>& schema) {
     return response;
 }
 
-Response was_set(const Call& call, const Executed& executed) {
+Response schema_was_set(const Call& call, const Executed& executed) {
     if (std::holds_alternative<statemachine::RuleNotFound>(executed.outcome)) {
-        return problem_response(call, refusal(call, executed, not_found()));
+        return problem_response(call, refusal(call, executed, no_such_schema()));
     }
     if (!std::holds_alternative<statemachine::Done>(executed.outcome)) {
         return problem_response(call, refusal(call, executed));
@@ -114,7 +114,8 @@ void finish(const CallPtr& call, const CheckPtr& check) {
         return respond(call, {ProblemCode::schema_conflict,
                               why + "; force=true sets it all the same", ',' + found(*check)});
     }
-    execute(call, statemachine::SetSchema{call->name, std::move(check->command_text), {}}, was_set);
+    execute(call, statemachine::SetSchema{call->name, std::move(check->command_text), {}},
+            schema_was_set);
 }
 
 struct Piece {
@@ -151,7 +152,7 @@ void look_at_next(const Call& call, Check& check, Effort& turn) {
 void read_more(const CallPtr& call, const CheckPtr& check);
 
 // Others have their turn in between.
-void go_on(const CallPtr& call, const CheckPtr& check) {
+void check_further(const CallPtr& call, const CheckPtr& check) {
     Effort turn{.left = effort_per_turn};
     while (check->next < check->keys.size() && turn.left > 0) {
         look_at_next(*call, *check, turn);
@@ -162,7 +163,7 @@ void go_on(const CallPtr& call, const CheckPtr& check) {
         if (enough) return finish(call, check);
     }
     if (check->next < check->keys.size()) {
-        return call->services.mailbox.post([call, check] { go_on(call, check); });
+        return call->services.mailbox.post([call, check] { check_further(call, check); });
     }
     check->complete = check->is_last;
     check->is_last ? finish(call, check) : read_more(call, check);
@@ -181,7 +182,7 @@ void read_more(const CallPtr& call, const CheckPtr& check) {
             check->keys = piece.keys;
             check->next = 0;
             check->is_last = piece.last;
-            go_on(back, check);
+            check_further(back, check);
         },
         [](const CallPtr& back, Failure failure) { respond(back, to_problem(failure, false)); });
 }
@@ -194,7 +195,7 @@ void list_schemas(const CallPtr& call) {
         [](const Machine& state) {
             return SchemaList{state.schemas(), state.applied()};
         },
-        listed);
+        schemas_listed);
 }
 
 void get_schema(const CallPtr& call) {
@@ -206,7 +207,7 @@ void get_schema(const CallPtr& call) {
                 all, [&](const auto& schema) { return schema->prefix == prefix; });
             return at == all.end() ? nullptr : *at;
         },
-        shown);
+        schema_shown);
 }
 
 void set_schema(const CallPtr& call) {
@@ -221,7 +222,8 @@ void set_schema(const CallPtr& call) {
     auto schema = JsonSchema::compile(call->request.body);
     if (!schema) return respond(call, {ProblemCode::bad_schema, schema.error().why});
     if (*force && !*only_checks) {
-        return execute(call, statemachine::SetSchema{call->name, call->request.body, {}}, was_set);
+        return execute(call, statemachine::SetSchema{call->name, call->request.body, {}},
+                       schema_was_set);
     }
     const auto check = std::make_shared<Check>(call->request.body, *std::move(schema));
     check->only_checks = *only_checks;
@@ -230,11 +232,11 @@ void set_schema(const CallPtr& call) {
         read_more(back, check);
     };
     if (*only_checks) return look(call);
-    answer_if_repeated(call, finish_by(was_set), look);
+    answer_if_repeated(call, finish_by(schema_was_set), look);
 }
 
 void remove_schema(const CallPtr& call) {
-    execute(call, statemachine::SetSchema{call->name, {}, {}}, was_set);
+    execute(call, statemachine::SetSchema{call->name, {}, {}}, schema_was_set);
 }
 
 }  // namespace gavel::api

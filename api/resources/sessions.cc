@@ -50,7 +50,8 @@ void write_names(JsonWriter& json, std::string_view field, const std::vector<std
     json.close(']');
 }
 
-void write(JsonWriter& json, const SessionView& view, const Leases& leases, bool listed = false) {
+void write_session(JsonWriter& json, const SessionView& view, const Leases& leases,
+                   bool listed = false) {
     const auto& session = *view.session;
     json.open('{').text("id", session_id(session.id)).text("name", session.name);
     json.text("ttl", format_duration(milliseconds(session.ttl)));
@@ -84,8 +85,8 @@ std::optional<SessionId> session_of(const CallPtr& call) {
     return id;
 }
 
-std::optional<Problem> read_field(const JsonField& field, const ServerOptions& options,
-                                  statemachine::OpenSession& into) {
+std::optional<Problem> read_session_field(const JsonField& field, const ServerOptions& options,
+                                          statemachine::OpenSession& into) {
     if (field.name == "name") {
         if (field.kind != JsonField::Kind::text) return bad_field("name", "is not a text");
         if (const auto unfit = check_label(field.text)) return bad_field("name", unfit->why);
@@ -122,14 +123,14 @@ Result<statemachine::OpenSession, Problem> parse_open(const Call& call) {
     const auto fields = parse_json_object(call.request.body);
     if (!fields) return Problem{ProblemCode::malformed_body, "the body " + fields.error().why};
     for (const auto& field : *fields) {
-        if (auto problem = read_field(field, options, command)) return *std::move(problem);
+        if (auto problem = read_session_field(field, options, command)) return *std::move(problem);
     }
     return command;
 }
 
 Response opened(const SessionView& view, const Leases& leases) {
     JsonWriter json;
-    write(json, view, leases);
+    write_session(json, view, leases);
     auto response = json_response(201, json.take());
     response.add("Location", session_path(view.session->id));
     return response;
@@ -200,7 +201,7 @@ void get_session(const CallPtr& call) {
         [id = *id](const Call& back, const SessionView& found, const Leases& leases) {
             if (found.session == nullptr) return problem_response(back, not_found(id));
             JsonWriter json;
-            write(json, found, leases);
+            write_session(json, found, leases);
             return json_response(200, json.take());
         });
 }
@@ -234,7 +235,7 @@ void list_sessions(const CallPtr& call) {
             json.open('{').number("revision", back.revision).key("sessions").open('[');
             std::size_t count = 0;
             for (; count < std::min(limit, views.size()) && json.size() < page_bytes_max; ++count) {
-                write(json, views[count], leases, true);
+                write_session(json, views[count], leases, true);
             }
             const bool more = views.size() > count;
             return end_page(json, back, more ? session_id(views[count - 1].session->id) : "");

@@ -14,7 +14,7 @@ using statemachine::Ptr;
 using statemachine::Transacted;
 
 // What is left to be known of a transaction when its outcome comes.
-struct Asked {
+struct TransactionAsked {
     std::vector<std::size_t> conditions{};
     std::vector<std::string> then_keys{};
     std::vector<std::string> else_keys{};
@@ -33,7 +33,7 @@ void write_got(JsonWriter& json, const std::string& key, std::uint64_t revision,
     json.close('}');
 }
 
-Response transacted(const Call& call, const Asked& asked, const Executed& executed) {
+Response transacted(const Call& call, const TransactionAsked& asked, const Executed& executed) {
     const auto* outcome = std::get_if<Transacted>(&executed.outcome);
     if (outcome == nullptr) return problem_response(call, refusal(call, executed));
     const auto& keys = outcome->succeeded ? asked.then_keys : asked.else_keys;
@@ -82,9 +82,9 @@ void transact(const CallPtr& call) {
     if (!note) return respond(call, note.error());
     request->command.author = std::move(note->author);
     request->command.reason = std::move(note->reason);
-    auto asked = std::make_shared<const Asked>(Asked{std::move(request->conditions),
-                                                     std::move(request->then_keys),
-                                                     std::move(request->else_keys)});
+    auto asked = std::make_shared<const TransactionAsked>(
+        TransactionAsked{std::move(request->conditions), std::move(request->then_keys),
+                         std::move(request->else_keys)});
     execute(call, std::move(request->command),
             [asked](const CallPtr& back, const Executed& executed) {
                 Response response = transacted(*back, *asked, executed);

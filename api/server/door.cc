@@ -5,7 +5,6 @@
 namespace gavel::api {
 namespace {
 
-bool is_digit(char c) { return c >= '0' && c <= '9'; }
 bool is_letter(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); }
 
 bool all_are(std::string_view text, auto fits) {

@@ -8,12 +8,14 @@
 #include <optional>
 #include <span>
 
+#include "api/http.h"
+
 namespace gavel::api {
 namespace {
 
 namespace beast = boost::beast;
 namespace http = boost::beast::http;
-using beast::error_code;
+using boost::system::error_code;
 
 // Those that some part of Gavel looks at; the rest is parsed and forgotten.
 constexpr std::array<std::string_view, 13> kept_fields{
@@ -26,10 +28,6 @@ constexpr std::string_view kept_prefix = "gavel-";
 // What one of them says another one takes back.
 constexpr std::array<std::string_view, 5> single_fields{
     "content-type", "idempotency-key", "gavel-author", "gavel-reason", "gavel-lock"};
-
-bool among(std::span<const std::string_view> names, std::string_view name) {
-    return std::ranges::find(names, name) != names.end();
-}
 
 constexpr std::size_t body_reserve_max = 64 * 1024;
 
@@ -60,8 +58,6 @@ std::size_t version_at(std::string_view bytes) {
     return version == line.npos ? bytes.size() : version + 1;
 }
 
-bool is_digit(char c) { return c >= '0' && c <= '9'; }
-
 // "HTTP/2.0": a version after all, only not one of those that are served.
 bool is_other_major(std::string_view version) {
     return version.size() >= 8 && version.starts_with("HTTP/") && is_digit(version[5]) &&
@@ -83,7 +79,7 @@ bool has_folded_line(std::string_view bytes) {
            header.find("\r\n\t") != std::string_view::npos;
 }
 
-Problem to_problem(error_code error) {
+Problem parse_problem(error_code error) {
     if (error == http::error::header_limit) {
         return {ProblemCode::header_too_large, "the header is longer than it may be"};
     }
@@ -117,14 +113,14 @@ public:
         }
         error_code error;
         const auto taken = put(boost::asio::const_buffer(bytes.data(), bytes.size()), error);
-        if (error && error != http::error::need_more) problem = to_problem(error);
+        if (error && error != http::error::need_more) problem = parse_problem(error);
         if (error == http::error::bad_version && is_other_major(bytes.substr(version_at(bytes)))) {
             problem = {ProblemCode::http_version, "HTTP/1.1 and HTTP/1.0 are served"};
         }
         // What is left of a body is the header of a chunk, or a trailer, that has not ended yet:
         // Beast would wait for its end however long it gets.
         if (!problem && header_complete && !is_done() && bytes.size() - taken > header_bytes_max_) {
-            problem = to_problem(http::error::header_limit);
+            problem = parse_problem(http::error::header_limit);
         }
         return taken;
     }

@@ -13,7 +13,7 @@ using statemachine::KeyPutEvent;
 using statemachine::LockEvent;
 using statemachine::MemberEvent;
 
-std::string_view to_string(LockEvent::Change change) {
+std::string_view change_name(LockEvent::Change change) {
     switch (change) {
         case LockEvent::Change::acquired:
             return "acquired";
@@ -29,7 +29,7 @@ std::string_view to_string(LockEvent::Change change) {
     return "delay_ended";
 }
 
-std::string_view to_string(const MemberEvent& event) {
+std::string_view change_name(const MemberEvent& event) {
     switch (event.change) {
         case MemberEvent::Change::added:
             return "added";
@@ -51,7 +51,7 @@ void write_body(JsonWriter& json, const KeyPutEvent& put) {
 void write_body(JsonWriter& json, const KeyDeletedEvent& deleted) { json.text("key", deleted.key); }
 
 void write_body(JsonWriter& json, const LockEvent& lock) {
-    json.text("lock", lock.lock).text("change", to_string(lock.change));
+    json.text("lock", lock.lock).text("change", change_name(lock.change));
     json.text("session", session_id(lock.session)).number("token", lock.token);
     json.text("mode", lock.mode == statemachine::LockMode::shared ? "shared" : "exclusive");
     if (lock.is_forced()) json.text("author", lock.author).text("comment", lock.comment);
@@ -59,7 +59,7 @@ void write_body(JsonWriter& json, const LockEvent& lock) {
 
 void write_body(JsonWriter& json, const MemberEvent& member) {
     json.number("member_id", member.member).text("name", member.name);
-    json.text("change", to_string(member)).text("role", api::to_string(member.role));
+    json.text("change", change_name(member)).text("role", api::to_string(member.role));
     json.text("peer_address", member.peer_address);
     json.number("epoch", member.epoch).number("from_slot", member.first_slot);
 }

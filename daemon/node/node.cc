@@ -18,7 +18,7 @@ namespace {
 
 constexpr std::chrono::milliseconds alive_interval{250};
 
-const char* to_string(paxos::Role role) {
+const char* logged_name(paxos::Role role) {
     switch (role) {
         case paxos::Role::leader:
             return "leader";
@@ -30,7 +30,7 @@ const char* to_string(paxos::Role role) {
     return "follower";
 }
 
-const char* to_string(core::Turn::Named::Fate fate) {
+const char* logged_name(core::Turn::Named::Fate fate) {
     switch (fate) {
         case core::Turn::Named::Fate::awaited:
             return "not executed yet";
@@ -126,12 +126,12 @@ void Node::Impl::turn() {
     if (turn.schemas_changed) note_schemas(core_->machine());
 
     for (const auto& role : turn.roles) {
-        log::info("role", {{"role", to_string(role.role)},
+        log::info("role", {{"role", logged_name(role.role)},
                            {"leader", role.leader.number},
                            {"ballot", role.ballot.number()}});
     }
     for (const auto& [slot, fate] : turn.named) {
-        log::info("a slot of --skip-slots", {{"slot", slot.number}, {"fate", to_string(fate)}});
+        log::info("a slot of --skip-slots", {{"slot", slot.number}, {"fate", logged_name(fate)}});
     }
     for (const auto& event : turn.forced) {
         const auto& lock = std::get<statemachine::LockEvent>(event.body);

@@ -26,11 +26,10 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr int exit_failure = 1;
 constexpr int exit_usage = 2;
 constexpr std::chrono::milliseconds knock_patience{2'000};
 
-int refuse(const std::string& what) {
+int refuse_recovery(const std::string& what) {
     complain("recover: " + what);
     return exit_failure;
 }
@@ -108,8 +107,9 @@ Refusal still_alive(const std::vector<statemachine::Member>& members,
     return std::nullopt;
 }
 
-persistence::Identity new_identity(const RecoverOptions& options, statemachine::MemberNumber number,
-                                   const std::string& old_name, std::uint64_t alpha) {
+persistence::Identity recovered_identity(const RecoverOptions& options,
+                                         statemachine::MemberNumber number,
+                                         const std::string& old_name, std::uint64_t alpha) {
     const std::string name = options.name.value_or(old_name);
     const std::string address = to_string(*options.peer_address);
     return {.cluster_id = hex(random_number()) + hex(random_number()),
@@ -145,7 +145,7 @@ int print(const RecoverOptions& options, const Told& report) {
     std::fputs(text.c_str(), stdout);
     if (std::fflush(stdout) == 0) return 0;
     const std::string made = report.made ? "; the new cluster was made all the same" : "";
-    return refuse("cannot write to standard output" + made);
+    return refuse_recovery("cannot write to standard output" + made);
 }
 
 int look_and_make(const RecoverOptions& options) {
@@ -160,7 +160,7 @@ int look_and_make(const RecoverOptions& options) {
     Report report{.witnesses = witnesses, .recovery = recovery, .made = {}, .made_in = {}};
     if (!recovery || !options.make_cluster) {
         const int printed = print(options, report);
-        return recovery ? printed : refuse(recovery.error().what);
+        return recovery ? printed : refuse_recovery(recovery.error().what);
     }
 
     const Witness& best = witnesses[recovery->best];
@@ -169,8 +169,8 @@ int look_and_make(const RecoverOptions& options) {
         refusal = still_alive(recovery->members(), recovery->newcomers);
     }
     if (!refusal) {
-        const auto identity =
-            new_identity(options, recovery->next_member, best.identity.name, best.identity.alpha);
+        const auto identity = recovered_identity(options, recovery->next_member, best.identity.name,
+                                                 best.identity.alpha);
         if (const auto error = make(options, recovery->state, recovery->base,
                                     best.survivor->state_map_bytes(), identity)) {
             refusal = error->what;
@@ -180,19 +180,19 @@ int look_and_make(const RecoverOptions& options) {
         }
     }
     const int printed = print(options, report);
-    return refusal ? refuse(*refusal) : printed;
+    return refusal ? refuse_recovery(*refusal) : printed;
 }
 
 // Everything is lost but a copy of the state.
 int restore(const RecoverOptions& options) {
     const auto backup = read_backup(*options.backup);
-    if (!backup) return refuse(backup.error().what);
+    if (!backup) return refuse_recovery(backup.error().what);
     const auto& globals = backup->state.globals();
     const auto base = first_revision_beyond({std::max(backup->state.applied(), options.above)});
-    if (!base) return refuse("no revisions are left for a new cluster");
+    if (!base) return refuse_recovery("no revisions are left for a new cluster");
     // The new state names one number beyond.
     if (globals.next_member >= std::numeric_limits<statemachine::MemberNumber>::max()) {
-        return refuse("no member numbers are left for a new cluster");
+        return refuse_recovery("no member numbers are left for a new cluster");
     }
     RestoreReport report{.file = *options.backup, .backup = *backup, .base = *base};
     if (!options.make_cluster) return print(options, report);
@@ -208,8 +208,8 @@ int restore(const RecoverOptions& options) {
     if (!refusal) {
         // Members that joined after the backup had numbers above this; none of them comes back, for
         // it is another cluster.
-        const auto identity =
-            new_identity(options, globals.next_member, backup->header.name, backup->header.alpha);
+        const auto identity = recovered_identity(options, globals.next_member, backup->header.name,
+                                                 backup->header.alpha);
         if (const auto error = make(options, backup->state, *base, 0, identity)) {
             refusal = error->what;
         } else {
@@ -218,7 +218,7 @@ int restore(const RecoverOptions& options) {
         }
     }
     const int printed = print(options, report);
-    return refusal ? refuse(*refusal) : printed;
+    return refusal ? refuse_recovery(*refusal) : printed;
 }
 
 }  // namespace
@@ -234,7 +234,7 @@ int run_recover(std::span<const std::string> arguments) {
     }
     if (!options->print) return options->backup ? restore(*options) : look_and_make(*options);
     std::fputs(options->print->c_str(), stdout);
-    return std::fflush(stdout) == 0 ? 0 : refuse("cannot write to standard output");
+    return std::fflush(stdout) == 0 ? 0 : refuse_recovery("cannot write to standard output");
 }
 
 }  // namespace gavel::daemon

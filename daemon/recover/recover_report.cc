@@ -31,11 +31,11 @@ std::string time_of(const statemachine::Globals& globals) {
     return globals.time == 0 ? "none" : api::format_time(globals.time);
 }
 
-std::string duration(statemachine::DurationMs ms) {
+std::string duration_text(statemachine::DurationMs ms) {
     return api::format_duration(std::chrono::milliseconds(ms));
 }
 
-const char* to_string(Role role) { return role == Role::voter ? "voter" : "learner"; }
+const char* role_name(Role role) { return role == Role::voter ? "voter" : "learner"; }
 
 Slot highest_accepted(const Witness& witness) {
     const auto& log = witness.log.durable.log;
@@ -51,7 +51,7 @@ std::string line(const char* name, const std::string& what) {
     return text + one_line(what) + "\n";
 }
 
-std::string text_of(const Epoch& epoch) {
+std::string epoch_text(const Epoch& epoch) {
     std::string text = "epoch " + std::to_string(epoch.number) + ", from slot " +
                        std::to_string(epoch.first_slot) + " on:";
     for (const Member& member : epoch.members) {
@@ -68,7 +68,7 @@ std::string state_text(const Witness& witness) {
     std::string text =
         line("state", "slot " + std::to_string(witness.applied().number) + ", hash " +
                           hex(witness.hash) + ", last command of " + time_of(witness.globals));
-    for (const Epoch& epoch : witness.globals.epochs) text += line("members", text_of(epoch));
+    for (const Epoch& epoch : witness.globals.epochs) text += line("members", epoch_text(epoch));
     return text;
 }
 
@@ -112,7 +112,7 @@ std::string starts_text(const Witness& witness) {
     return line("can start", "no: " + why);
 }
 
-std::string text_of(const Witness& witness) {
+std::string epoch_text(const Witness& witness) {
     std::string text = one_line(witness.folder.string()) + "\n";
     if (!witness.trouble.empty()) return text + line("unreadable", witness.trouble);
     const auto& identity = witness.identity;
@@ -164,7 +164,7 @@ std::string made_text(const Report& report, const Recovery& recovery) {
                        std::to_string(recovery.base) + ".\n\nWhat to do next\n";
     const auto ttl = longest_ttl(recovery.state);
     if (ttl > 0) {
-        text += "    - Wait until " + duration(ttl) +
+        text += "    - Wait until " + duration_text(ttl) +
                 " have passed since the old cluster answered last. That is the longest TTL\n"
                 "      that is known: whoever was granted a lock by those who are lost counts on "
                 "it that long.\n      What was held as far as is known is kept from others by "
@@ -180,18 +180,18 @@ std::string made_text(const Report& report, const Recovery& recovery) {
 
 // ---- To programs --------------------------------------------------------------------------------
 
-json json_of(const Epoch& epoch) {
+json part_json(const Epoch& epoch) {
     json members = json::array();
     for (const Member& member : epoch.members) {
         members.push_back({{"member_id", member.id},
                            {"name", member.name},
                            {"peer_address", member.peer_address},
-                           {"role", to_string(member.role)}});
+                           {"role", role_name(member.role)}});
     }
     return {{"epoch", epoch.number}, {"from_slot", epoch.first_slot}, {"members", members}};
 }
 
-json json_of(const Witness& witness) {
+json part_json(const Witness& witness) {
     json told{{"directory", witness.folder.string()},
               {"readable", witness.trouble.empty()},
               {"can_start", witness.can_start()}};
@@ -205,7 +205,7 @@ json json_of(const Witness& witness) {
                  {"alpha", witness.identity.alpha}});
     if (witness.state_trouble.empty()) {
         json epochs = json::array();
-        for (const Epoch& epoch : witness.globals.epochs) epochs.push_back(json_of(epoch));
+        for (const Epoch& epoch : witness.globals.epochs) epochs.push_back(part_json(epoch));
         told["state"] = {{"slot", witness.applied().number},
                          {"hash", hex(witness.hash)},
                          {"time", time_of(witness.globals)},
@@ -230,7 +230,7 @@ json json_of(const Witness& witness) {
     return told;
 }
 
-json json_of(const Recovery& recovery, const Report& report) {
+json part_json(const Recovery& recovery, const Report& report) {
     const core::CarriedOver& carried = recovery.carried;
     const Balance balance = balance_of(recovery);
     json lost = json::array();
@@ -344,7 +344,7 @@ Balance balance_of(const Recovery& recovery) {
 
 std::string text_of(const Report& report) {
     std::string text;
-    for (const Witness& witness : report.witnesses) text += text_of(witness) + "\n";
+    for (const Witness& witness : report.witnesses) text += epoch_text(witness) + "\n";
     if (!report.recovery) return text;
     const Recovery& recovery = *report.recovery;
     const Balance balance = balance_of(recovery);
@@ -358,10 +358,10 @@ std::string text_of(const Report& report) {
 std::string json_of(const Report& report) {
     json whole{{"directories", json::array()}};
     for (const Witness& witness : report.witnesses) {
-        whole["directories"].push_back(json_of(witness));
+        whole["directories"].push_back(part_json(witness));
     }
     if (report.recovery) {
-        whole["recovery"] = json_of(*report.recovery, report);
+        whole["recovery"] = part_json(*report.recovery, report);
     } else {
         whole["error"] = report.recovery.error().what;
     }

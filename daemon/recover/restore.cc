@@ -13,7 +13,7 @@ namespace {
 
 using nlohmann::json;
 
-std::string time_of(const statemachine::Machine& state) {
+std::string time_of_state(const statemachine::Machine& state) {
     const auto time = state.globals().time;
     return time == 0 ? "none" : api::format_time(time);
 }
@@ -30,7 +30,7 @@ std::string advice(const RestoreReport& report) {
            " was ever given out.\n";
 }
 
-std::string made_text(const RestoreReport& report) {
+std::string restored_text(const RestoreReport& report) {
     const auto& made = *report.made;
     const std::string folder = one_line(report.made_in.string());
     std::string text = "Made " + folder + ": member " + std::to_string(made.member) + " (" +
@@ -63,7 +63,7 @@ std::string text_of(const RestoreReport& report) {
                        std::to_string(backup.header.alpha) + "\n    digest     " +
                        hex(backup.digest) + "\n    state      slot " +
                        std::to_string(state.applied()) + ", hash " + hex(backup.hash) +
-                       ", last command of " + time_of(state) + "\n    members    " +
+                       ", last command of " + time_of_state(state) + "\n    members    " +
                        one_line(members_of(state)) + "\n\nKept\n    - " + keys_kept(state) +
                        "\nLost\n    - every command after slot " + std::to_string(state.applied()) +
                        ", acknowledged or not\n    - " + sessions_left_behind(state) + "\n";
@@ -73,7 +73,7 @@ std::string text_of(const RestoreReport& report) {
             "Set them again\n";
     }
     text += "\n";
-    return text + (made ? made_text(report) : advice(report));
+    return text + (made ? restored_text(report) : advice(report));
 }
 
 std::string json_of(const RestoreReport& report) {
@@ -87,7 +87,7 @@ std::string json_of(const RestoreReport& report) {
                  {"digest", hex(backup.digest)},
                  {"slot", backup.state.applied()},
                  {"hash", hex(backup.hash)},
-                 {"time", time_of(backup.state)},
+                 {"time", time_of_state(backup.state)},
                  {"sessions", backup.state.sessions().size()},
                  {"keys", backup.state.key_count()},
                  {"without_rules", backup.without_rules}}},

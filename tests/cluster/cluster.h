@@ -106,4 +106,7 @@ private:
 std::string open_session(Client& client, const std::string& ttl = "60s");
 std::string acquire_body(const std::string& session);
 
+inline const std::vector<std::pair<std::string, std::string>> json_body{
+    {"Content-Type", "application/json"}};
+
 }  // namespace gavel::test

@@ -8,12 +8,12 @@ namespace {
 
 using nlohmann::json;
 
-struct Told {
+struct Diagnosed {
     int code = 0;
     json document{};
 };
 
-Told doctor(const Cluster& cluster, std::size_t through, int look) {
+Diagnosed doctor(const Cluster& cluster, std::size_t through, int look) {
     const auto output = cluster.folder() / ("doctor" + std::to_string(look));
     Process process(
         {GAVEL_BINARY, "--endpoint", "http://127.0.0.1:" + std::to_string(cluster.port(through)),
@@ -37,7 +37,7 @@ TEST(ClusterDoctor, FindsTheMemberThatIsStoppedAndIsContentOnceItIsBack) {
     const std::size_t gone = cluster.follower();
     const std::size_t through = (gone + 1) % 3;
     int look = 0;
-    Told told;
+    Diagnosed told;
     const auto finds = [&](int code, const std::vector<std::string>& expected) {
         return eventually([&] {
             told = doctor(cluster, through, ++look);

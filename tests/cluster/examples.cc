@@ -18,13 +18,13 @@ struct Number {
     std::uint64_t shown{};
     const std::regex* form{};  // It stands at the beginning of this.
 };
-struct Cluster {  // Its id.
+struct ClusterId {  // Its id.
     std::string shown{};
 };
 struct Like {  // Any text of this form.
     const std::regex* form{};
 };
-using Part = std::variant<std::string, Anything, Number, Cluster, Like>;
+using Part = std::variant<std::string, Anything, Number, ClusterId, Like>;
 
 // Where a line was broken: nothing, but that a number ends there.
 constexpr char joint = '\x1f';
@@ -152,7 +152,7 @@ std::vector<Part> parts_of(std::string_view shown) {
         if (is_of_cluster(shown.substr(0, i))) {
             if (const auto id = at(shown, i, cluster_id())) {
                 i += id->size();
-                parts.emplace_back(Cluster{*id});
+                parts.emplace_back(ClusterId{*id});
                 continue;
             }
         }
@@ -228,7 +228,7 @@ bool match(const std::vector<Part>& parts, std::size_t part, std::string_view te
         const auto found = at(text, position, *like->form);
         if (!found) return false;
         length = found->size();
-    } else if (const auto* cluster = std::get_if<Cluster>(&parts[part])) {
+    } else if (const auto* cluster = std::get_if<ClusterId>(&parts[part])) {
         const auto found = at(text, position, cluster_id());
         if (!found) return false;
         length = found->size();

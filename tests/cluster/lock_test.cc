@@ -9,9 +9,6 @@
 namespace gavel::test {
 namespace {
 
-const std::vector<std::pair<std::string, std::string>> json_body{
-    {"Content-Type", "application/json"}};
-
 Answer acquire(Client& client, const std::string& session, const std::string& query = "",
                std::chrono::milliseconds patience = 60s) {
     return client.call("PUT", "/v1/locks/deploy" + query, acquire_body(session), json_body,

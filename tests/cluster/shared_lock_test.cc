@@ -21,9 +21,6 @@ namespace {
 using nlohmann::json;
 using testing::SizeIs;
 
-const std::vector<std::pair<std::string, std::string>> json_body{
-    {"Content-Type", "application/json"}};
-
 // Asks until somebody answers, through whichever member is there.
 Answer persist(const Cluster& cluster, std::size_t first, const std::string& method,
                const std::string& target, const json& body = {}) {

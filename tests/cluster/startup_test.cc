@@ -37,8 +37,8 @@ void expect_one_line(const Refusal& refusal, const std::string& part) {
     EXPECT_THAT(refusal.text, HasSubstr(part));
 }
 
-std::vector<std::string> with(std::vector<std::string> arguments, const std::string& option,
-                              const std::string& value) {
+std::vector<std::string> with_option(std::vector<std::string> arguments, const std::string& option,
+                                     const std::string& value) {
     for (auto& argument : arguments) {
         if (argument.starts_with(option + "=")) argument = option + "=" + value;
     }
@@ -51,8 +51,8 @@ TEST(Startup, SaysThatAPortIsTaken) {
     cluster.leader();
 
     const auto arguments =
-        with(with(cluster.arguments(0), "--data-dir", cluster.folder() / "other"), "--peer-listen",
-             "127.0.0.1:" + std::to_string(free_port()));
+        with_option(with_option(cluster.arguments(0), "--data-dir", cluster.folder() / "other"),
+                    "--peer-listen", "127.0.0.1:" + std::to_string(free_port()));
     expect_one_line(refused(cluster, arguments), std::to_string(cluster.port(0)));
 }
 
@@ -103,8 +103,9 @@ TEST(Startup, SaysThatADirectoryIsInUse) {
     cluster.leader();
 
     const auto free_address = [] { return "127.0.0.1:" + std::to_string(free_port()); };
-    const auto arguments = with(with(cluster.arguments(0), "--listen", free_address()),
-                                "--peer-listen", free_address());
+    const auto arguments =
+        with_option(with_option(cluster.arguments(0), "--listen", free_address()), "--peer-listen",
+                    free_address());
     expect_one_line(refused(cluster, arguments), "n1");
     EXPECT_TRUE(cluster.client(0).call("PUT", "/v1/config/a", "1").ok()) << "the first lives on";
 }
@@ -116,8 +117,8 @@ TEST(Startup, RefusesADirectoryOfAnotherCluster) {
     cluster.signal(0, SIGTERM);
     ASSERT_EQ(cluster.wait(0, 10s), 0);
 
-    const auto arguments = with(cluster.arguments(0), "--initial-cluster",
-                                "n1=127.0.0.1:" + std::to_string(free_port()));
+    const auto arguments = with_option(cluster.arguments(0), "--initial-cluster",
+                                       "n1=127.0.0.1:" + std::to_string(free_port()));
     expect_one_line(refused(cluster, arguments), "cluster");
 
     cluster.start(0);
@@ -128,12 +129,12 @@ TEST(Startup, RefusesADirectoryItCannotWriteTo) {
     if (::geteuid() == 0) {
         // The superuser may write anywhere, but not below a file.
         Cluster cluster(1);
-        const auto arguments = with(cluster.arguments(0), "--data-dir", "/dev/null/gavel");
+        const auto arguments = with_option(cluster.arguments(0), "--data-dir", "/dev/null/gavel");
         expect_one_line(refused(cluster, arguments), "/dev/null/gavel");
         return;
     }
     Cluster cluster(1);
-    const auto arguments = with(cluster.arguments(0), "--data-dir", "/proc/gavel");
+    const auto arguments = with_option(cluster.arguments(0), "--data-dir", "/proc/gavel");
     expect_one_line(refused(cluster, arguments), "/proc/gavel");
 }
 
@@ -150,8 +151,9 @@ TEST(Startup, SaysInOneLineWhatIsWrongWhateverItWasGiven) {
     Cluster cluster(1);
     auto arguments = cluster.arguments(0);
     arguments.emplace_back("--cluster-token=a");
-    expect_one_line(refused(cluster, with(arguments, "--name", "n\n1")), "'n\\n1'");
-    expect_one_line(refused(cluster, with(arguments, "--data-dir", "/dev/null/a\nb")), "a\\nb");
+    expect_one_line(refused(cluster, with_option(arguments, "--name", "n\n1")), "'n\\n1'");
+    expect_one_line(refused(cluster, with_option(arguments, "--data-dir", "/dev/null/a\nb")),
+                    "a\\nb");
     arguments.emplace_back("--no\nsuch");
     expect_one_line(refused(cluster, arguments), "--no\\nsuch");
     EXPECT_FALSE(std::filesystem::exists(cluster.folder() / "n1")) << "nothing was made";

@@ -15,9 +15,6 @@
 namespace gavel::test {
 namespace {
 
-const std::vector<std::pair<std::string, std::string>> json_body{
-    {"Content-Type", "application/json"}};
-
 // `gavel lock NAME --ttl 2s -- sh -c SCRIPT`, which finds `gavel` on its PATH.
 Process lock_and_run(const Cluster& cluster, const std::string& lock, const std::string& script) {
     const auto path = std::filesystem::path(GAVEL_BINARY).parent_path().string();

@@ -196,4 +196,6 @@ private:
     Met met_;
 };
 
+inline const std::vector<MemberId> five{m1, m2, m3, m4, m5};
+
 }  // namespace gavel::paxos

@@ -13,8 +13,6 @@ namespace {
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 
-const std::vector<MemberId> five{m1, m2, m3, m4, m5};
-
 template <class T>
 Pick to(MemberId receiver) {
     return [receiver](const Flying& flying) { return is<T>(flying) && flying.to == receiver; };

@@ -10,8 +10,6 @@ namespace {
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 
-const std::vector<MemberId> five{m1, m2, m3, m4, m5};
-
 TEST(Learning, S20_CostsAcceptorsPlusLearnersAndSurvivesTheLeader) {
     Cluster cluster({.members = five});
     const MemberId leader = cluster.elect();

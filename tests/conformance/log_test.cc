@@ -26,7 +26,7 @@ Pick accept_of(Slot slot, MemberId receiver) {
 
 std::string command(std::uint64_t slot) { return "c" + std::to_string(slot); }
 
-void lead(Cluster& cluster, MemberId member) {
+void lead_log(Cluster& cluster, MemberId member) {
     cluster.stand(member);
     cluster.deliver_all();
     ASSERT_EQ(cluster.replica(member).role(), Role::leader);
@@ -83,7 +83,7 @@ TEST(Log, S28_EveryServerProposesVotesAndLearns) {
     Cluster cluster({.elections = false});
 
     for (const MemberId member : {m1, m2, m3}) {
-        lead(cluster, member);
+        lead_log(cluster, member);
         cluster.propose(member, "of " + std::to_string(member.number));
         cluster.deliver_all();
     }
@@ -96,7 +96,7 @@ TEST(Log, S28_EveryServerProposesVotesAndLearns) {
 
 TEST(Log, S29_OnePhase1CoversAllSlotsAndACommandCostsOneRound) {
     Cluster cluster({.elections = false});
-    lead(cluster, m1);
+    lead_log(cluster, m1);
 
     const std::size_t since = cluster.sent().size();
     for (std::uint64_t slot = 1; slot <= 200; ++slot) {
@@ -115,7 +115,7 @@ TEST(Log, S29_OnePhase1CoversAllSlotsAndACommandCostsOneRound) {
 class Succession : public ::testing::Test {
 protected:
     Succession() {
-        lead(cluster_, m1);
+        lead_log(cluster_, m1);
         for (std::uint64_t slot = 1; slot <= 134; ++slot) {
             cluster_.propose(m1, command(slot));
             cluster_.deliver_all();
@@ -171,7 +171,7 @@ TEST_F(Succession, S31_ExecutesWhatFollowsAGapOnceTheGapIsFilled) {
 TEST(Log, S32_ProposesAlphaSlotsAheadAndNeverOneMore) {
     for (const std::uint64_t alpha : {1U, 2U, 3U, 8U}) {
         Cluster cluster({.alpha = alpha, .elections = false});
-        lead(cluster, m1);
+        lead_log(cluster, m1);
 
         std::uint64_t depth = 0;
         while (cluster.propose(m1, command(depth + 1))) ++depth;
@@ -195,14 +195,14 @@ TEST(Log, S32_ProposesAlphaSlotsAheadAndNeverOneMore) {
 TEST(Log, S33_ANewLeaderFillsTheGapsOfAFullWindow) {
     constexpr std::uint64_t alpha = 8;
     Cluster cluster({.alpha = alpha, .elections = false});
-    lead(cluster, m1);
+    lead_log(cluster, m1);
     cluster.hold_disk(m1);
     for (std::uint64_t slot = 1; slot <= alpha; ++slot) cluster.propose(m1, command(slot));
     cluster.deliver_first(accept_of({alpha}, m2));
     cluster.lose_all();
     cluster.crash(m1);
 
-    lead(cluster, m2);
+    lead_log(cluster, m2);
     cluster.propose(m2, "own");
     cluster.deliver_all();
 

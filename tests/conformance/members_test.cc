@@ -13,8 +13,6 @@ namespace {
 using ::testing::Contains;
 using ::testing::ElementsAre;
 
-const std::vector<MemberId> five{m1, m2, m3, m4, m5};
-
 void cut_off(Cluster& cluster, std::set<MemberId> members) {
     cluster.losing([members = std::move(members)](const Flying& flying) {
         return members.contains(flying.from) || members.contains(flying.to);

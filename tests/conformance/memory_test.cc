@@ -20,7 +20,7 @@ constexpr Ballot low{.round = 1, .member = m1}, middle{.round = 2, .member = m2}
     high{.round = 3, .member = m3};
 
 template <class T>
-Pick to(MemberId receiver) {
+Pick addressed_to(MemberId receiver) {
     return [receiver](const Flying& flying) { return is<T>(flying) && flying.to == receiver; };
 }
 

@@ -10,8 +10,6 @@
 namespace gavel::paxos {
 namespace {
 
-const std::vector<MemberId> five{m1, m2, m3, m4, m5};
-
 // Runs `seeds` of them and says which seed failed first; adds up what they met.
 void expect_all_heal(const ClusterOptions& options, const Chaos& chaos, std::uint64_t seeds,
                      Met* met = nullptr) {

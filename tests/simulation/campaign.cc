@@ -175,7 +175,7 @@ bool run_next(Progress& progress) {
     using Clock = std::chrono::steady_clock;
     const auto began = Clock::now();
     const std::uint64_t seed = progress.first + progress.done++;
-    const Outcome outcome = run(Settings::of_seed(seed));
+    const RunResult outcome = run(Settings::of_seed(seed));
     progress.simulated += outcome.simulated;
     progress.took += Clock::now() - began;
     progress.reached.add(outcome.reached);
@@ -220,9 +220,9 @@ std::vector<std::string> never_reached(const Reached& reached) {
     return missing;
 }
 
-Outcome run(const Settings& settings, bool print) {
+RunResult run(const Settings& settings, bool print) {
     name_seed_at_the_end(settings.seed);
-    Outcome outcome;
+    RunResult outcome;
     Trace trace(print);
     World world(settings, trace);
     try {

@@ -11,7 +11,7 @@
 
 namespace gavel::simulation {
 
-struct Outcome {
+struct RunResult {
     std::optional<std::string> failure{};
     std::uint64_t trace_hash{};
     std::uint64_t trace_lines{};
@@ -20,7 +20,7 @@ struct Outcome {
 };
 
 // One run, from start to verdict. `print` writes its trace to standard output.
-Outcome run(const Settings& settings, bool print = false);
+RunResult run(const Settings& settings, bool print = false);
 
 // Runs the seeds that are left and says on standard output what was reached. Stops at the first
 // failure, unless `file` keeps how far it came: then all are run. True: every seed passed, and

@@ -11,7 +11,6 @@ using statemachine::EventBody;
 using statemachine::KeyPutEvent;
 using statemachine::KeyValue;
 using statemachine::LockEvent;
-using statemachine::Member;
 using statemachine::MemberEvent;
 using statemachine::Role;
 
@@ -45,7 +44,7 @@ Known Known::of(const statemachine::Machine& machine, const api::WatchFilter& fi
         }
     }
     if (!filter.members) return known;
-    for (const Member& member : machine.globals().epochs.back().members) {
+    for (const statemachine::Member& member : machine.globals().epochs.back().members) {
         known.set(name_of_member(member.id), value_of(member.role));
     }
     return known;

@@ -39,7 +39,7 @@ int run_one(std::uint64_t seed, bool trace) {
     if (trace) std::setvbuf(stdout, nullptr, _IOLBF, BUFSIZ);
     std::printf("seed %s at commit %s\n", std::to_string(seed).c_str(), commit());
     std::fflush(stdout);
-    const Outcome outcome = run(Settings::of_seed(seed), trace);
+    const RunResult outcome = run(Settings::of_seed(seed), trace);
     if (outcome.failure) {
         std::printf("%s", failure_report(seed, *outcome.failure).c_str());
         return 1;

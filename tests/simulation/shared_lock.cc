@@ -22,7 +22,7 @@ bool holds(const State& state, std::uint64_t session) {
     return session != 0 && hold_of(state, session) != state.holders.end();
 }
 
-bool token_can_be(const Hold& hold, std::uint64_t token) {
+bool shared_token_can_be(const Hold& hold, std::uint64_t token) {
     return hold.exact ? token == hold.token : token > hold.token;
 }
 
@@ -46,14 +46,14 @@ State without(State state, std::uint64_t session) {
     return state;
 }
 
-State without_session(State state, std::uint64_t session) {
+State shared_without_session(State state, std::uint64_t session) {
     const auto place = std::ranges::lower_bound(state.ended, session);
     if (place == state.ended.end() || *place != session) state.ended.insert(place, session);
     return state;
 }
 
-State after_end(const State& state, const Input& end) {
-    State next = without_session(without(state, end.session), end.session);
+State shared_after_end(const State& state, const Input& end) {
+    State next = shared_without_session(without(state, end.session), end.session);
     if (holds(state, end.session)) next.delayed = state.delayed || end.delays;
     return next;
 }
@@ -70,11 +70,12 @@ std::uint64_t bound_for(const State& state, const Input& input) {
     return together ? state.token - 1 : state.token;
 }
 
-std::optional<State> step_granted(const State& state, const Input& input, std::uint64_t token) {
+std::optional<State> shared_step_granted(const State& state, const Input& input,
+                                         std::uint64_t token) {
     if (has_ended(state, input.session)) return std::nullopt;
     if (holds(state, input.session)) {
         const Hold& own = *hold_of(state, input.session);
-        if (own.alone != input.alone || !token_can_be(own, token)) return std::nullopt;
+        if (own.alone != input.alone || !shared_token_can_be(own, token)) return std::nullopt;
         return seen_with(state, input.session, token);
     }
     if (!can_join(state, input) || token <= bound_for(state, input)) return std::nullopt;
@@ -83,7 +84,8 @@ std::optional<State> step_granted(const State& state, const Input& input, std::u
     return next;
 }
 
-std::optional<State> step_held(const State& state, const Input& input, const Output& output) {
+std::optional<State> shared_step_held(const State& state, const Input& input,
+                                      const Output& output) {
     if (has_ended(state, input.session) || holds(state, input.session)) return std::nullopt;
     if (output.session == 0) {
         if (!state.holders.empty() || !state.delayed) return std::nullopt;
@@ -92,7 +94,7 @@ std::optional<State> step_held(const State& state, const Input& input, const Out
     if (!holds(state, output.session)) return std::nullopt;
     if (output.count != 0 && output.count != state.holders.size()) return std::nullopt;
     if (output.token == 0) return state;
-    if (!token_can_be(*hold_of(state, output.session), output.token)) return std::nullopt;
+    if (!shared_token_can_be(*hold_of(state, output.session), output.token)) return std::nullopt;
     return seen_with(state, output.session, output.token);
 }
 
@@ -100,7 +102,7 @@ std::optional<State> step_list(const State& state, const Output& output) {
     if (output.holders.size() != state.holders.size()) return std::nullopt;
     State next = state;
     for (const auto& [session, token] : output.holders) {
-        if (!holds(next, session) || !token_can_be(*hold_of(next, session), token)) {
+        if (!holds(next, session) || !shared_token_can_be(*hold_of(next, session), token)) {
             return std::nullopt;
         }
         next = seen_with(std::move(next), session, token);
@@ -108,16 +110,17 @@ std::optional<State> step_list(const State& state, const Output& output) {
     return next;
 }
 
-bool can_release(const State& state, const Input& input) {
+bool shared_can_release(const State& state, const Input& input) {
     return holds(state, input.session) &&
-           (input.token == 0 || token_can_be(*hold_of(state, input.session), input.token));
+           (input.token == 0 || shared_token_can_be(*hold_of(state, input.session), input.token));
 }
 
-std::optional<State> step_release(const State& state, const Input& input, const Output& output) {
+std::optional<State> shared_step_release(const State& state, const Input& input,
+                                         const Output& output) {
     const bool gone = has_ended(state, input.session);
     switch (output.kind) {
         case Output::Kind::released:
-            if (!can_release(state, input)) return std::nullopt;
+            if (!shared_can_release(state, input)) return std::nullopt;
             return without(state, input.session);
         case Output::Kind::left_queue:
             if (gone || holds(state, input.session)) return std::nullopt;
@@ -125,7 +128,7 @@ std::optional<State> step_release(const State& state, const Input& input, const 
         case Output::Kind::not_holder: {
             const bool unsure = input.token != 0 && holds(state, input.session) &&
                                 !hold_of(state, input.session)->exact;
-            if (!unsure && can_release(state, input)) return std::nullopt;
+            if (!unsure && shared_can_release(state, input)) return std::nullopt;
             return state;
         }
         default:
@@ -146,15 +149,16 @@ std::optional<State> SharedLock::step(const State& state, const Input& input,
                                       const Output& output) const {
     if (output.kind == Output::Kind::no_session) {
         const bool possible = input.session != 0 && !holds(state, input.session);
-        return possible ? std::optional(without_session(state, input.session)) : std::nullopt;
+        return possible ? std::optional(shared_without_session(state, input.session))
+                        : std::nullopt;
     }
     switch (input.kind) {
         case Input::Kind::acquire:
-            if (output.kind == Output::Kind::held) return step_held(state, input, output);
+            if (output.kind == Output::Kind::held) return shared_step_held(state, input, output);
             if (output.kind != Output::Kind::granted) return std::nullopt;
-            return step_granted(state, input, output.token);
+            return shared_step_granted(state, input, output.token);
         case Input::Kind::release:
-            return step_release(state, input, output);
+            return shared_step_release(state, input, output);
         case Input::Kind::take_away:
             if (output.kind == Output::Kind::released) return taken_away(state);
             if (output.kind != Output::Kind::not_holder || !state.holders.empty()) {
@@ -168,7 +172,7 @@ std::optional<State> SharedLock::step(const State& state, const Input& input,
             if (output.kind != Output::Kind::ended || has_ended(state, input.session)) {
                 return std::nullopt;
             }
-            return after_end(state, input);
+            return shared_after_end(state, input);
     }
     return std::nullopt;
 }
@@ -183,7 +187,7 @@ std::optional<State> SharedLock::step_unanswered(const State& state, const Input
                                 .exact = false,
                                 .alone = input.alone});
         case Input::Kind::release:
-            if (!can_release(state, input)) break;
+            if (!shared_can_release(state, input)) break;
             return without(state, input.session);
         case Input::Kind::take_away:
             return taken_away(state);
@@ -191,7 +195,7 @@ std::optional<State> SharedLock::step_unanswered(const State& state, const Input
             break;
         case Input::Kind::end:
             if (!holds(state, input.session)) break;
-            return after_end(state, input);
+            return shared_after_end(state, input);
     }
     return std::nullopt;
 }
@@ -200,7 +204,7 @@ bool SharedLock::covers(const State& state, const State& other) const {
     const auto wider = [](const Hold& hold, const Hold& than) {
         if (hold.session != than.session || hold.alone != than.alone) return false;
         if (hold.exact) return than.exact && hold.token == than.token;
-        return than.exact ? token_can_be(hold, than.token) : hold.token <= than.token;
+        return than.exact ? shared_token_can_be(hold, than.token) : hold.token <= than.token;
     };
     return std::ranges::equal(state.holders, other.holders, wider) &&
            state.delayed >= other.delayed && state.token <= other.token &&

@@ -17,8 +17,8 @@ using ::testing::IsSupersetOf;
 
 TEST(Simulation, GivesTheSameTraceForTheSameSeed) {
     for (const std::uint64_t seed : {7U, 21U, 42U}) {
-        const Outcome once = run(Settings::of_seed(seed));
-        const Outcome again = run(Settings::of_seed(seed));
+        const RunResult once = run(Settings::of_seed(seed));
+        const RunResult again = run(Settings::of_seed(seed));
 
         EXPECT_GT(once.trace_lines, 100U);
         EXPECT_EQ(once.trace_hash, again.trace_hash) << "seed " << seed;
@@ -77,7 +77,7 @@ std::optional<std::string> what_shows(Sabotage sabotage) {
     return std::nullopt;
 }
 
-bool ended_badly(int status) { return status != 0; }
+bool did_not_pass(int status) { return status != 0; }
 
 // A core may itself find that something cannot be, and halts: then that is what shows.
 void expect_it_shows(Sabotage sabotage) {
@@ -86,7 +86,7 @@ void expect_it_shows(Sabotage sabotage) {
         std::fprintf(stderr, "%s\n", shown ? shown->c_str() : "nothing shows");
         std::_Exit(shown ? 1 : 0);
     };
-    EXPECT_EXIT(look(), ended_badly, "");
+    EXPECT_EXIT(look(), did_not_pass, "");
 }
 
 TEST(Sabotaged, AnswersBeforeDurableShow) { expect_it_shows(Sabotage::answers_before_durable); }

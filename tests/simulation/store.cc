@@ -11,7 +11,7 @@ namespace {
 
 using Keys = std::map<std::string, Store::State::Key>;
 
-bool holds(const Keys& keys, const Store::Compare& compare) {
+bool store_holds(const Keys& keys, const Store::Compare& compare) {
     using Kind = Store::Compare::Kind;
     const auto at = keys.find(compare.key);
     const bool exists = at != keys.end();
@@ -54,7 +54,7 @@ Store::Result execute(Keys& keys, const Store::Operation& operation) {
 
 bool succeeds(const Keys& keys, const Store::Input& input) {
     return std::ranges::all_of(input.compares,
-                               [&](const auto& compare) { return holds(keys, compare); });
+                               [&](const auto& compare) { return store_holds(keys, compare); });
 }
 
 bool changes_anything(const std::vector<Store::Operation>& branch) {

@@ -7,9 +7,8 @@ namespace gavel::api {
 namespace {
 
 using nlohmann::json;
+using testing::as_json;
 using testing::Desk;
-
-const Desk::Headers as_json{{"content-type", "application/json"}};
 
 TEST(KeyResource, GivesBackWhatWasPut) {
     Desk desk;

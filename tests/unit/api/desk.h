@@ -92,4 +92,6 @@ private:
     std::shared_ptr<void> subscription_{};
 };
 
+inline const Desk::Headers as_json{{"content-type", "application/json"}};
+
 }  // namespace gavel::api::testing

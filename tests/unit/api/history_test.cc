@@ -10,9 +10,8 @@ namespace gavel::api {
 namespace {
 
 using nlohmann::json;
+using testing::as_json;
 using testing::Desk;
-
-const Desk::Headers as_json{{"content-type", "application/json"}};
 
 Desk::Headers note(const std::string& author, const std::string& reason) {
     return {{"gavel-author", author}, {"gavel-reason", reason}};

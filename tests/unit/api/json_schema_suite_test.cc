@@ -54,7 +54,7 @@ std::vector<std::filesystem::path> files(const Draft& draft) {
     return found;
 }
 
-class JsonSchemaSuite : public testing::TestWithParam<Draft> {};
+class JsonSchemaSuite : public ::testing::TestWithParam<Draft> {};
 
 TEST_P(JsonSchemaSuite, IsJudgedRightlyOrRefusedForADocumentedReason) {
     ASSERT_TRUE(std::filesystem::is_directory(suite)) << "scripts/setup installs it";
@@ -89,8 +89,8 @@ TEST_P(JsonSchemaSuite, IsJudgedRightlyOrRefusedForADocumentedReason) {
 
 INSTANTIATE_TEST_SUITE_P(
     Drafts, JsonSchemaSuite,
-    testing::Values(Draft{"draft7", "http://json-schema.org/draft-07/schema#", 800},
-                    Draft{"draft2020-12", "https://json-schema.org/draft/2020-12/schema", 900}),
+    ::testing::Values(Draft{"draft7", "http://json-schema.org/draft-07/schema#", 800},
+                      Draft{"draft2020-12", "https://json-schema.org/draft/2020-12/schema", 900}),
     [](const auto& each) { return each.index == 0 ? "Seven" : "Twenty"; });
 
 }  // namespace

@@ -9,12 +9,12 @@
 namespace gavel::api {
 namespace {
 
-using testing::ElementsAre;
-using testing::HasSubstr;
-using testing::IsEmpty;
-using testing::Not;
-using testing::SizeIs;
-using testing::UnorderedElementsAre;
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::IsEmpty;
+using ::testing::Not;
+using ::testing::SizeIs;
+using ::testing::UnorderedElementsAre;
 using Reason = JsonSchema::Reason;
 
 std::vector<Reason> judged(const std::string& schema, const std::string& value) {
@@ -30,7 +30,7 @@ bool fits(const std::string& schema, const std::string& value) {
     return reasons.empty();
 }
 
-std::string refusal(const std::string& schema) {
+std::string schema_refusal(const std::string& schema) {
     const auto compiled = JsonSchema::compile(schema);
     return compiled ? "" : compiled.error().why;
 }
@@ -207,21 +207,22 @@ TEST(JsonSchema, TellsTenReasonsAtMost) {
 }
 
 TEST(JsonSchema, RefusesWhatItCouldNotHoldAValueTo) {
-    EXPECT_THAT(refusal("nonsense"), HasSubstr("is not JSON"));
-    EXPECT_THAT(refusal("3"), HasSubstr("neither an object nor true or false"));
-    EXPECT_THAT(refusal(R"({"$schema":"http://json-schema.org/draft-04/schema#"})"),
+    EXPECT_THAT(schema_refusal("nonsense"), HasSubstr("is not JSON"));
+    EXPECT_THAT(schema_refusal("3"), HasSubstr("neither an object nor true or false"));
+    EXPECT_THAT(schema_refusal(R"({"$schema":"http://json-schema.org/draft-04/schema#"})"),
                 HasSubstr("draft-07 and 2020-12"));
-    EXPECT_THAT(refusal(R"({"$ref":"http://example.com/schema"})"), HasSubstr("JSON pointer"));
-    EXPECT_THAT(refusal(R"({"$ref":"other.json#/a"})"), HasSubstr("JSON pointer"));
-    EXPECT_THAT(refusal(R"({"$ref":"#/$defs/a"})"), HasSubstr("there is nothing"));
-    EXPECT_THAT(refusal(R"({"proprties":{}})"), HasSubstr("/proprties"));
-    EXPECT_THAT(refusal(R"({"items":[{}]})"), HasSubstr("prefixItems"));
-    EXPECT_THAT(refusal(R"({"dependencies":{}})"), HasSubstr("dependentRequired"));
-    EXPECT_THAT(refusal(R"({"properties":{"a":{"$id":"x"}}})"), HasSubstr("root"));
-    EXPECT_THAT(refusal(R"({"properties":{"a":{"pattern":"("}}})"),
+    EXPECT_THAT(schema_refusal(R"({"$ref":"http://example.com/schema"})"),
+                HasSubstr("JSON pointer"));
+    EXPECT_THAT(schema_refusal(R"({"$ref":"other.json#/a"})"), HasSubstr("JSON pointer"));
+    EXPECT_THAT(schema_refusal(R"({"$ref":"#/$defs/a"})"), HasSubstr("there is nothing"));
+    EXPECT_THAT(schema_refusal(R"({"proprties":{}})"), HasSubstr("/proprties"));
+    EXPECT_THAT(schema_refusal(R"({"items":[{}]})"), HasSubstr("prefixItems"));
+    EXPECT_THAT(schema_refusal(R"({"dependencies":{}})"), HasSubstr("dependentRequired"));
+    EXPECT_THAT(schema_refusal(R"({"properties":{"a":{"$id":"x"}}})"), HasSubstr("root"));
+    EXPECT_THAT(schema_refusal(R"({"properties":{"a":{"pattern":"("}}})"),
                 HasSubstr("at '/properties/a/pattern'"));
-    EXPECT_THAT(refusal(R"({"type":"int"})"), HasSubstr("JSON has not"));
-    EXPECT_THAT(refusal(R"({"type":"string","type":"null"})"), HasSubstr("twice"));
+    EXPECT_THAT(schema_refusal(R"({"type":"int"})"), HasSubstr("JSON has not"));
+    EXPECT_THAT(schema_refusal(R"({"type":"string","type":"null"})"), HasSubstr("twice"));
     for (const auto* schema :
          {R"({"minimum":"1"})", R"({"minLength":-1})", R"({"maxItems":1.5})", R"({"multipleOf":0})",
           R"({"required":"a"})", R"({"enum":1})", R"({"allOf":[]})", R"({"allOf":{}})",
@@ -231,20 +232,20 @@ TEST(JsonSchema, RefusesWhatItCouldNotHoldAValueTo) {
           R"({"$schema":"http://json-schema.org/draft-07/schema#","prefixItems":[{}]})",
           R"({"$schema":"http://json-schema.org/draft-07/schema#","properties":
               {"a":{"$ref":"#","minimum":1}}})"}) {
-        EXPECT_NE(refusal(schema), "") << schema;
+        EXPECT_NE(schema_refusal(schema), "") << schema;
     }
-    EXPECT_EQ(refusal(R"({"title":"t","description":"d","format":"date","x-owner":"me",
+    EXPECT_EQ(schema_refusal(R"({"title":"t","description":"d","format":"date","x-owner":"me",
         "default":1,"examples":[1],"$comment":"c","$id":"https://example.com/x"})"),
               "");
 }
 
 TEST(JsonSchema, RefusesToGoRoundInCircles) {
-    EXPECT_THAT(refusal(R"({"$ref":"#"})"), HasSubstr("circle"));
-    EXPECT_THAT(refusal(R"({"allOf":[{"$ref":"#"}]})"), HasSubstr("circle"));
-    EXPECT_THAT(refusal(R"({"$defs":{"a":{"not":{"$ref":"#/$defs/b"}},
+    EXPECT_THAT(schema_refusal(R"({"$ref":"#"})"), HasSubstr("circle"));
+    EXPECT_THAT(schema_refusal(R"({"allOf":[{"$ref":"#"}]})"), HasSubstr("circle"));
+    EXPECT_THAT(schema_refusal(R"({"$defs":{"a":{"not":{"$ref":"#/$defs/b"}},
                             "b":{"anyOf":[{"$ref":"#/$defs/a"}]}}})"),
                 HasSubstr("circle"));
-    EXPECT_EQ(refusal(R"({"items":{"$ref":"#"},"properties":{"a":{"$ref":"#"}}})"), "");
+    EXPECT_EQ(schema_refusal(R"({"items":{"$ref":"#"},"properties":{"a":{"$ref":"#"}}})"), "");
 }
 
 std::string nested(std::size_t levels, const std::string& open, const std::string& close,
@@ -261,7 +262,7 @@ TEST(JsonSchema, IsNotBroughtDownByWhatIsMeantTo) {
     const auto began = std::chrono::steady_clock::now();
     const auto too_much = HasSubstr("takes too much");
 
-    EXPECT_THAT(refusal(nested(100, R"({"not":)", "}", "{}")), HasSubstr("levels"));
+    EXPECT_THAT(schema_refusal(nested(100, R"({"not":)", "}", "{}")), HasSubstr("levels"));
     EXPECT_THAT(judged("{}", nested(500, "[", "]", "")).at(0).text, HasSubstr("64 levels"));
     EXPECT_THAT(judged("{}", nested(100'000, "[", "]", "")).at(0).text, HasSubstr("not JSON"));
 
@@ -370,10 +371,10 @@ TEST(JsonSchema, IsRefusedWhenItComesToTooMuch) {
         return R"({"allOf":)" + list_of(R"({"pattern":")" + pattern + "\"}", count) + "}";
     };
 
-    EXPECT_THAT(refusal(all_of(".{4095}", 2'978)), too_large);
-    EXPECT_THAT(refusal(all_of(".{0,2047}", 2'000)), too_large);
-    EXPECT_EQ(refusal(all_of("^[a-z]{1,40}$", 500)), "");
-    EXPECT_EQ(refusal(R"({"allOf":)" + list_of("{}", 20'000) + "}"), "");
+    EXPECT_THAT(schema_refusal(all_of(".{4095}", 2'978)), too_large);
+    EXPECT_THAT(schema_refusal(all_of(".{0,2047}", 2'000)), too_large);
+    EXPECT_EQ(schema_refusal(all_of("^[a-z]{1,40}$", 500)), "");
+    EXPECT_EQ(schema_refusal(R"({"allOf":)" + list_of("{}", 20'000) + "}"), "");
     EXPECT_LT(std::chrono::steady_clock::now() - began, std::chrono::seconds(10));
 }
 
@@ -395,7 +396,7 @@ TEST(JsonSchema, RefusesANumberOutOfRange) {
     }
     EXPECT_THAT(judged("true", std::string(400, '9')), out_of_range);
     EXPECT_THAT(judged(ports, R"({"port":1e-400,"x":1e308})"), IsEmpty());
-    EXPECT_EQ(refusal(R"({"maximum":1e400})"), "the schema has a number out of range");
+    EXPECT_EQ(schema_refusal(R"({"maximum":1e400})"), "the schema has a number out of range");
 }
 
 }  // namespace

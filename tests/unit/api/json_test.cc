@@ -9,7 +9,7 @@
 namespace gavel::api {
 namespace {
 
-std::string refusal(std::string_view text) {
+std::string json_refusal(std::string_view text) {
     const auto fields = parse_json_object(text);
     return fields ? "" : fields.error().why;
 }
@@ -43,22 +43,22 @@ TEST(JsonObject, GivesItsFields) {
 }
 
 TEST(JsonObject, RefusesAFieldThatStandsTwiceOnAnyLevel) {
-    EXPECT_EQ(refusal(R"({"a":1,"a":2})"), "has the field \"a\" twice");
-    EXPECT_EQ(refusal(R"({"m":{"x":1,"\u0078":2}})"), "has the field \"x\" twice");
+    EXPECT_EQ(json_refusal(R"({"a":1,"a":2})"), "has the field \"a\" twice");
+    EXPECT_EQ(json_refusal(R"({"m":{"x":1,"\u0078":2}})"), "has the field \"x\" twice");
     std::string many = "{";
     for (int i = 0; i < 100; ++i) many += "\"k" + std::to_string(i) + "\":0,";
-    EXPECT_EQ(refusal(many + "\"k3\":1}"), "has the field \"k3\" twice");
-    EXPECT_EQ(refusal(many + "\"k99\":1}"), "has the field \"k99\" twice");
-    EXPECT_EQ(refusal(many + "\"k100\":1}"), "");
+    EXPECT_EQ(json_refusal(many + "\"k3\":1}"), "has the field \"k3\" twice");
+    EXPECT_EQ(json_refusal(many + "\"k99\":1}"), "has the field \"k99\" twice");
+    EXPECT_EQ(json_refusal(many + "\"k100\":1}"), "");
 }
 
 TEST(JsonObject, RefusesDeepNesting) {
     const auto nested = [](std::size_t levels) {
         return "{\"a\":" + std::string(levels, '[') + std::string(levels, ']') + "}";
     };
-    EXPECT_EQ(refusal(nested(31)), "");
-    EXPECT_EQ(refusal(nested(32)), "is nested too deeply");
-    EXPECT_EQ(refusal(nested(200'000)), "is nested too deeply");
+    EXPECT_EQ(json_refusal(nested(31)), "");
+    EXPECT_EQ(json_refusal(nested(32)), "is nested too deeply");
+    EXPECT_EQ(json_refusal(nested(200'000)), "is nested too deeply");
 }
 
 TEST(JsonObject, RefusesWhatIsNotOneObjectInUtf8) {
@@ -94,9 +94,9 @@ TEST(JsonObject, RefusesWhatIsNotOneObjectInUtf8) {
                              "{\"a\":NaN}",
                              "\xEF\xBB\xBF{}",
                              "// c\n{}"}) {
-        EXPECT_NE(refusal(text), "") << text;
+        EXPECT_NE(json_refusal(text), "") << text;
     }
-    EXPECT_EQ(refusal("{\"a\":\"\xff\"}"), "is not UTF-8");
+    EXPECT_EQ(json_refusal("{\"a\":\"\xff\"}"), "is not UTF-8");
 }
 
 TEST(JsonArray, IsTakenApart) {

@@ -12,12 +12,12 @@ using ::testing::ElementsAre;
 constexpr std::string_view known[] = {"a", "b", "many"};
 constexpr std::string_view repeatable[] = {"many"};
 
-Result<Parameters, Problem> parse(std::string_view query) {
+Result<Parameters, Problem> parse_parameters(std::string_view query) {
     return Parameters::parse(query, known, repeatable);
 }
 
 TEST(Parameters, AreDecoded) {
-    const auto parameters = parse("a=x%20y%26&b&many=1&many=2&&");
+    const auto parameters = parse_parameters("a=x%20y%26&b&many=1&many=2&&");
     ASSERT_TRUE(parameters);
     EXPECT_EQ(*parameters->find("a"), "x y&");
     EXPECT_EQ(*parameters->find("b"), "");
@@ -25,38 +25,38 @@ TEST(Parameters, AreDecoded) {
 }
 
 TEST(Parameters, AreRefusedWhenUnknownRepeatedOrBadlyEncoded) {
-    EXPECT_EQ(parse("c=1").error().code, ProblemCode::unknown_parameter);
-    EXPECT_EQ(parse("A=1").error().code, ProblemCode::unknown_parameter);
-    EXPECT_EQ(parse("a=1&a=1").error().code, ProblemCode::bad_parameter);
-    EXPECT_EQ(parse("a=%ff").error().code, ProblemCode::bad_parameter);
-    EXPECT_EQ(parse("a=%1").error().code, ProblemCode::bad_parameter);
+    EXPECT_EQ(parse_parameters("c=1").error().code, ProblemCode::unknown_parameter);
+    EXPECT_EQ(parse_parameters("A=1").error().code, ProblemCode::unknown_parameter);
+    EXPECT_EQ(parse_parameters("a=1&a=1").error().code, ProblemCode::bad_parameter);
+    EXPECT_EQ(parse_parameters("a=%ff").error().code, ProblemCode::bad_parameter);
+    EXPECT_EQ(parse_parameters("a=%1").error().code, ProblemCode::bad_parameter);
     std::string many;
     for (int i = 0; i < 300; ++i) many += "many=1&";
-    EXPECT_EQ(parse(many).error().code, ProblemCode::bad_parameter);
+    EXPECT_EQ(parse_parameters(many).error().code, ProblemCode::bad_parameter);
 }
 
 TEST(Parameters, HaveTypes) {
-    EXPECT_EQ(*parse("a=17")->number("a"), 17U);
-    EXPECT_EQ(*parse("")->number("a"), std::nullopt);
-    EXPECT_FALSE(parse("a=-1")->number("a"));
-    EXPECT_FALSE(parse("a=")->number("a"));
-    EXPECT_EQ(*parse("a=2s")->duration("a", milliseconds(2'000)), milliseconds(2'000));
-    EXPECT_FALSE(parse("a=2001ms")->duration("a", milliseconds(2'000)));
-    EXPECT_FALSE(parse("a=2")->duration("a", milliseconds(2'000)));
-    EXPECT_TRUE(*parse("a=true")->flag("a"));
-    EXPECT_TRUE(*parse("a")->flag("a"));
-    EXPECT_FALSE(*parse("a=false")->flag("a"));
-    EXPECT_FALSE(*parse("")->flag("a"));
-    EXPECT_FALSE(parse("a=yes")->flag("a"));
+    EXPECT_EQ(*parse_parameters("a=17")->number("a"), 17U);
+    EXPECT_EQ(*parse_parameters("")->number("a"), std::nullopt);
+    EXPECT_FALSE(parse_parameters("a=-1")->number("a"));
+    EXPECT_FALSE(parse_parameters("a=")->number("a"));
+    EXPECT_EQ(*parse_parameters("a=2s")->duration("a", milliseconds(2'000)), milliseconds(2'000));
+    EXPECT_FALSE(parse_parameters("a=2001ms")->duration("a", milliseconds(2'000)));
+    EXPECT_FALSE(parse_parameters("a=2")->duration("a", milliseconds(2'000)));
+    EXPECT_TRUE(*parse_parameters("a=true")->flag("a"));
+    EXPECT_TRUE(*parse_parameters("a")->flag("a"));
+    EXPECT_FALSE(*parse_parameters("a=false")->flag("a"));
+    EXPECT_FALSE(*parse_parameters("")->flag("a"));
+    EXPECT_FALSE(parse_parameters("a=yes")->flag("a"));
 }
 
 TEST(Parameters, GivePermissionOnlyInWords) {
-    EXPECT_TRUE(*parse("a=true")->permission("a"));
-    EXPECT_TRUE(*parse("a")->permission("a"));
-    EXPECT_FALSE(*parse("a=false")->permission("a"));
-    EXPECT_FALSE(*parse("")->permission("a"));
-    EXPECT_FALSE(parse("a=")->permission("a"));
-    EXPECT_TRUE(*parse("a=")->flag("a"));
+    EXPECT_TRUE(*parse_parameters("a=true")->permission("a"));
+    EXPECT_TRUE(*parse_parameters("a")->permission("a"));
+    EXPECT_FALSE(*parse_parameters("a=false")->permission("a"));
+    EXPECT_FALSE(*parse_parameters("")->permission("a"));
+    EXPECT_FALSE(parse_parameters("a=")->permission("a"));
+    EXPECT_TRUE(*parse_parameters("a=")->flag("a"));
 }
 
 }  // namespace

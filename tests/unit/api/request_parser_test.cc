@@ -36,7 +36,7 @@ Parsed parse(std::string_view text, std::size_t step = 100'000, std::size_t head
     return parsed;
 }
 
-std::optional<ProblemCode> refusal(std::string_view text) {
+std::optional<ProblemCode> parser_refusal(std::string_view text) {
     const auto parsed = parse(text);
     return parsed.problem ? std::optional(parsed.problem->code) : std::nullopt;
 }
@@ -101,9 +101,10 @@ TEST(RequestParser, RefusesAmbiguousLengths) {
           "Transfer-Encoding: gzip\r\n", "Transfer-Encoding: chunked, gzip\r\n",
           "Transfer-Encoding: gzip, chunked\r\n", "Transfer-Encoding: identity\r\n",
           "Transfer-Encoding: chunked\r\nTransfer-Encoding: chunked\r\n"}) {
-        EXPECT_EQ(refusal(start + fields + "\r\nabc"), ProblemCode::malformed_request) << fields;
+        EXPECT_EQ(parser_refusal(start + fields + "\r\nabc"), ProblemCode::malformed_request)
+            << fields;
     }
-    EXPECT_EQ(refusal("PUT /a HTTP/1.0\r\nTransfer-Encoding: chunked\r\n\r\n"),
+    EXPECT_EQ(parser_refusal("PUT /a HTTP/1.0\r\nTransfer-Encoding: chunked\r\n\r\n"),
               ProblemCode::malformed_request);
 }
 
@@ -128,7 +129,7 @@ TEST(RequestParser, RefusesWhatIsNoRequest) {
                              "GET /a HTTP/1.1\r\nGavel-Author: a\r\nGavel-Author: a\r\n\r\n",
                              "PUT /a HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\nzz\r\n",
                              "PUT /a HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n1\r\nabc\r\n"}) {
-        EXPECT_EQ(refusal(text), ProblemCode::malformed_request) << text;
+        EXPECT_EQ(parser_refusal(text), ProblemCode::malformed_request) << text;
     }
 }
 
@@ -165,7 +166,7 @@ TEST(RequestParser, TakesALaterMinorVersionForTheHighestItKnows) {
     EXPECT_EQ(parse("GET /HTTP/1.2 HTTP/1.9\r\n\r\n").request.target, "/HTTP/1.2");
     for (const auto* version :
          {"HTTP/1.20", "HTTP/1.10", "HTTP/1.2 ", "HTTP/1.x", "HTTP/1.", "http/1.2"}) {
-        EXPECT_EQ(refusal("GET /a " + std::string(version) + "\r\n\r\n"),
+        EXPECT_EQ(parser_refusal("GET /a " + std::string(version) + "\r\n\r\n"),
                   ProblemCode::malformed_request)
             << version;
     }
@@ -181,7 +182,7 @@ TEST(RequestParser, ServesHttp1Only) {
     }
     for (const auto* start :
          {"GET /a HTTQ/1.1", "GET /a HTTP/2", "GET /a HTTP/2.x", "GET /a HTTP/22.0"}) {
-        EXPECT_EQ(refusal(std::string(start) + "\r\n\r\n"), ProblemCode::malformed_request)
+        EXPECT_EQ(parser_refusal(std::string(start) + "\r\n\r\n"), ProblemCode::malformed_request)
             << start;
     }
     EXPECT_EQ(parse("GET /a HTTP/1.0\r\n\r\n").state, State::complete);
@@ -223,12 +224,12 @@ TEST(RequestParser, DoesNotCareHowDamagedBytesAreSplit) {
 
 TEST(RequestParser, BoundsHeaderAndBody) {
     const std::string long_field = "GET /a HTTP/1.1\r\nX: " + std::string(2'000, 'x') + "\r\n\r\n";
-    EXPECT_EQ(refusal(long_field), ProblemCode::header_too_large);
-    EXPECT_EQ(refusal("GET /" + std::string(2'000, 'a')), ProblemCode::header_too_large);
-    EXPECT_EQ(refusal("PUT /a HTTP/1.1\r\nContent-Length: 1001\r\n\r\n"),
+    EXPECT_EQ(parser_refusal(long_field), ProblemCode::header_too_large);
+    EXPECT_EQ(parser_refusal("GET /" + std::string(2'000, 'a')), ProblemCode::header_too_large);
+    EXPECT_EQ(parser_refusal("PUT /a HTTP/1.1\r\nContent-Length: 1001\r\n\r\n"),
               ProblemCode::body_too_large);
-    EXPECT_EQ(refusal("PUT /a HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n3e9\r\n" +
-                      std::string(1'001, 'x')),
+    EXPECT_EQ(parser_refusal("PUT /a HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n3e9\r\n" +
+                             std::string(1'001, 'x')),
               ProblemCode::body_too_large);
     EXPECT_EQ(
         parse("PUT /a HTTP/1.1\r\nContent-Length: 1000\r\n\r\n" + std::string(1'000, 'x')).state,

@@ -8,12 +8,12 @@ namespace gavel::api {
 namespace {
 
 using nlohmann::json;
+using testing::as_json;
 using testing::Desk;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 using ::testing::SizeIs;
 
-const Desk::Headers as_json = {{"content-type", "application/json"}};
 const std::string ports = R"({"type":"object","properties":{"port":{"type":"integer"}}})";
 
 class SchemasOverHttp : public ::testing::Test {

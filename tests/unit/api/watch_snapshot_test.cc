@@ -21,16 +21,16 @@ using ::testing::IsEmpty;
 using ::testing::Not;
 using ::testing::StartsWith;
 
-struct Heard {
+struct SnapshotHeard {
     std::string event{};
     json data{};
     std::string id{};
 };
 
-std::vector<Heard> heard(const std::string& stream) {
-    std::vector<Heard> events;
+std::vector<SnapshotHeard> snapshot_heard(const std::string& stream) {
+    std::vector<SnapshotHeard> events;
     std::istringstream lines(stream);
-    Heard now;
+    SnapshotHeard now;
     for (std::string line; std::getline(lines, line);) {
         if (line.starts_with("event: ")) now.event = line.substr(7);
         if (line.starts_with("data: ")) now.data = json::parse(line.substr(6));
@@ -43,7 +43,7 @@ std::vector<Heard> heard(const std::string& stream) {
 // What somebody knows who does as the events say: by kind and name, what is there.
 using Known = std::map<std::string, std::string>;
 
-void learn(Known& known, const Heard& heard) {
+void learn(Known& known, const SnapshotHeard& heard) {
     const auto& data = heard.data;
     if (heard.event == "put") {
         known["key " + data["key"].get<std::string>()] = data["value"];
@@ -160,7 +160,7 @@ TEST(WatchSnapshot, IsReadPieceByPieceAsItIsTaken) {
     EXPECT_LT(call->stream.size(), 180'000U);
 
     take_all(desk, *call);
-    const auto events = heard(call->stream);
+    const auto events = snapshot_heard(call->stream);
     ASSERT_EQ(events.size(), 101U);
     for (std::size_t i = 0; i < 100; ++i) EXPECT_EQ(events[i].id, "") << "no place to resume at";
     EXPECT_EQ(events[100].id, "100.c1a2b3c4");
@@ -184,11 +184,11 @@ TEST(WatchSnapshot, HoldsChangesBackUntilThePieceBeforeThemHasLeft) {
     take_all(desk, *call);
 
     std::vector<std::string> values;
-    for (const auto& each : heard(call->stream)) {
+    for (const auto& each : snapshot_heard(call->stream)) {
         if (each.event == "put" && each.data["key"] == "k0") values.push_back(each.data["value"]);
     }
     EXPECT_THAT(values, ::testing::ElementsAre(std::string(10'000, 'x'), "3"));
-    EXPECT_EQ(heard(call->stream).back().id, "23.c1a2b3c4");
+    EXPECT_EQ(snapshot_heard(call->stream).back().id, "23.c1a2b3c4");
 }
 
 TEST(WatchSnapshot, EndsThoughAllKeysChangeFasterThanTheyAreTaken) {
@@ -220,7 +220,7 @@ TEST(WatchSnapshot, EndsThoughAllKeysChangeFasterThanTheyAreTaken) {
 
     // And nothing is missing behind it.
     std::uint64_t last = 0;
-    for (const auto& each : heard(call->stream)) {
+    for (const auto& each : snapshot_heard(call->stream)) {
         if (each.event == "bookmark") last = each.data["revision"];
         if (last == 0 || each.event != "put") continue;
         ASSERT_EQ(each.id, std::to_string(++last) + ".c1a2b3c4");
@@ -236,12 +236,12 @@ TEST(WatchSnapshot, IsFollowedByNoEarlierPosition) {
     const auto call = desk.get("/v1/watch?prefix=&snapshot=true");
     for (int i = 0; i < 5; ++i) desk.gateway.open_session();
     take_all(desk, *call);
-    ASSERT_EQ(heard(call->stream).back().id, "15.c1a2b3c4");
+    ASSERT_EQ(snapshot_heard(call->stream).back().id, "15.c1a2b3c4");
 
     desk.pass(std::chrono::milliseconds(20'000));
 
-    EXPECT_EQ(heard(call->stream).back().id, "15.c1a2b3c4");
-    EXPECT_EQ(heard(call->stream).size(), 12U) << "it was told where it stands once more";
+    EXPECT_EQ(snapshot_heard(call->stream).back().id, "15.c1a2b3c4");
+    EXPECT_EQ(snapshot_heard(call->stream).size(), 12U) << "it was told where it stands once more";
 }
 
 TEST(WatchSnapshot, ShowsEveryNameOnceHoweverManyFiltersCoverIt) {
@@ -256,7 +256,7 @@ TEST(WatchSnapshot, ShowsEveryNameOnceHoweverManyFiltersCoverIt) {
                 "snapshot=true")
             ->stream;
     std::vector<std::string> keys;
-    for (const auto& each : heard(stream)) {
+    for (const auto& each : snapshot_heard(stream)) {
         if (each.event == "put") keys.push_back(each.data["key"]);
     }
     EXPECT_THAT(keys, ::testing::ElementsAre("a", "a/b", "a/b/c", "b", "c/d"));
@@ -274,7 +274,7 @@ TEST(WatchSnapshot, IsNotSentAgainToWhoResumesBehindIt) {
     for (int i = 0; i < 3; ++i) desk.gateway.put("a", "v");
     const auto call =
         desk.get("/v1/watch?prefix=&snapshot=true", {{"last-event-id", "2.c1a2b3c4"}});
-    const auto events = heard(call->stream);
+    const auto events = snapshot_heard(call->stream);
     ASSERT_EQ(events.size(), 1U);
     EXPECT_EQ(events[0].id, "3.c1a2b3c4");
     EXPECT_FALSE(events[0].data.contains("snapshot"));
@@ -286,7 +286,7 @@ TEST(WatchSnapshot, FollowsAResetThatItIsAskedFor) {
     for (int i = 1; i <= 5; ++i) desk.gateway.put("a", "v");
     for (const auto* id : {"1.c1a2b3c4", "9999.0badcafe"}) {
         const auto call = desk.get("/v1/watch?prefix=&snapshot=true", {{"last-event-id", id}});
-        const auto events = heard(call->stream);
+        const auto events = snapshot_heard(call->stream);
         ASSERT_EQ(events.size(), 3U);
         EXPECT_EQ(events[0].event, "reset");
         EXPECT_EQ(events[0].id, "") << "there is no position before what is there is sent";
@@ -416,7 +416,7 @@ TEST_P(WatchSnapshotAmidChanges, IsTheStateOfTheRevisionThatClosesIt) {
     Known known;
     bool closed = false;
     std::uint64_t last = 0;
-    for (const auto& event : heard(call->stream)) {
+    for (const auto& event : snapshot_heard(call->stream)) {
         learn(known, event);
         ASSERT_EQ(event.data.contains("snapshot"), !closed);
         if (event.event == "bookmark") {

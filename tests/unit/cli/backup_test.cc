@@ -33,7 +33,7 @@ std::string a_backup() {
     return file + writer.end();
 }
 
-FakeServer serving(const std::string& body) {
+FakeServer serving_backup(const std::string& body) {
     return FakeServer([body](const FakeRequest&) {
         return FakeReply{
             .body = body, .content_type = "application/vnd.gavel.backup", .stream = true};
@@ -63,7 +63,7 @@ protected:
 };
 
 TEST_F(BackupFile, HoldsWhatTheServerSentAndIsItsOwnersOnly) {
-    auto server = serving(a_backup());
+    auto server = serving_backup(a_backup());
     std::ofstream(file_) << "an older one";
 
     const auto ran = run({"backup", file_}, {server.endpoint()});
@@ -89,9 +89,9 @@ TEST_F(BackupFile, IsNotTouchedByOneThatIsCutOrDamaged) {
     std::ofstream(file_) << "an older one";
     std::string damaged = a_backup();
     damaged[5000] = 'y';
-    auto cut = serving(a_backup().substr(0, 90'000));
-    auto broken = serving(damaged);
-    auto other = serving("<html>");
+    auto cut = serving_backup(a_backup().substr(0, 90'000));
+    auto broken = serving_backup(damaged);
+    auto other = serving_backup("<html>");
 
     const auto incomplete = run({"backup", file_}, {cut.endpoint()});
     EXPECT_EQ(incomplete.code, exit_error);
@@ -105,7 +105,7 @@ TEST_F(BackupFile, IsNotTouchedByOneThatIsCutOrDamaged) {
 }
 
 TEST_F(BackupFile, ReplacesNothingButAFile) {
-    auto server = serving(a_backup());
+    auto server = serving_backup(a_backup());
     const auto pipe = (folder_ / "pipe").string();
     ASSERT_EQ(::mkfifo(pipe.c_str(), 0600), 0);
     fs::create_symlink("pipe", folder_ / "link");
@@ -125,7 +125,7 @@ TEST_F(BackupFile, ReplacesNothingButAFile) {
 }
 
 TEST_F(BackupFile, IsWrittenWhereALinkLeads) {
-    auto server = serving(a_backup());
+    auto server = serving_backup(a_backup());
     fs::create_directories(folder_ / "kept");
     std::ofstream(folder_ / "kept/one") << "an older one";
     fs::create_symlink("kept/one", file_);
@@ -159,9 +159,9 @@ TEST_F(BackupFile, LeavesNothingBehindWhenASignalEndsIt) {
 }
 
 TEST_F(BackupFile, IsBegunAnewAtTheNextEndpoint) {
-    auto cut = serving(a_backup().substr(0, 90'000));
+    auto cut = serving_backup(a_backup().substr(0, 90'000));
     auto busy = FakeServer([](const FakeRequest&) { return problem(503, "overloaded", "", true); });
-    auto good = serving(a_backup());
+    auto good = serving_backup(a_backup());
 
     const auto ran = run({"backup", file_}, {busy.endpoint(), cut.endpoint(), good.endpoint()});
 
@@ -171,7 +171,7 @@ TEST_F(BackupFile, IsBegunAnewAtTheNextEndpoint) {
 }
 
 TEST_F(BackupFile, MayBeStandardOutputButNoTerminal) {
-    auto server = serving(a_backup());
+    auto server = serving_backup(a_backup());
 
     const auto ran = run({"backup", "-"}, {server.endpoint()});
     EXPECT_EQ(ran.code, exit_success);
@@ -179,7 +179,7 @@ TEST_F(BackupFile, MayBeStandardOutputButNoTerminal) {
     EXPECT_THAT(ran.err, HasSubstr("revision 44"));
     EXPECT_EQ(run({"backup", "-"}, {server.endpoint()}, true).code, exit_usage);
 
-    auto cut = serving(a_backup().substr(0, 90'000));
+    auto cut = serving_backup(a_backup().substr(0, 90'000));
     const auto half = run({"backup", "-"}, {cut.endpoint(), server.endpoint()});
     EXPECT_EQ(half.code, exit_error) << "what is out cannot be taken back";
 }

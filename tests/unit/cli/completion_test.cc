@@ -25,11 +25,13 @@ using testing::HasSubstr;
 using testing::IsEmpty;
 using testing::Not;
 
-Completion at(const std::vector<std::string>& words) { return complete(describe_gavel(), words); }
+Completion completed_at(const std::vector<std::string>& words) {
+    return complete(describe_gavel(), words);
+}
 
 std::vector<std::string> words_at(const std::vector<std::string>& words) {
     std::vector<std::string> found;
-    for (const auto& candidate : at(words).candidates) found.push_back(candidate.word);
+    for (const auto& candidate : completed_at(words).candidates) found.push_back(candidate.word);
     return found;
 }
 
@@ -40,7 +42,7 @@ TEST(Completion, KnowsCommandsOptionsAndChoices) {
     EXPECT_THAT(words_at({"lock", "a", "--on"}), ElementsAre("--on-lost"));
     EXPECT_THAT(words_at({"lock", "a", "--on-lost", ""}), ElementsAre("term", "kill", "none"));
     EXPECT_THAT(words_at({"lock", "a", "--on-lost=k"}), ElementsAre("kill"));
-    EXPECT_EQ(at({"lock", "a", "--on-lost=k"}).prefix, "--on-lost=");
+    EXPECT_EQ(completed_at({"lock", "a", "--on-lost=k"}).prefix, "--on-lost=");
     EXPECT_THAT(words_at({"-o", ""}), ElementsAre("table", "json", "jsonl", "value"));
     EXPECT_THAT(words_at({"get", "a", "-o", "js"}), ElementsAre("json", "jsonl"));
     EXPECT_THAT(words_at({"completion", ""}), ElementsAre("bash", "zsh", "fish"));
@@ -50,37 +52,37 @@ TEST(Completion, KnowsCommandsOptionsAndChoices) {
 }
 
 TEST(Completion, KnowsWhatTheClusterHasNamesFor) {
-    EXPECT_EQ(at({"get", ""}).kind, Kind::keys);
-    EXPECT_EQ(at({"ls", "ap"}).kind, Kind::keys);
-    EXPECT_EQ(at({"watch", "--key=ap"}).kind, Kind::keys);
-    EXPECT_EQ(at({"watch", "--key=ap"}).partial, "ap");
-    EXPECT_EQ(at({"lock", "--no-wait", ""}).kind, Kind::locks);
-    EXPECT_EQ(at({"watch", "--locks", ""}).kind, Kind::locks);
-    EXPECT_EQ(at({"locks", "show", ""}).kind, Kind::locks);
-    EXPECT_EQ(at({"locks", "ls", ""}).kind, Kind::locks);
-    EXPECT_EQ(at({"locks", "release", "a", "--session", ""}).kind, Kind::sessions);
-    EXPECT_EQ(at({"session", "end", ""}).kind, Kind::sessions);
-    EXPECT_EQ(at({"member", "rm", "--dry-run", ""}).kind, Kind::members);
-    EXPECT_EQ(at({"member", "replace", "n1,n"}).kind, Kind::members);
-    EXPECT_EQ(at({"member", "replace", "n1,n"}).prefix, "n1,");
-    EXPECT_EQ(at({"member", "replace", "n1,n"}).partial, "n");
-    EXPECT_EQ(at({"put", "a", "--file", ""}).kind, Kind::file);
+    EXPECT_EQ(completed_at({"get", ""}).kind, Kind::keys);
+    EXPECT_EQ(completed_at({"ls", "ap"}).kind, Kind::keys);
+    EXPECT_EQ(completed_at({"watch", "--key=ap"}).kind, Kind::keys);
+    EXPECT_EQ(completed_at({"watch", "--key=ap"}).partial, "ap");
+    EXPECT_EQ(completed_at({"lock", "--no-wait", ""}).kind, Kind::locks);
+    EXPECT_EQ(completed_at({"watch", "--locks", ""}).kind, Kind::locks);
+    EXPECT_EQ(completed_at({"locks", "show", ""}).kind, Kind::locks);
+    EXPECT_EQ(completed_at({"locks", "ls", ""}).kind, Kind::locks);
+    EXPECT_EQ(completed_at({"locks", "release", "a", "--session", ""}).kind, Kind::sessions);
+    EXPECT_EQ(completed_at({"session", "end", ""}).kind, Kind::sessions);
+    EXPECT_EQ(completed_at({"member", "rm", "--dry-run", ""}).kind, Kind::members);
+    EXPECT_EQ(completed_at({"member", "replace", "n1,n"}).kind, Kind::members);
+    EXPECT_EQ(completed_at({"member", "replace", "n1,n"}).prefix, "n1,");
+    EXPECT_EQ(completed_at({"member", "replace", "n1,n"}).partial, "n");
+    EXPECT_EQ(completed_at({"put", "a", "--file", ""}).kind, Kind::file);
 }
 
 TEST(Completion, KnowsWhereThereIsNothingToSay) {
-    EXPECT_EQ(at({"get", "a", ""}).kind, Kind::nothing) << "one key only";
-    EXPECT_EQ(at({"put", "a", ""}).kind, Kind::nothing);
-    EXPECT_EQ(at({"put", "a", "--", "-"}).kind, Kind::nothing) << "no option behind --";
-    EXPECT_EQ(at({"session", "new", "--name", ""}).kind, Kind::nothing);
-    EXPECT_EQ(at({"member", "add", ""}).kind, Kind::nothing) << "it is new";
-    EXPECT_EQ(at({"version", ""}).kind, Kind::nothing);
+    EXPECT_EQ(completed_at({"get", "a", ""}).kind, Kind::nothing) << "one key only";
+    EXPECT_EQ(completed_at({"put", "a", ""}).kind, Kind::nothing);
+    EXPECT_EQ(completed_at({"put", "a", "--", "-"}).kind, Kind::nothing) << "no option behind --";
+    EXPECT_EQ(completed_at({"session", "new", "--name", ""}).kind, Kind::nothing);
+    EXPECT_EQ(completed_at({"member", "add", ""}).kind, Kind::nothing) << "it is new";
+    EXPECT_EQ(completed_at({"version", ""}).kind, Kind::nothing);
 }
 
 TEST(Completion, LeavesTheUsersCommandToTheShell) {
-    EXPECT_EQ(at({"lock", "a", "--", ""}).kind, Kind::command);
-    EXPECT_EQ(at({"lock", "a", "--", "make", ""}).command_from, 3U);
-    EXPECT_EQ(at({"watch", "a", "--exec", "systemctl", "re"}).kind, Kind::command);
-    EXPECT_EQ(at({"put", "a", "--exec", ""}).kind, Kind::nothing);
+    EXPECT_EQ(completed_at({"lock", "a", "--", ""}).kind, Kind::command);
+    EXPECT_EQ(completed_at({"lock", "a", "--", "make", ""}).command_from, 3U);
+    EXPECT_EQ(completed_at({"watch", "a", "--exec", "systemctl", "re"}).kind, Kind::command);
+    EXPECT_EQ(completed_at({"put", "a", "--exec", ""}).kind, Kind::nothing);
 }
 
 TEST(Completion, SplitsALineAsAShellWould) {
@@ -125,7 +127,7 @@ TEST(Completion, QuotesAsBashReads) {
 }
 
 // A cluster with a name of each kind.
-FakeServer cluster() {
+FakeServer cluster_to_complete() {
     return FakeServer([](const FakeRequest& request) {
         if (request.target.starts_with("/v1/config")) {
             return FakeReply{.body = R"({"items":[{"key":"app/db"},{"key":"app/a b"},
@@ -145,7 +147,7 @@ FakeServer cluster() {
 }
 
 TEST(Completion, AsksTheClusterForNames) {
-    auto server = cluster();
+    auto server = cluster_to_complete();
     const auto ask = [&](std::vector<std::string> words) {
         words.insert(words.begin(), {"__complete", "fish"});
         return run(words, {server.endpoint()}).out;
@@ -164,7 +166,7 @@ TEST(Completion, AsksTheClusterForNames) {
 }
 
 TEST(Completion, HeedsTheEndpointThatIsGivenBefore) {
-    auto server = cluster();
+    auto server = cluster_to_complete();
 
     const auto ran = run({"__complete", "zsh", "--endpoint", server.endpoint().url(), "get", ""},
                          {test::closed_endpoint()});
@@ -199,7 +201,7 @@ std::string in_bash(const FakeServer& server, const std::string& line, const std
 }
 
 TEST(Completion, WorksInBash) {
-    auto server = cluster();
+    auto server = cluster_to_complete();
 
     EXPECT_EQ(in_bash(server, "gavel playg", "gavel playg", "playg"), "playground\n");
     EXPECT_EQ(in_bash(server, "gavel get app/a", "gavel get app/a", "app/a"), "app/a\\ b\n");
@@ -220,7 +222,7 @@ TEST(Completion, WorksInBash) {
 
 TEST(Completion, WorksInFish) {
     if (shell("sh", "command -v fish").empty()) GTEST_SKIP() << "there is no fish";
-    auto server = cluster();
+    auto server = cluster_to_complete();
     const auto ask = [&](const std::string& line) {
         return shell("fish", "set -gx GAVEL_ENDPOINTS " + server.endpoint().url() + "\n" +
                                  std::string(completion_script(Shell::fish)) + "set -gx PATH " +
@@ -235,7 +237,7 @@ TEST(Completion, WorksInFish) {
 
 TEST(Completion, WorksInZsh) {
     if (shell("sh", "command -v zsh").empty()) GTEST_SKIP() << "there is no zsh";
-    auto server = cluster();
+    auto server = cluster_to_complete();
     // A terminal in which somebody types, presses TAB, and then a key that tells what stands there.
     const auto typed = [&](const std::string& line) {
         return shell("zsh", R"(

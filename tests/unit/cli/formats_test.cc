@@ -21,7 +21,7 @@ using test::FakeServer;
 using test::run;
 
 // Everything that any of the answers may have; each command looks for what is its own.
-FakeServer cluster() {
+FakeServer cluster_for_formats() {
     const std::string body = R"({"id":"s1","name":"n1","key":"a","value":"x","revision":7,
         "version":1,"session":"s1","token":7,"expires_in":"9s","released":true,"held":true,
         "holders":[{"session":"s1","token":7}],"queue":[],"member_id":1,"role":"leader",
@@ -88,7 +88,7 @@ void each_command(const CommandNode& node, const Visit& visit) {
 }
 
 TEST(Formats, AreJsonWherePeopleDoNotRead) {
-    auto server = cluster();
+    auto server = cluster_for_formats();
     std::size_t count = 0;
     each_command(describe_gavel(), [&](const CommandNode& command) {
         SCOPED_TRACE("gavel " + command.path);
@@ -118,7 +118,7 @@ TEST(Formats, AreJsonWherePeopleDoNotRead) {
 }
 
 TEST(Formats, AreBareValuesForScripts) {
-    auto server = cluster();
+    auto server = cluster_for_formats();
     each_command(describe_gavel(), [&](const CommandNode& command) {
         SCOPED_TRACE("gavel " + command.path);
         if (command.path == "session end") return;
@@ -137,7 +137,7 @@ TEST(Formats, AreBareValuesForScripts) {
 }
 
 TEST(Formats, HaveColoursOnATerminalOrWhenToldSo) {
-    auto server = cluster();
+    auto server = cluster_for_formats();
     const auto colored = [&](std::vector<std::string> more, bool terminal, bool no_color) {
         more.insert(more.end(), {"ls"});
         const auto out = run(more, {server.endpoint()}, terminal, no_color).out;
@@ -158,7 +158,7 @@ std::string without_colours(const std::string& text) {
 }
 
 TEST(Formats, HaveTheSameColumnsWithColoursAndNoColoursForPrograms) {
-    auto server = cluster();
+    auto server = cluster_for_formats();
     each_command(describe_gavel(), [&](const CommandNode& command) {
         SCOPED_TRACE("gavel " + command.path);
         if (command.path == "session end") return;

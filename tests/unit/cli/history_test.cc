@@ -18,12 +18,12 @@ using test::run;
 using testing::HasSubstr;
 using testing::Not;
 
-FakeServer answering(const std::string& body) {
+FakeServer answering_history(const std::string& body) {
     return FakeServer([body](const FakeRequest&) { return FakeReply{.body = body}; });
 }
 
 TEST(History, IsATableOfChanges) {
-    auto server = answering(R"({"key":"a","changes":[
+    auto server = answering_history(R"({"key":"a","changes":[
         {"kind":"delete","revision":9,"version":2,"time":"T2","author":"ann","reason":"tidy"},
         {"kind":"put","revision":7,"version":2,"time":"T1","author":"","reason":"","value":"x"}]})");
 
@@ -53,7 +53,7 @@ TEST(History, HasAsManyChangesAsWereAskedForWhateverThePages) {
 }
 
 TEST(Diff, ShowsTheLinesOfJsonThatDiffer) {
-    auto server = answering(R"({"key":"a","from_revision":3,"to_revision":8,"same":false,
+    auto server = answering_history(R"({"key":"a","from_revision":3,"to_revision":8,"same":false,
         "from":{"value":{"n":1,"x":2}},"to":{"value":{"n":1,"x":3}}})");
 
     EXPECT_EQ(run({"diff", "a", "--from", "3", "--to", "8"}, {server.endpoint()}).out,
@@ -77,18 +77,18 @@ TEST(Diff, IsOfTheLastChangeUnlessToldOtherwise) {
 }
 
 TEST(Diff, SaysThatNothingDiffersOrThatBytesDo) {
-    auto same = answering(R"({"same":true,"from":{"value":"x"},"to":{"value":"x"}})");
+    auto same = answering_history(R"({"same":true,"from":{"value":"x"},"to":{"value":"x"}})");
     const auto ran = run({"diff", "a", "--from", "1"}, {same.endpoint()});
     EXPECT_EQ(ran.out, "");
     EXPECT_EQ(ran.err, "gavel: no difference\n");
-    auto bytes = answering(R"({"same":false,"from":{"value":"AAE=","encoding":"base64"},
+    auto bytes = answering_history(R"({"same":false,"from":{"value":"AAE=","encoding":"base64"},
                                "to":{"value":"AAI=","encoding":"base64"}})");
     EXPECT_THAT(run({"diff", "a", "--from", "1"}, {bytes.endpoint()}).out,
                 HasSubstr("the bytes or the content type differ\n"));
 }
 
 TEST(Rollback, SendsAKeyOrAPrefixAndWhoAndWhy) {
-    auto server = answering(R"({"revision":40,"to_revision":30,"restored":2,"deleted":1})");
+    auto server = answering_history(R"({"revision":40,"to_revision":30,"restored":2,"deleted":1})");
 
     EXPECT_EQ(run({"rollback", "app/", "--to", "30", "--reason", "bad deploy", "--author", "ann"},
                   {server.endpoint()})
@@ -118,7 +118,7 @@ TEST(Rollback, SendsAKeyOrAPrefixAndWhoAndWhy) {
 }
 
 TEST(Rollback, ShowsWhatItWouldDo) {
-    auto server = answering(R"({"dry_run":true,"revision":40,"to_revision":30,"restored":1,
+    auto server = answering_history(R"({"dry_run":true,"revision":40,"to_revision":30,"restored":1,
         "deleted":1,"changes":[{"key":"app/a","kind":"put"},{"key":"app/b","kind":"delete"}]})");
 
     EXPECT_EQ(run({"rollback", "app/", "--to", "30", "--dry-run"}, {server.endpoint()}).out,
@@ -128,7 +128,7 @@ TEST(Rollback, ShowsWhatItWouldDo) {
 }
 
 TEST(Rollback, SaysWhenThereIsMoreThanItShows) {
-    auto server = answering(R"({"dry_run":true,"revision":40,"to_revision":30,"restored":1,
+    auto server = answering_history(R"({"dry_run":true,"revision":40,"to_revision":30,"restored":1,
         "deleted":2000,"changes":[{"key":"app/a","kind":"put"}]})");
 
     EXPECT_EQ(run({"rollback", "app/", "--to", "30", "--dry-run"}, {server.endpoint()}).err,
@@ -137,7 +137,7 @@ TEST(Rollback, SaysWhenThereIsMoreThanItShows) {
 
 TEST(Author, IsWhoRunsTheToolUnlessNamed) {
     EXPECT_THAT(author_of_this_process(), HasSubstr("@"));
-    auto server = answering(R"({"revision":1,"version":1})");
+    auto server = answering_history(R"({"revision":1,"version":1})");
     std::ostringstream out, err;
     const Surroundings surroundings{
         .out = out, .err = err, .endpoints = server.endpoint().url(), .author = "ann@desk"};
@@ -151,7 +151,7 @@ TEST(Author, IsWhoRunsTheToolUnlessNamed) {
 }
 
 TEST(Past, IsAskedForByRevision) {
-    auto server = answering("{\"items\":[]}");
+    auto server = answering_history("{\"items\":[]}");
     run({"get", "a", "--revision", "7"}, {server.endpoint()});
     run({"ls", "a/", "--revision", "7"}, {server.endpoint()});
     EXPECT_EQ(server.requests()[0].target, "/v1/config/a?revision=7");

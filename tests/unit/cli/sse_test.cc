@@ -45,7 +45,7 @@ TEST(SseParser, HoldsBackAnEventThatIsNotComplete) {
     EXPECT_THAT(parser.feed("\n"), ElementsAre(SseEvent{"message", "half", std::nullopt}));
 }
 
-EventId at(std::uint64_t revision, const std::string& history = "c1a2b3c4") {
+EventId position_at(std::uint64_t revision, const std::string& history = "c1a2b3c4") {
     return {revision, std::to_string(revision) + "." + history};
 }
 
@@ -60,42 +60,42 @@ TEST(EventId, IsARevisionAndWhoseItIs) {
 TEST(WatchPosition, ShowsEachRevisionOnce) {
     WatchPosition position;
 
-    EXPECT_TRUE(position.is_new(5, at(5)));
-    EXPECT_FALSE(position.is_new(5, at(5)));
-    EXPECT_FALSE(position.is_new(4, at(4)));
-    EXPECT_TRUE(position.is_new(6, at(6)));
-    EXPECT_EQ(position.complete(), at(6));
+    EXPECT_TRUE(position.is_new(5, position_at(5)));
+    EXPECT_FALSE(position.is_new(5, position_at(5)));
+    EXPECT_FALSE(position.is_new(4, position_at(4)));
+    EXPECT_TRUE(position.is_new(6, position_at(6)));
+    EXPECT_EQ(position.complete(), position_at(6));
 }
 
 TEST(WatchPosition, GoesOnWithinARevisionThatAStreamBroke) {
-    WatchPosition position(at(4));
+    WatchPosition position(position_at(4));
     EXPECT_TRUE(position.is_new(5, {}));
     EXPECT_TRUE(position.is_new(5, {}));
-    EXPECT_EQ(position.complete(), at(4));
+    EXPECT_EQ(position.complete(), position_at(4));
 
     position.on_connect();
 
     EXPECT_FALSE(position.is_new(5, {}));
     EXPECT_FALSE(position.is_new(5, {}));
-    EXPECT_TRUE(position.is_new(5, at(5)));
-    EXPECT_EQ(position.complete(), at(5));
+    EXPECT_TRUE(position.is_new(5, position_at(5)));
+    EXPECT_EQ(position.complete(), position_at(5));
 }
 
 TEST(WatchPosition, MovesWithBookmarksButNeverBack) {
     WatchPosition position;
 
-    position.advance(at(9));
-    position.advance(at(3));
+    position.advance(position_at(9));
+    position.advance(position_at(3));
 
-    EXPECT_EQ(position.complete(), at(9));
-    EXPECT_FALSE(position.is_new(8, at(8)));
+    EXPECT_EQ(position.complete(), position_at(9));
+    EXPECT_FALSE(position.is_new(8, position_at(8)));
 }
 
 TEST(WatchPosition, BeginsAnewWithAnotherClusterWhoseRevisionsMayBeSmaller) {
-    WatchPosition position(at(9'000));
-    position.begin_anew(at(3, "0badcafe"));
-    EXPECT_EQ(position.complete(), at(3, "0badcafe"));
-    EXPECT_TRUE(position.is_new(4, at(4, "0badcafe")));
+    WatchPosition position(position_at(9'000));
+    position.begin_anew(position_at(3, "0badcafe"));
+    EXPECT_EQ(position.complete(), position_at(3, "0badcafe"));
+    EXPECT_TRUE(position.is_new(4, position_at(4, "0badcafe")));
 }
 
 }  // namespace

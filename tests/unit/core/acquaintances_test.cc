@@ -16,11 +16,11 @@ using testing::IsEmpty;
 using testing::Optional;
 using testing::Pair;
 
-constexpr std::uint16_t other = 2;
+constexpr std::uint16_t other_member = 2;
 
 // One that wrote nothing in any run, as long as it lasts.
 Hello hello(std::uint64_t incarnation, std::uint64_t boot) {
-    Hello hello{.member = other, .incarnation = incarnation, .boot = boot};
+    Hello hello{.member = other_member, .incarnation = incarnation, .boot = boot};
     for (std::uint64_t run = boot < 4 ? 1 : boot - 3; run <= boot; ++run) {
         hello.runs.push_back({.id = 100 + run});
     }
@@ -60,8 +60,8 @@ TEST_F(Acquainted, AreRememberedDurablyOnFirstSight) {
 
     EXPECT_FALSE(others.admit(hello(77, 3)));
 
-    EXPECT_THAT(durable,
-                ElementsAre(Pair(other, Acquaintance{.incarnation = 77, .boot = 3, .run = 103})));
+    EXPECT_THAT(durable, ElementsAre(Pair(other_member,
+                                          Acquaintance{.incarnation = 77, .boot = 3, .run = 103})));
 }
 
 TEST_F(Acquainted, AreRefusedWithAnotherDirectory) {
@@ -72,7 +72,7 @@ TEST_F(Acquainted, AreRefusedWithAnotherDirectory) {
 
     EXPECT_THAT(refusal, refused("has to join anew"));
     EXPECT_FALSE(refusal->farewell) << "it remembers nothing, so it need not be told for good";
-    EXPECT_EQ(durable[other].incarnation, 77U);
+    EXPECT_EQ(durable[other_member].incarnation, 77U);
 }
 
 // Whoever came first under a number that was not given out yet does not own it.
@@ -82,18 +82,18 @@ TEST_F(Acquainted, AreWhoTheStateSaysWhoeverWasMetBefore) {
 
     EXPECT_FALSE(others.admit(hello(77, 1), 77));
 
-    EXPECT_THAT(durable,
-                ElementsAre(Pair(other, Acquaintance{.incarnation = 77, .boot = 1, .run = 101})));
+    EXPECT_THAT(durable, ElementsAre(Pair(other_member,
+                                          Acquaintance{.incarnation = 77, .boot = 1, .run = 101})));
     EXPECT_THAT(others.admit(hello(77, 0), 77), set_back);
 }
 
 TEST_F(Acquainted, AreNotRememberedWhenTheyWereOnlyHeard) {
     Acquaintances others = reopened();
     others.on_mutual(hello(77, 1));
-    others.heard(other, 101, 5);
+    others.heard(other_member, 101, 5);
     note(others);
 
-    EXPECT_FALSE(others.is_mutual(other));
+    EXPECT_FALSE(others.is_mutual(other_member));
     EXPECT_EQ(writes, 0);
     EXPECT_THAT(noted, IsEmpty());
 }
@@ -106,7 +106,7 @@ TEST_F(Acquainted, AreRefusedWhenTheyShowAnEarlierStart) {
     EXPECT_FALSE(others.admit(hello(77, 5)));
     EXPECT_FALSE(others.admit(hello(77, 6)));
 
-    EXPECT_EQ(durable[other].boot, 6U);
+    EXPECT_EQ(durable[other_member].boot, 6U);
 }
 
 // A copy of run 5, started, counts to 6 as the directory that it was taken from did.
@@ -122,14 +122,14 @@ TEST_F(Acquainted, AreRefusedWhenAStartThatWasSeenIsNotInTheirDirectory) {
         EXPECT_THAT(reopened().admit(copy), set_back) << "however often it is started";
     }
 
-    EXPECT_EQ(durable[other].boot, 6U);
+    EXPECT_EQ(durable[other_member].boot, 6U);
 }
 
 // A copy that was taken in the very run that was seen shows the same starts, and one more.
 TEST_F(Acquainted, AreRefusedWhenTheyLackWhatTheySaidWasDurable) {
     Acquaintances others = reopened();
     others.admit(hello(77, 6));
-    others.heard(other, 106, 30);
+    others.heard(other_member, 106, 30);
     Hello copy = hello(77, 7);
     const auto began_with = [&](std::uint64_t there) {
         Hello shown = copy;
@@ -145,7 +145,7 @@ TEST_F(Acquainted, AreRefusedWhenTheyLackWhatTheySaidWasDurable) {
 TEST_F(Acquainted, AreRefusedWhenTheyLackItSomeStartsLater) {
     Acquaintances others = reopened();
     others.admit(hello(77, 6));
-    others.heard(other, 106, 30);
+    others.heard(other_member, 106, 30);
     Hello copy = hello(77, 8);
     copy.runs[copy.runs.size() - 2].began = 29;
     copy.runs.back().began = copy.writes = 40;
@@ -156,7 +156,7 @@ TEST_F(Acquainted, AreRefusedWhenTheyLackItSomeStartsLater) {
 TEST_F(Acquainted, AreComparedByTheirWritesWhenTheyWereNotSeenForLong) {
     reopened().admit(hello(77, 6));
     Acquaintances others = reopened();
-    others.heard(other, 106, 30);
+    others.heard(other_member, 106, 30);
     Hello later = hello(77, 10);  // Its latest runs are 7 to 10.
     for (auto& run : later.runs) run.began = 29;
 
@@ -169,21 +169,22 @@ TEST_F(Acquainted, AreComparedByTheirWritesWhenTheyWereNotSeenForLong) {
 TEST_F(Acquainted, AreNotRefusedForAHelloThatWasOvertaken) {
     Acquaintances others = reopened();
     others.admit(hello(77, 6));
-    others.heard(other, 106, 30);
+    others.heard(other_member, 106, 30);
 
     EXPECT_FALSE(others.admit(hello(77, 6)));
 
-    EXPECT_EQ(others.known().at(other).writes, 30U);
+    EXPECT_EQ(others.known().at(other_member).writes, 30U);
 }
 
 TEST_F(Acquainted, AreNotRememberedWithLessThanTheySaid) {
     Acquaintances others = reopened();
     others.admit(hello(77, 6));
-    others.heard(other, 106, 30);
-    others.heard(other, 106, 20);
-    others.heard(other, 105, 90);
+    others.heard(other_member, 106, 30);
+    others.heard(other_member, 106, 20);
+    others.heard(other_member, 105, 90);
 
-    EXPECT_EQ(others.known().at(other).writes, 30U) << "an earlier run tells nothing of this one";
+    EXPECT_EQ(others.known().at(other_member).writes, 30U)
+        << "an earlier run tells nothing of this one";
 }
 
 // No sync for each message: some of it may be forgotten.
@@ -191,28 +192,28 @@ TEST_F(Acquainted, AreNotedNowAndThenWithWhatTheyMadeDurable) {
     Acquaintances others = reopened();
     others.admit(hello(77, 6));
     const int before = writes;
-    others.heard(other, 106, 30);
+    others.heard(other_member, 106, 30);
     EXPECT_EQ(writes, before);
 
     note(others);
     note(others);
 
-    EXPECT_THAT(noted, ElementsAre(other)) << "once, as nothing was new the second time";
-    EXPECT_EQ(reopened().known().at(other).writes, 30U);
+    EXPECT_THAT(noted, ElementsAre(other_member)) << "once, as nothing was new the second time";
+    EXPECT_EQ(reopened().known().at(other_member).writes, 30U);
 }
 
 TEST_F(Acquainted, AreMutualOnlyOnceTheyAnswered) {
     Acquaintances others = reopened();
     others.admit(hello(77, 1));
-    EXPECT_FALSE(others.is_mutual(other));
+    EXPECT_FALSE(others.is_mutual(other_member));
 
     others.on_mutual(hello(77, 1));
 
-    EXPECT_TRUE(others.is_mutual(other));
-    EXPECT_TRUE(reopened().is_mutual(other));
-    EXPECT_FALSE(others.is_mutual(other + 1));
+    EXPECT_TRUE(others.is_mutual(other_member));
+    EXPECT_TRUE(reopened().is_mutual(other_member));
+    EXPECT_FALSE(others.is_mutual(other_member + 1));
     others.admit(hello(77, 2));
-    EXPECT_TRUE(others.is_mutual(other)) << "and from then on";
+    EXPECT_TRUE(others.is_mutual(other_member)) << "and from then on";
 }
 
 TEST_F(Acquainted, CostNoWriteWhenNothingIsNew) {

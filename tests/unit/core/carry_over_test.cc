@@ -18,10 +18,10 @@ using paxos::Value;
 using testing::ElementsAre;
 using testing::IsEmpty;
 
-Ballot ballot(std::uint64_t round) { return {.round = round, .member = {1}}; }
+Ballot ballot_of(std::uint64_t round) { return {.round = round, .member = {1}}; }
 Value value(const std::string& text) { return {Bytes(std::string(text))}; }
 LogEntry accepted(std::uint64_t round, const std::string& text) {
-    return {{ballot(round), value(text)}, false};
+    return {{ballot_of(round), value(text)}, false};
 }
 LogEntry chosen(const std::string& text) { return {{{}, value(text)}, true}; }
 
@@ -134,11 +134,11 @@ TEST(CarryOver, SeesThatTwoLogsCannotBeOfOneCluster) {
 // ---- The promise --------------------------------------------------------------------------------
 
 // A cluster in which leaders come and go by the rules, and messages are lost at random.
-class Cluster {
+class LostCluster {
 public:
     static constexpr std::uint64_t slots = 12;
 
-    Cluster(std::size_t voters, Prng& chance) : chance_(chance), logs_(voters) {
+    LostCluster(std::size_t voters, Prng& chance) : chance_(chance), logs_(voters) {
         for (std::uint64_t at = 1; at <= voters; ++at) {
             epoch_.voters.push_back({static_cast<std::uint16_t>(at)});
         }
@@ -222,10 +222,10 @@ TEST(CarryOver, LosesNothingThatAMajorityWithASurvivorInItChose) {
     std::uint64_t kept_behind_a_gap = 0;
     for (std::uint64_t seed = 1; seed <= 3'000; ++seed) {
         Prng chance(seed);
-        const Cluster cluster(2 + chance.below(4), chance);
+        const LostCluster cluster(2 + chance.below(4), chance);
         const Survivors left = some_of(cluster.logs(), chance);
         const CarriedOver plain = carry(left.logs, 0);
-        const CarriedOver filled = carry(left.logs, 0, Cluster::slots);
+        const CarriedOver filled = carry(left.logs, 0, LostCluster::slots);
         ASSERT_EQ(filled.contradiction, std::nullopt) << "seed " << seed;
         ASSERT_THAT(filled.left, IsEmpty());
 

@@ -12,11 +12,11 @@ using testing::IsEmpty;
 using testing::Pair;
 using testing::SizeIs;
 
-constexpr MemberId self{1}, second{2}, third{3};
-const paxos::Epoch three{.number = 1, .voters = {self, second, third}};
+constexpr MemberId own_id{1}, second{2}, third{3};
+const paxos::Epoch three{.number = 1, .voters = {own_id, second, third}};
 
 TEST(HashBook, FindsNobodyOddAsLongAsAllAgree) {
-    HashBook book(self);
+    HashBook book(own_id);
     book.note(second, {{2'048, 5}, {1'024, 4}});
     book.note_own({1'024}, 4);
     book.note_own({2'048}, 5);
@@ -26,7 +26,7 @@ TEST(HashBook, FindsNobodyOddAsLongAsAllAgree) {
 }
 
 TEST(HashBook, OnlyNotesADifferenceThatNoMajorityDecides) {
-    HashBook book(self);
+    HashBook book(own_id);
     book.note_own({1'024}, 4);
     book.note(second, {{1'024, 6}});
     EXPECT_THAT(book.differing(), ElementsAre(Pair(second, Slot{1'024})));
@@ -37,7 +37,7 @@ TEST(HashBook, OnlyNotesADifferenceThatNoMajorityDecides) {
 }
 
 TEST(HashBook, FindsThisMemberOddWhenAMajorityAgreesOnAnotherState) {
-    HashBook book(self);
+    HashBook book(own_id);
     book.note_own({1'024}, 4);
     book.note(second, {{1'024, 6}});
 
@@ -47,7 +47,7 @@ TEST(HashBook, FindsThisMemberOddWhenAMajorityAgreesOnAnotherState) {
 }
 
 TEST(HashBook, FindsItOddAsWellWhenItComesToTheSlotLast) {
-    HashBook book(self);
+    HashBook book(own_id);
     book.note(second, {{1'024, 6}});
     book.note(third, {{1'024, 6}});
     EXPECT_EQ(book.odd_one_out(three), std::nullopt);
@@ -58,7 +58,7 @@ TEST(HashBook, FindsItOddAsWellWhenItComesToTheSlotLast) {
 }
 
 TEST(HashBook, FindsNobodyOddAtDifferentSlots) {
-    HashBook book(self);
+    HashBook book(own_id);
     book.note_own({1'024}, 4);
     book.note_own({2'048}, 5);
     book.note(second, {{1'024, 6}});
@@ -68,7 +68,7 @@ TEST(HashBook, FindsNobodyOddAtDifferentSlots) {
 }
 
 TEST(HashBook, CountsVotersOnly) {
-    HashBook book(self);
+    HashBook book(own_id);
     book.note_own({1'024}, 4);
     book.note(MemberId{8}, {{1'024, 6}});
     book.note(MemberId{9}, {{1'024, 6}});
@@ -77,7 +77,7 @@ TEST(HashBook, CountsVotersOnly) {
 }
 
 TEST(HashBook, TellsTheLatestOfItsOwnAndKeepsABoundedNumber) {
-    HashBook book(self);
+    HashBook book(own_id);
     for (std::uint64_t slot = 1; slot <= 1'000; ++slot) {
         book.note_own({slot}, slot);
         book.note(second, {{slot + 5, 1}});

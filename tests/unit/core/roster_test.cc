@@ -31,7 +31,7 @@ statemachine::Globals sample() {
             .removed = {{.id = 2, .name = "b", .first_slot = 5}}};
 }
 
-proto::Hello hello(std::uint16_t member, std::uint64_t incarnation) {
+proto::Hello hello_from(std::uint16_t member, std::uint64_t incarnation) {
     return {.member = member, .incarnation = incarnation};
 }
 
@@ -51,23 +51,23 @@ TEST(Roster, LooksForNoFounderWhereAContactIsByNow) {
 }
 
 TEST(Roster, RefusesAMemberThatWasRemoved) {
-    const auto refusal = refusal_of(sample(), hello(2, 22));
+    const auto refusal = refusal_of(sample(), hello_from(2, 22));
     ASSERT_TRUE(refusal);
     EXPECT_EQ(refusal->farewell, proto::Farewell::Why::removed);
     EXPECT_THAT(refusal->reason, HasSubstr("member 2 was removed"));
 }
 
 TEST(Roster, RefusesAnotherDirectoryThanTheRecordedOne) {
-    EXPECT_FALSE(refusal_of(sample(), hello(1, 11)));
-    const auto refusal = refusal_of(sample(), hello(1, 12));
+    EXPECT_FALSE(refusal_of(sample(), hello_from(1, 11)));
+    const auto refusal = refusal_of(sample(), hello_from(1, 12));
     ASSERT_TRUE(refusal);
     EXPECT_FALSE(refusal->farewell);
     EXPECT_THAT(refusal->reason, HasSubstr("data directory"));
 }
 
 TEST(Roster, TakesWhoeverItDoesNotKnowYet) {
-    EXPECT_FALSE(refusal_of(sample(), hello(3, 33))) << "nobody said which directory it has";
-    EXPECT_FALSE(refusal_of(sample(), hello(4, 44))) << "this member may be behind";
+    EXPECT_FALSE(refusal_of(sample(), hello_from(3, 33))) << "nobody said which directory it has";
+    EXPECT_FALSE(refusal_of(sample(), hello_from(4, 44))) << "this member may be behind";
 }
 
 TEST(Roster, ReadsTheContactsItWrites) {

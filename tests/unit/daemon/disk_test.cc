@@ -21,10 +21,10 @@ using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 using ::testing::SizeIs;
 
-constexpr std::uint64_t small_map = 256ULL << 20;
-constexpr paxos::MemberId m1{1}, m2{2}, m3{3};
+constexpr std::uint64_t disk_map = 256ULL << 20;
+constexpr paxos::MemberId own_id{1}, second_id{2}, third_id{3};
 
-paxos::Ballot ballot(std::uint64_t round) { return {.round = round, .member = m1}; }
+paxos::Ballot ballot(std::uint64_t round) { return {.round = round, .member = own_id}; }
 
 core::Outgoing message_to(paxos::MemberId to) { return {to, paxos::Message(paxos::Learn{})}; }
 
@@ -36,11 +36,11 @@ core::StateBatch state_at(Revision applied) {
 // thread.
 class DiskTest : public ::testing::Test {
 protected:
-    explicit DiskTest(std::uint64_t log_map = small_map) : log_map_(log_map) { open(); }
+    explicit DiskTest(std::uint64_t log_map = disk_map) : log_map_(log_map) { open(); }
 
     void open() {
         auto log = LogStore::open({folder_.path(), log_map_}, persistence::sample_identity());
-        auto state = StateStore::open({folder_.path(), log.value().identity(), small_map});
+        auto state = StateStore::open({folder_.path(), log.value().identity(), disk_map});
         disk_ = std::make_unique<Disk>(std::move(log.value()), std::move(state.value()), 0,
                                        [this](auto report) { post(std::move(report)); });
         disk_->released = [this](std::vector<core::Outgoing> messages) {
@@ -93,28 +93,28 @@ private:
 };
 
 TEST_F(DiskTest, ReleasesAMessageOnlyWhenWhatItRestsOnIsDurable) {
-    disk_->append({paxos::PromiseRecord{ballot(1)}}, {message_to(m2)});
-    disk_->append({paxos::PromiseRecord{ballot(2)}}, {message_to(m3)});
+    disk_->append({paxos::PromiseRecord{ballot(1)}}, {message_to(second_id)});
+    disk_->append({paxos::PromiseRecord{ballot(2)}}, {message_to(third_id)});
     EXPECT_THAT(released_, IsEmpty());
 
     run_reports_until_idle();
 
-    EXPECT_THAT(released_, ElementsAre(m2, m3));
+    EXPECT_THAT(released_, ElementsAre(second_id, third_id));
     EXPECT_GE(promised_then_.at(0), ballot(1));
     EXPECT_GE(promised_then_.at(1), ballot(2));
 }
 
 // A repeated promise rests on a record that may still be under way.
 TEST_F(DiskTest, LetsAMessageWithoutRecordsWaitForThoseBeforeIt) {
-    disk_->append({}, {message_to(m1)});
-    EXPECT_THAT(released_, ElementsAre(m1)) << "nothing is under way";
+    disk_->append({}, {message_to(own_id)});
+    EXPECT_THAT(released_, ElementsAre(own_id)) << "nothing is under way";
 
     disk_->append({paxos::PromiseRecord{ballot(1)}}, {});
-    disk_->append({}, {message_to(m2)});
-    EXPECT_THAT(released_, ElementsAre(m1));
+    disk_->append({}, {message_to(second_id)});
+    EXPECT_THAT(released_, ElementsAre(own_id));
 
     run_reports_until_idle();
-    EXPECT_THAT(released_, ElementsAre(m1, m2));
+    EXPECT_THAT(released_, ElementsAre(own_id, second_id));
     EXPECT_EQ(promised_then_.back(), ballot(1));
 }
 
@@ -122,7 +122,8 @@ TEST_F(DiskTest, LetsAMessageWithoutRecordsWaitForThoseBeforeIt) {
 TEST_F(DiskTest, SaysWhenTooMuchWaitsToBecomeDurable) {
     const auto accept = [&](std::uint64_t slot) {
         const std::string megabyte(1 << 20, 'v');
-        disk_->append({paxos::AcceptRecord{{slot}, {ballot(1), {megabyte}}}}, {message_to(m2)});
+        disk_->append({paxos::AcceptRecord{{slot}, {ballot(1), {megabyte}}}},
+                      {message_to(second_id)});
     };
     // The core does not hear of the first batch's end, so the others collect behind it.
     for (std::uint64_t slot = 1; slot <= 60; ++slot) accept(slot);
@@ -162,7 +163,7 @@ TEST_F(DiskTest, HandsOnWhatTheDurableStateHoldsSoonAfterAPeerAskedInVain) {
     const auto accepted = [](std::uint64_t slot) {
         return paxos::AcceptRecord{{slot}, {ballot(1), {"value"}}};
     };
-    const paxos::LogRead wanted{m2, {1}, {3}};
+    const paxos::LogRead wanted{second_id, {1}, {3}};
     disk_->append({paxos::PromiseRecord{ballot(1)}}, {});
     run_reports_until_idle();
     disk_->append({accepted(1), accepted(2), accepted(3)}, {});
@@ -185,18 +186,18 @@ TEST_F(DiskTest, SaysOfADamagedEntryThatItIsCut) {
                   {});
     disk_->commit_state(state_at(3));
     run_reports_until_idle();
-    disk_->read({m2, {1}, {3}});
+    disk_->read({second_id, {1}, {3}});
     run_reports_until_idle();
     ASSERT_GT(persistence::flip(folder_.path() / "log" / "data.mdb", "a marked value"), 0U);
 
-    const auto before = disk_->read({m2, {1}, {3}});
-    const auto damaged = disk_->read({m2, {2}, {3}});
+    const auto before = disk_->read({second_id, {1}, {3}});
+    const auto damaged = disk_->read({second_id, {2}, {3}});
 
     EXPECT_THAT(before.values, SizeIs(1));
     EXPECT_EQ(before.oldest, paxos::Slot{1});
     EXPECT_THAT(damaged.values, IsEmpty());
     EXPECT_EQ(damaged.oldest, paxos::Slot{3});
-    EXPECT_THAT(disk_->read({m2, {3}, {3}}).values, SizeIs(1));
+    EXPECT_THAT(disk_->read({second_id, {3}, {3}}).values, SizeIs(1));
     EXPECT_TRUE(disk_->idle()) << "keeping the log does not mend it";
 }
 
@@ -216,7 +217,7 @@ TEST_F(DiskTest, KeepsTheLogForNobodyWhoAsksForWhatIsCut) {
     run_reports_until_idle();
     ASSERT_EQ(disk_->log().oldest(), paxos::Slot{slots + 1});
 
-    EXPECT_THAT(disk_->read({m2, {1}, {slots}}).values, IsEmpty());
+    EXPECT_THAT(disk_->read({second_id, {1}, {slots}}).values, IsEmpty());
 
     EXPECT_TRUE(disk_->idle());
 }
@@ -335,8 +336,8 @@ TEST_F(DiskInstall, LeavesWhatAMemberFindsThatStartsFromTheSnapshot) {
 TEST_F(DiskInstall, ThatEndedBeforeTheLogWasCutIsFinishedByTheNextStart) {
     close();
     {
-        auto log = LogStore::open({folder_.path(), small_map}, persistence::sample_identity());
-        auto state = StateStore::open({folder_.path(), log.value().identity(), small_map});
+        auto log = LogStore::open({folder_.path(), disk_map}, persistence::sample_identity());
+        auto state = StateStore::open({folder_.path(), log.value().identity(), disk_map});
         state.value().replace(snapshot_.rows(), snapshot_.globals());
     }
     open();

@@ -25,7 +25,7 @@ constexpr std::chrono::system_clock::time_point noon{std::chrono::milliseconds(1
 std::string text(std::string_view message, const std::vector<Field>& fields) {
     return render_text({noon, Level::info, message, fields});
 }
-std::string json(std::string_view message, const std::vector<Field>& fields) {
+std::string json_line(std::string_view message, const std::vector<Field>& fields) {
     return render_json({noon, Level::warning, message, fields});
 }
 
@@ -37,7 +37,7 @@ TEST(LogLine, ReadsLikeASentenceOnATerminal) {
 }
 
 TEST(LogLine, IsOneJsonObject) {
-    EXPECT_EQ(json("elected", {{"ballot", "3.1"}, {"round", 7}, {"alone", false}}),
+    EXPECT_EQ(json_line("elected", {{"ballot", "3.1"}, {"round", 7}, {"alone", false}}),
               R"({"time":"2023-11-14T22:13:20.123Z","level":"warning","message":"elected",)"
               R"("ballot":"3.1","round":7,"alone":false})");
 }
@@ -57,7 +57,7 @@ TEST(LogLine, CannotBeForgedByWhatItHolds) {
 
     EXPECT_THAT(text("said", {{"by", evil}}),
                 HasSubstr(R"(by="a\n2023 error fake\x1b[31m\x7f\x9b\"q\\")"));
-    EXPECT_THAT(json("said", {{"by", evil}}),
+    EXPECT_THAT(json_line("said", {{"by", evil}}),
                 HasSubstr(R"("by":"a\n2023 error fake\u001b[31m\u007f\u009b\"q\\")"));
     const std::vector<Field> fields{{"by", evil}};
     for (const auto& entry : render_journal({noon, Level::info, "said", fields})) {
@@ -67,8 +67,8 @@ TEST(LogLine, CannotBeForgedByWhatItHolds) {
 
 TEST(LogLine, ShowsBytesThatAreNotUtf8) {
     EXPECT_THAT(text("said", {{"by", "\xff\xc0\xaf"}}), HasSubstr("\\xff\\xc0\\xaf"));
-    EXPECT_THAT(json("said", {{"by", "\xffx"}}), HasSubstr("\"\\ufffdx\""));
-    EXPECT_THAT(json("said", {{"by", "gr\xc3\xbc\xc3\x9f"}}), HasSubstr("gr\xc3\xbc\xc3\x9f"));
+    EXPECT_THAT(json_line("said", {{"by", "\xffx"}}), HasSubstr("\"\\ufffdx\""));
+    EXPECT_THAT(json_line("said", {{"by", "gr\xc3\xbc\xc3\x9f"}}), HasSubstr("gr\xc3\xbc\xc3\x9f"));
 }
 
 TEST(LogLine, IsCutWhereAFieldIsTooLong) {

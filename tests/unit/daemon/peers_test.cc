@@ -45,9 +45,9 @@ PeerMessage accept(std::uint64_t slot, std::string value = "value") {
 }
 
 // A member that writes down what its transport tells it.
-struct Member {
-    Member(boost::asio::io_context& io, MemberId own, std::map<MemberId, Address> others,
-           std::function<void(Peers::Options&)> adjust = {})
+struct Peer {
+    Peer(boost::asio::io_context& io, MemberId own, std::map<MemberId, Address> others,
+         std::function<void(Peers::Options&)> adjust = {})
         : id(own) {
         Peers::Options options{.self = hello_of(own), .others = std::move(others)};
         options.stable_after = 0ms;
@@ -109,15 +109,15 @@ protected:
                     std::function<void(Peers::Options&)> adjust_second = {}) {
         port1 = free_port();
         port2 = free_port();
-        first = std::make_unique<Member>(io, m1, std::map<MemberId, Address>{{m2, at(port2)}},
-                                         adjust_first);
+        first = std::make_unique<Peer>(io, m1, std::map<MemberId, Address>{{m2, at(port2)}},
+                                       adjust_first);
         ASSERT_TRUE(first->peers->listen(at(port1)));
         first->peers->start();
         start_second(adjust_second);
     }
     void start_second(std::function<void(Peers::Options&)> adjust = {}) {
         second =
-            std::make_unique<Member>(io, m2, std::map<MemberId, Address>{{m1, at(port1)}}, adjust);
+            std::make_unique<Peer>(io, m2, std::map<MemberId, Address>{{m1, at(port1)}}, adjust);
         ASSERT_TRUE(second->peers->listen(at(port2)));
         second->peers->start();
     }
@@ -128,8 +128,8 @@ protected:
     boost::asio::io_context io{};
     std::uint16_t port1 = 0;
     std::uint16_t port2 = 0;
-    std::unique_ptr<Member> first{};
-    std::unique_ptr<Member> second{};
+    std::unique_ptr<Peer> first{};
+    std::unique_ptr<Peer> second{};
 };
 
 TEST_F(PeersTest, TellWhoIsThereOnBothSides) {
@@ -193,7 +193,7 @@ TEST_F(PeersTest, SendNothingBeforeTheEndOfTheTurn) {
 TEST_F(PeersTest, KeepSeveralMembersApart) {
     start_pair([&](Peers::Options& options) { options.others[m3] = at(free_port()); },
                [&](Peers::Options& options) { options.others[m3] = at(1); });
-    Member third(io, m3, {{m1, at(port1)}, {m2, at(port2)}});
+    Peer third(io, m3, {{m1, at(port1)}, {m2, at(port2)}});
     third.peers->start();
     ASSERT_TRUE(until([&] { return third.connected.size() == 2 && first->peers->connected(m2); }));
 
@@ -317,7 +317,7 @@ TEST_F(PeersTest, TellAMemberThatMustNotGoOnThatItIsSo) {
 
 TEST_F(PeersTest, DialANewMember) {
     start_pair();
-    Member third(io, m3, {});
+    Peer third(io, m3, {});
     const std::uint16_t port3 = free_port();
     ASSERT_TRUE(third.peers->listen(at(port3)));
     third.peers->start();
@@ -332,9 +332,8 @@ TEST_F(PeersTest, DialANewMember) {
 TEST_F(PeersTest, DialWhomTheyDidNotKnowWhereItSaysThatItIs) {
     const std::uint16_t port3 = free_port();
     start_pair();
-    Member third(io, m3, {{m1, at(port1)}}, [&](Peers::Options& options) {
-        options.self.peer_address = to_string(at(port3));
-    });
+    Peer third(io, m3, {{m1, at(port1)}},
+               [&](Peers::Options& options) { options.self.peer_address = to_string(at(port3)); });
     ASSERT_TRUE(third.peers->listen(at(port3)));
     third.peers->start();
 
@@ -477,8 +476,8 @@ TEST_F(StrangersBytes, AreNotWaitedForWithoutEnd) {
 TEST_F(PeersTest, QueueNoMoreThanTheBudgetForAPeerThatDoesNotRead) {
     // A peer that shakes hands and then reads nothing more.
     tcp::acceptor acceptor(io, tcp::endpoint(boost::asio::ip::address_v4::loopback(), 0));
-    Member member(io, m1, {{m2, at(acceptor.local_endpoint().port())}},
-                  [](Peers::Options& options) { options.budget.bulk_bytes = 1 << 20; });
+    Peer member(io, m1, {{m2, at(acceptor.local_endpoint().port())}},
+                [](Peers::Options& options) { options.budget.bulk_bytes = 1 << 20; });
     member.peers->start();
     tcp::socket peer(io);
     acceptor.async_accept(peer, [&](boost::system::error_code) {
@@ -501,7 +500,7 @@ TEST_F(PeersTest, QueueNoMoreThanTheBudgetForAPeerThatDoesNotRead) {
 TEST_F(PeersTest, SayInOneLineThatAPortIsTaken) {
     tcp::acceptor taken(io, tcp::endpoint(boost::asio::ip::address_v4::loopback(), 0));
     const std::uint16_t port = taken.local_endpoint().port();
-    Member member(io, m1, {});
+    Peer member(io, m1, {});
 
     const auto listening = member.peers->listen(at(port));
 

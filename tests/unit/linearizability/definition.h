@@ -43,4 +43,6 @@ bool is_linearizable_by_definition(const M& model, const History<M>& history) {
     return false;
 }
 
+inline constexpr std::uint64_t ada = 11, bob = 12, eve = 13;
+
 }  // namespace gavel::linearizability

@@ -7,8 +7,6 @@
 namespace gavel::linearizability {
 namespace {
 
-constexpr std::uint64_t ada = 11, bob = 12;
-
 Verdict verdict_on(const History<Lock>& history) { return check(Lock{}, history).verdict; }
 
 // Gives histories of one lock that are right: clients with a session each, some of which lapse

@@ -14,9 +14,9 @@ using testing::IsSupersetOf;
 
 // Gives histories that are right: each operation takes effect at one moment between its call and
 // its answer, and some answers are lost.
-class RightServer {
+class RightRegisterServer {
 public:
-    explicit RightServer(std::uint64_t seed, std::uint64_t lost_percent = 3)
+    explicit RightRegisterServer(std::uint64_t seed, std::uint64_t lost_percent = 3)
         : prng_(seed), lost_percent_(lost_percent) {}
 
     History<Register> serve(std::size_t operations, std::size_t keys, std::size_t clients) {
@@ -92,7 +92,7 @@ TEST(Search, AgreesWithTheDefinitionOnSmallHistories) {
     int broken = 0;
     for (std::uint64_t seed = 1; seed <= 1000; ++seed) {
         Prng prng{seed};
-        History<Register> history = RightServer{seed, 30}.serve(5, 1, 3);
+        History<Register> history = RightRegisterServer{seed, 30}.serve(5, 1, 3);
         if (prng.chance(70)) falsify(history, prng);
 
         const Verdict verdict = check(Register{}, history).verdict;
@@ -106,7 +106,7 @@ TEST(Search, AgreesWithTheDefinitionOnSmallHistories) {
 }
 
 TEST(Search, GivesAnOrderThatExplainsEveryAnswer) {
-    const History<Register> history = RightServer{7}.serve(200, 1, 8);
+    const History<Register> history = RightRegisterServer{7}.serve(200, 1, 8);
 
     const Report report = check(Register{}, history);
 
@@ -137,7 +137,7 @@ TEST(Search, ShowsTheLongestOrderOfABrokenHistory) {
 }
 
 TEST(Search, SaysSoWhenItsBudgetWasTooSmallToDecide) {
-    const History<Register> history = RightServer{3}.serve(100, 1, 8);
+    const History<Register> history = RightRegisterServer{3}.serve(100, 1, 8);
 
     EXPECT_EQ(check(Register{}, history, 50).verdict, Verdict::undecided);
     EXPECT_EQ(check(Register{}, history).verdict, Verdict::linearizable);
@@ -179,7 +179,7 @@ TEST(Partition, NamesTheBrokenKeyAndItsOperations) {
 }
 
 TEST(Partition, LeavesNoKeyUnsearchedWhenAnEarlierOneIsUndecided) {
-    History<Register> history = RightServer{3}.serve(100, 1, 8);
+    History<Register> history = RightRegisterServer{3}.serve(100, 1, 8);
     history.push_back({1, 0, 1, Register::get().of("z"), Register::found("nobody put it", 1)});
 
     EXPECT_EQ(check_by_object(Register{}, history, 50).key, "z");
@@ -190,7 +190,7 @@ TEST(Partition, LeavesNoKeyUnsearchedWhenAnEarlierOneIsUndecided) {
 }
 
 TEST(Partition, DecidesFiveThousandOperationsOverFiftyKeysInASecond) {
-    const History<Register> history = RightServer{42}.serve(5000, 50, 32);
+    const History<Register> history = RightRegisterServer{42}.serve(5000, 50, 32);
     const auto start = std::chrono::steady_clock::now();
 
     const auto report = check_by_object(Register{}, history);

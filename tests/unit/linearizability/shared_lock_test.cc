@@ -14,15 +14,13 @@ namespace {
 using Lock = SharedLock;
 using Call = Operation<Lock::Input, Lock::Output>;
 
-constexpr std::uint64_t ada = 11, bob = 12, eve = 13;
-
-Verdict verdict_on(const History<Lock>& history) { return check(Lock{}, history).verdict; }
+Verdict verdict_on_sharing(const History<Lock>& history) { return check(Lock{}, history).verdict; }
 
 // Gives histories of one lock that are right: clients with a session each, some of which lapse
 // unseen, writers among them, and answers of which some are lost.
-class RightServer {
+class RightSharingServer {
 public:
-    RightServer(std::uint64_t seed, std::uint64_t limit, std::uint64_t lost_percent)
+    RightSharingServer(std::uint64_t seed, std::uint64_t limit, std::uint64_t lost_percent)
         : prng_(seed), limit_(limit), lost_percent_(lost_percent) {}
 
     History<Lock> serve(std::size_t operations, std::size_t clients) {
@@ -115,7 +113,7 @@ TEST(SharedLockHistory, IsJudgedAsTheDefinitionSays) {
     int broken = 0;
     for (std::uint64_t seed = 1; seed <= 1000; ++seed) {
         Prng prng{seed};
-        History<Lock> history = RightServer{seed, seed % 3, 30}.serve(5, 3);
+        History<Lock> history = RightSharingServer{seed, seed % 3, 30}.serve(5, 3);
         while (history.size() > 6) history.pop_back();
         if (prng.chance(70)) {
             auto& output = history[prng.below(history.size())].output;
@@ -135,7 +133,7 @@ TEST(SharedLockHistory, IsJudgedAsTheDefinitionSays) {
 
 TEST(SharedLockHistory, PassesWhateverARightServerAnswers) {
     for (std::uint64_t seed = 1; seed <= 50; ++seed) {
-        const History<Lock> history = RightServer{seed, seed % 4, 3}.serve(300, 8);
+        const History<Lock> history = RightSharingServer{seed, seed % 4, 3}.serve(300, 8);
 
         const Report report = check(Lock{}, history);
 
@@ -146,7 +144,7 @@ TEST(SharedLockHistory, PassesWhateverARightServerAnswers) {
 
 TEST(SharedLockHistory, FailsWhenOneRefusalAmongManyWasAGrant) {
     for (std::uint64_t seed = 1; seed <= 50; ++seed) {
-        History<Lock> history = RightServer{seed, 2, 3}.serve(300, 8);
+        History<Lock> history = RightSharingServer{seed, 2, 3}.serve(300, 8);
         const auto held = std::find_if(history.begin() + 150, history.end(), [](const auto& one) {
             return one.returned != never && one.input.kind == Lock::Input::Kind::acquire &&
                    one.input.alone && one.output.kind == Lock::Output::Kind::held &&
@@ -157,18 +155,18 @@ TEST(SharedLockHistory, FailsWhenOneRefusalAmongManyWasAGrant) {
         lie.output = Lock::granted(held->output.token);
         history.push_back(lie);
 
-        ASSERT_EQ(verdict_on(history), Verdict::broken) << "seed " << seed;
+        ASSERT_EQ(verdict_on_sharing(history), Verdict::broken) << "seed " << seed;
     }
 }
 
 TEST(SharedLockHistory, PassesWithReadersTogetherAndAWriterAfterThem) {
-    EXPECT_EQ(verdict_on({{1, 0, 1, Lock::acquire(ada), Lock::granted(20)},
-                          {2, 2, 3, Lock::acquire(bob), Lock::granted(21)},
-                          {3, 4, 5, Lock::inspect(), Lock::list({{ada, 20}, {bob, 21}})},
-                          {3, 6, 7, Lock::acquire_alone(eve), Lock::held(ada, 20, 2)},
-                          {1, 8, 9, Lock::release(ada), Lock::released()},
-                          {2, 10, 11, Lock::release(bob, 21), Lock::released()},
-                          {3, 12, 13, Lock::acquire_alone(eve), Lock::granted(25)}}),
+    EXPECT_EQ(verdict_on_sharing({{1, 0, 1, Lock::acquire(ada), Lock::granted(20)},
+                                  {2, 2, 3, Lock::acquire(bob), Lock::granted(21)},
+                                  {3, 4, 5, Lock::inspect(), Lock::list({{ada, 20}, {bob, 21}})},
+                                  {3, 6, 7, Lock::acquire_alone(eve), Lock::held(ada, 20, 2)},
+                                  {1, 8, 9, Lock::release(ada), Lock::released()},
+                                  {2, 10, 11, Lock::release(bob, 21), Lock::released()},
+                                  {3, 12, 13, Lock::acquire_alone(eve), Lock::granted(25)}}),
               Verdict::linearizable);
 }
 
@@ -176,11 +174,11 @@ TEST(SharedLockHistory, FailsOnAWriterBesideAReader) {
     const Call reader{1, 0, 1, Lock::acquire(ada), Lock::granted(20)};
     const Call writer{1, 0, 1, Lock::acquire_alone(ada), Lock::granted(20)};
 
-    EXPECT_EQ(verdict_on({reader, {2, 2, 3, Lock::acquire_alone(bob), Lock::granted(21)}}),
+    EXPECT_EQ(verdict_on_sharing({reader, {2, 2, 3, Lock::acquire_alone(bob), Lock::granted(21)}}),
               Verdict::broken);
-    EXPECT_EQ(verdict_on({writer, {2, 2, 3, Lock::acquire(bob), Lock::granted(21)}}),
+    EXPECT_EQ(verdict_on_sharing({writer, {2, 2, 3, Lock::acquire(bob), Lock::granted(21)}}),
               Verdict::broken);
-    EXPECT_EQ(verdict_on({reader, {2, 2, 3, Lock::acquire(bob), Lock::granted(21)}}),
+    EXPECT_EQ(verdict_on_sharing({reader, {2, 2, 3, Lock::acquire(bob), Lock::granted(21)}}),
               Verdict::linearizable);
 }
 
@@ -190,7 +188,7 @@ TEST(SharedLockHistory, FailsOnMoreHoldersThanTheLimit) {
     const auto followed_by = [&](Lock::Input input, Lock::Output output) {
         History<Lock> history = full;
         history.push_back({3, 4, 5, input, output});
-        return verdict_on(history);
+        return verdict_on_sharing(history);
     };
 
     EXPECT_EQ(followed_by(Lock::acquire(eve, 2), Lock::granted(22)), Verdict::broken);
@@ -203,15 +201,15 @@ TEST(SharedLockHistory, FailsOnMoreHoldersThanTheLimit) {
 }
 
 TEST(SharedLockHistory, LetsOnlyThoseWhoShareItHaveOneToken) {
-    EXPECT_EQ(verdict_on({{1, 0, 1, Lock::acquire(ada), Lock::granted(20)},
-                          {2, 0, 1, Lock::acquire(bob), Lock::granted(20)}}),
+    EXPECT_EQ(verdict_on_sharing({{1, 0, 1, Lock::acquire(ada), Lock::granted(20)},
+                                  {2, 0, 1, Lock::acquire(bob), Lock::granted(20)}}),
               Verdict::linearizable);
-    EXPECT_EQ(verdict_on({{1, 0, 1, Lock::acquire(ada), Lock::granted(20)},
-                          {1, 2, 3, Lock::release(ada), Lock::released()},
-                          {2, 4, 5, Lock::acquire_alone(bob), Lock::granted(20)}}),
+    EXPECT_EQ(verdict_on_sharing({{1, 0, 1, Lock::acquire(ada), Lock::granted(20)},
+                                  {1, 2, 3, Lock::release(ada), Lock::released()},
+                                  {2, 4, 5, Lock::acquire_alone(bob), Lock::granted(20)}}),
               Verdict::broken);
-    EXPECT_EQ(verdict_on({{1, 0, 1, Lock::acquire(ada), Lock::granted(20)},
-                          {2, 2, 3, Lock::acquire(bob), Lock::granted(19)}}),
+    EXPECT_EQ(verdict_on_sharing({{1, 0, 1, Lock::acquire(ada), Lock::granted(20)},
+                                  {2, 2, 3, Lock::acquire(bob), Lock::granted(19)}}),
               Verdict::broken);
 }
 
@@ -222,7 +220,7 @@ TEST(SharedLockHistory, IsOverForAllWhenItIsTakenAway) {
     const auto followed_by = [&](Lock::Input input, Lock::Output output) {
         History<Lock> history = taken;
         history.push_back({2, 6, 7, input, output});
-        return verdict_on(history);
+        return verdict_on_sharing(history);
     };
 
     EXPECT_EQ(followed_by(Lock::release(bob), Lock::released()), Verdict::broken);
@@ -234,10 +232,10 @@ TEST(SharedLockHistory, IsOverForAllWhenItIsTakenAway) {
 
 TEST(SharedLockHistory, EndsForOneWhenItsSessionDoes) {
     const auto followed_by = [](Lock::Input end, Lock::Input input, Lock::Output output) {
-        return verdict_on({{1, 0, 1, Lock::acquire(ada), Lock::granted(20)},
-                           {2, 2, 3, Lock::acquire(bob), Lock::granted(21)},
-                           {1, 4, 5, end, Lock::ended()},
-                           {3, 6, 7, input, output}});
+        return verdict_on_sharing({{1, 0, 1, Lock::acquire(ada), Lock::granted(20)},
+                                   {2, 2, 3, Lock::acquire(bob), Lock::granted(21)},
+                                   {1, 4, 5, end, Lock::ended()},
+                                   {3, 6, 7, input, output}});
     };
     const auto end = Lock::end(ada);
 
@@ -250,10 +248,10 @@ TEST(SharedLockHistory, EndsForOneWhenItsSessionDoes) {
 
 TEST(SharedLockHistory, IsDelayedForNewcomersOnly) {
     const auto verdict = [](bool delays) {
-        return verdict_on({{1, 0, 1, Lock::acquire(ada), Lock::granted(20)},
-                           {1, 2, never, Lock::end(ada, delays), {}},
-                           {2, 3, 4, Lock::acquire(bob), Lock::held(0)},
-                           {2, 5, 6, Lock::acquire(bob), Lock::granted(30)}});
+        return verdict_on_sharing({{1, 0, 1, Lock::acquire(ada), Lock::granted(20)},
+                                   {1, 2, never, Lock::end(ada, delays), {}},
+                                   {2, 3, 4, Lock::acquire(bob), Lock::held(0)},
+                                   {2, 5, 6, Lock::acquire(bob), Lock::granted(30)}});
     };
 
     EXPECT_EQ(verdict(true), Verdict::linearizable);
@@ -263,15 +261,15 @@ TEST(SharedLockHistory, IsDelayedForNewcomersOnly) {
 TEST(SharedLockHistory, TakesAnUnansweredAcquireForAHoldWithATokenThatShowsLater) {
     const Call lost{1, 0, never, Lock::acquire(ada), {}};
 
-    EXPECT_EQ(verdict_on({lost,
-                          {2, 1, 2, Lock::acquire_alone(bob), Lock::held(ada, 7, 1)},
-                          {1, 3, 4, Lock::acquire(ada), Lock::granted(7)}}),
+    EXPECT_EQ(verdict_on_sharing({lost,
+                                  {2, 1, 2, Lock::acquire_alone(bob), Lock::held(ada, 7, 1)},
+                                  {1, 3, 4, Lock::acquire(ada), Lock::granted(7)}}),
               Verdict::linearizable);
-    EXPECT_EQ(verdict_on({lost,
-                          {2, 1, 2, Lock::acquire_alone(bob), Lock::held(ada, 7, 1)},
-                          {1, 3, 4, Lock::acquire(ada), Lock::granted(8)}}),
+    EXPECT_EQ(verdict_on_sharing({lost,
+                                  {2, 1, 2, Lock::acquire_alone(bob), Lock::held(ada, 7, 1)},
+                                  {1, 3, 4, Lock::acquire(ada), Lock::granted(8)}}),
               Verdict::broken);
-    EXPECT_EQ(verdict_on({lost, {2, 1, 2, Lock::acquire_alone(bob), Lock::granted(7)}}),
+    EXPECT_EQ(verdict_on_sharing({lost, {2, 1, 2, Lock::acquire_alone(bob), Lock::granted(7)}}),
               Verdict::linearizable);
 }
 

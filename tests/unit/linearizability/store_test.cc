@@ -33,49 +33,49 @@ Store::Output seen(const std::string& a, const std::string& b) {
 }
 const Store::Input both = Store::read({"a", "b"});
 
-Verdict verdict_on(const History<Store>& history) { return check(Store{}, history).verdict; }
+Verdict verdict_on_store(const History<Store>& history) { return check(Store{}, history).verdict; }
 
 TEST(StoreHistory, PassesWhenEachTransactionIsDoneWhole) {
-    EXPECT_EQ(verdict_on({{1, 0, 1, set("1", "0"), done(2, {1, 1})},
-                          {2, 2, 3, both, seen("1", "0")},
-                          {1, 4, 9, move("a", "b"), done(5, {2, 2})},
-                          {2, 5, 8, both, seen("0", "1")},
-                          {1, 10, 11, move("a", "b"), otherwise(7)}}),
+    EXPECT_EQ(verdict_on_store({{1, 0, 1, set("1", "0"), done(2, {1, 1})},
+                                {2, 2, 3, both, seen("1", "0")},
+                                {1, 4, 9, move("a", "b"), done(5, {2, 2})},
+                                {2, 5, 8, both, seen("0", "1")},
+                                {1, 10, 11, move("a", "b"), otherwise(7)}}),
               Verdict::linearizable);
 }
 
 TEST(StoreHistory, FailsWhenHalfOfATransactionIsSeen) {
-    EXPECT_EQ(verdict_on({{1, 0, 1, set("1", "0"), done(2, {1, 1})},
-                          {1, 4, 9, move("a", "b"), done(5, {2, 2})},
-                          {2, 5, 8, both, seen("0", "0")}}),
+    EXPECT_EQ(verdict_on_store({{1, 0, 1, set("1", "0"), done(2, {1, 1})},
+                                {1, 4, 9, move("a", "b"), done(5, {2, 2})},
+                                {2, 5, 8, both, seen("0", "0")}}),
               Verdict::broken);
 }
 
 TEST(StoreHistory, FailsWhenTwoTransactionsTakeTheSameThing) {
-    EXPECT_EQ(verdict_on({{1, 0, 1, set("1", "0"), done(2, {1, 1})},
-                          {1, 4, 9, move("a", "b"), done(5, {2, 2})},
-                          {2, 4, 9, move("a", "b"), done(6, {3, 3})}}),
+    EXPECT_EQ(verdict_on_store({{1, 0, 1, set("1", "0"), done(2, {1, 1})},
+                                {1, 4, 9, move("a", "b"), done(5, {2, 2})},
+                                {2, 4, 9, move("a", "b"), done(6, {3, 3})}}),
               Verdict::broken);
 }
 
 TEST(StoreHistory, FailsWhenTheWrongBranchIsTaken) {
-    EXPECT_EQ(verdict_on({{1, 0, 1, set("1", "0"), done(2, {1, 1})},
-                          {1, 2, 3, move("a", "b"), otherwise(5)}}),
+    EXPECT_EQ(verdict_on_store({{1, 0, 1, set("1", "0"), done(2, {1, 1})},
+                                {1, 2, 3, move("a", "b"), otherwise(5)}}),
               Verdict::broken);
-    EXPECT_EQ(verdict_on({{1, 0, 1, set("0", "0"), done(2, {1, 1})},
-                          {1, 2, 3, move("a", "b"), done(5, {2, 2})}}),
+    EXPECT_EQ(verdict_on_store({{1, 0, 1, set("0", "0"), done(2, {1, 1})},
+                                {1, 2, 3, move("a", "b"), done(5, {2, 2})}}),
               Verdict::broken);
 }
 
 TEST(StoreHistory, FailsWhenRevisionsContradictTime) {
-    EXPECT_EQ(verdict_on({{1, 0, 1, set("1", "0"), done(5, {1, 1})},
-                          {1, 2, 3, set("0", "0"), done(4, {2, 2})}}),
+    EXPECT_EQ(verdict_on_store({{1, 0, 1, set("1", "0"), done(5, {1, 1})},
+                                {1, 2, 3, set("0", "0"), done(4, {2, 2})}}),
               Verdict::broken);
 }
 
 TEST(StoreHistory, FailsWhenAVersionIsSkipped) {
-    EXPECT_EQ(verdict_on({{1, 0, 1, set("1", "0"), done(2, {1, 1})},
-                          {1, 2, 3, set("1", "0"), done(3, {3, 2})}}),
+    EXPECT_EQ(verdict_on_store({{1, 0, 1, set("1", "0"), done(2, {1, 1})},
+                                {1, 2, 3, set("1", "0"), done(3, {3, 2})}}),
               Verdict::broken);
 }
 
@@ -85,22 +85,22 @@ TEST(StoreHistory, LetsWhatWasNotAnsweredHappenOrNot) {
     for (const auto& output : {seen("1", "0"), seen("0", "1")}) {
         auto history = before;
         history.push_back({2, 5, 8, both, output});
-        EXPECT_EQ(verdict_on(history), Verdict::linearizable);
+        EXPECT_EQ(verdict_on_store(history), Verdict::linearizable);
         history.push_back({2, 9, 10, both, seen("1", "1")});
-        EXPECT_EQ(verdict_on(history), Verdict::broken);
+        EXPECT_EQ(verdict_on_store(history), Verdict::broken);
     }
 }
 
 TEST(StoreHistory, CountsWhatIsRemoved) {
     const Store::Input remove{{}, {{Does::remove, "a", ""}, {Does::remove_all, "", ""}}, {}, ""};
-    EXPECT_EQ(verdict_on({{1, 0, 1, set("1", "0"), done(2, {1, 1})},
-                          {1, 2, 3, remove, done(3, {1, 1})},
-                          {1, 4, 5, remove, done(4, {0, 0})},
-                          {1, 6, 7, both, {true, {{0, {}}, {0, {}}}, 0}}}),
+    EXPECT_EQ(verdict_on_store({{1, 0, 1, set("1", "0"), done(2, {1, 1})},
+                                {1, 2, 3, remove, done(3, {1, 1})},
+                                {1, 4, 5, remove, done(4, {0, 0})},
+                                {1, 6, 7, both, {true, {{0, {}}, {0, {}}}, 0}}}),
               Verdict::linearizable);
-    EXPECT_EQ(
-        verdict_on({{1, 0, 1, set("1", "0"), done(2, {1, 1})}, {1, 2, 3, remove, done(3, {1, 2})}}),
-        Verdict::broken);
+    EXPECT_EQ(verdict_on_store(
+                  {{1, 0, 1, set("1", "0"), done(2, {1, 1})}, {1, 2, 3, remove, done(3, {1, 2})}}),
+              Verdict::broken);
 }
 
 TEST(StoreHistory, IsNarrowedByItsRevisions) {
@@ -129,7 +129,7 @@ TEST(StoreHistory, IsNotNarrowedWhereRevisionsContradictTime) {
 
     EXPECT_EQ(history[1].invoked, 2);
     EXPECT_EQ(history[1].returned, 3);
-    EXPECT_EQ(verdict_on(history), Verdict::broken);
+    EXPECT_EQ(verdict_on_store(history), Verdict::broken);
 }
 
 // The search and the definition agree on whatever clients may claim.
@@ -177,9 +177,10 @@ TEST(StoreHistory, IsJudgedAsTheDefinitionSays) {
             history.push_back({1, called, prng.chance(20) ? never : returned, input, output});
         }
         const bool expected = is_linearizable_by_definition(Store{}, history);
-        ASSERT_EQ(verdict_on(history) == Verdict::linearizable, expected) << i;
+        ASSERT_EQ(verdict_on_store(history) == Verdict::linearizable, expected) << i;
         narrow(history);
-        ASSERT_EQ(verdict_on(history) == Verdict::linearizable, expected) << i << ", narrowed";
+        ASSERT_EQ(verdict_on_store(history) == Verdict::linearizable, expected)
+            << i << ", narrowed";
         broken += expected ? 0 : 1;
     }
     EXPECT_GT(broken, 100);

@@ -12,7 +12,6 @@ using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 using ::testing::SizeIs;
 
-constexpr Ballot older{.round = 5, .member = m1}, newer{.round = 7, .member = m2};
 constexpr Slot slot{40};
 
 Acceptor fresh(Limits limits = {}) { return {1, limits, {}, {}}; }

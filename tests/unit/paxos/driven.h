@@ -96,4 +96,6 @@ inline Promise promise(Ballot ballot, Slot first, std::vector<std::pair<Slot, Re
     return {ballot, boot, first, last_slot, chosen_prefix, std::move(reports)};
 }
 
+inline constexpr Ballot older{.round = 5, .member = m1}, newer{.round = 7, .member = m2};
+
 }  // namespace gavel::paxos

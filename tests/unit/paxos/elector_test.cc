@@ -10,7 +10,7 @@ namespace {
 constexpr std::uint64_t heartbeat = 100, timeout = 500;
 constexpr Tick start{1'000};
 
-Elector fresh(std::uint64_t seed = 1) { return {seed, heartbeat, timeout, start}; }
+Elector fresh_elector(std::uint64_t seed = 1) { return {seed, heartbeat, timeout, start}; }
 
 // Milliseconds until it stands.
 std::uint64_t wait_of(const Elector& elector, Tick since) {
@@ -22,7 +22,7 @@ std::uint64_t wait_of(const Elector& elector, Tick since) {
 TEST(Elector, StandsWhenItHeardOfNoLeaderForARandomWhile) {
     std::set<std::uint64_t> waits;
     for (std::uint64_t seed = 0; seed < 20; ++seed) {
-        Elector elector = fresh(seed);
+        Elector elector = fresh_elector(seed);
         elector.on_leader_heard(start);
         const std::uint64_t wait = wait_of(elector, start);
         EXPECT_GE(wait, timeout);
@@ -33,7 +33,7 @@ TEST(Elector, StandsWhenItHeardOfNoLeaderForARandomWhile) {
 }
 
 TEST(Elector, SticksToALeaderHeardLately) {
-    Elector elector = fresh();
+    Elector elector = fresh_elector();
     EXPECT_TRUE(elector.would_promise(start));
 
     elector.on_leader_heard(start);
@@ -43,7 +43,7 @@ TEST(Elector, SticksToALeaderHeardLately) {
 }
 
 TEST(Elector, SticksToNobodyWhoHasOnlyBeenPromisedTo) {
-    Elector elector = fresh();
+    Elector elector = fresh_elector();
     elector.on_leader_heard(start);
 
     elector.on_promised(start);
@@ -53,7 +53,7 @@ TEST(Elector, SticksToNobodyWhoHasOnlyBeenPromisedTo) {
 }
 
 TEST(Elector, WaitsNoTimeoutForALeaderKnownDead) {
-    Elector elector = fresh();
+    Elector elector = fresh_elector();
     elector.on_leader_heard(start);
 
     elector.on_leader_dead(start);
@@ -66,7 +66,7 @@ TEST(Elector, WaitsNoTimeoutForALeaderKnownDead) {
 
 TEST(Elector, BacksOffAtRandomAfterADefeat) {
     std::set<std::uint64_t> waits;
-    Elector elector = fresh();
+    Elector elector = fresh_elector();
     for (int defeat = 0; defeat < 20; ++defeat) {
         elector.on_defeat(start);
         waits.insert(wait_of(elector, start));
@@ -76,7 +76,7 @@ TEST(Elector, BacksOffAtRandomAfterADefeat) {
 }
 
 TEST(Elector, StandsAtOnceWhenHurried) {
-    Elector elector = fresh();
+    Elector elector = fresh_elector();
     elector.on_leader_heard(start);
 
     elector.hurry(start);

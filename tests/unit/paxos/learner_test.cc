@@ -12,8 +12,6 @@ using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 using ::testing::SizeIs;
 
-constexpr Ballot older{.round = 5, .member = m1}, newer{.round = 7, .member = m2};
-
 class Learning : public ::testing::Test {
 protected:
     void choose(std::uint64_t from, std::uint64_t to, const char* value = "v") {

@@ -14,7 +14,7 @@ using ::testing::Pair;
 using ::testing::SizeIs;
 using ::testing::UnorderedElementsAre;
 
-constexpr Ballot ballot{.round = 9, .member = m1}, older{.round = 5, .member = m2};
+constexpr Ballot ballot{.round = 9, .member = m1}, earlier{.round = 5, .member = m2};
 constexpr std::uint64_t retransmit = 200, patience = 500;
 
 // A proposer whose learner and membership the test moves by hand.
@@ -74,7 +74,7 @@ TEST(Proposer, IgnoresPromisesAtAnotherBallot) {
     stage.proposer.start(ballot, stage.now);
     stage.promised(m1);
 
-    stage.proposer.on_promise(m2, promise(older, {1}), stage.now);
+    stage.proposer.on_promise(m2, promise(earlier, {1}), stage.now);
 
     EXPECT_FALSE(stage.proposer.leads());
 }
@@ -83,8 +83,8 @@ TEST(Proposer, CountsAPromiseInPartsOnlyForTheSlotsThatHaveArrived) {
     Stage stage;
     stage.proposer.start(ballot, stage.now);
     stage.promised(m1);
-    const Promise second{ballot, 1, {3}, last_slot, {}, {{{3}, Proposal{older, {"three"}}}}};
-    const Promise first{ballot, 1, {1}, {2}, {}, {{{1}, Proposal{older, {"one"}}}}};
+    const Promise second{ballot, 1, {3}, last_slot, {}, {{{3}, Proposal{earlier, {"three"}}}}};
+    const Promise first{ballot, 1, {1}, {2}, {}, {{{1}, Proposal{earlier, {"one"}}}}};
 
     EXPECT_THAT(stage.proposer.on_promise(m2, second, stage.now).at_once, IsEmpty());
     const Effects effects = stage.proposer.on_promise(m2, first, stage.now);
@@ -116,7 +116,7 @@ TEST(Proposer, TakesFaultyForUnknown) {
 
     stage.promised(m2, {{{1}, Faulty{}}});
     EXPECT_FALSE(stage.proposer.leads());
-    const Effects effects = stage.promised(m3, {{{1}, Proposal{older, {"found"}}}});
+    const Effects effects = stage.promised(m3, {{{1}, Proposal{earlier, {"found"}}}});
 
     EXPECT_THAT(asked_of(m2, effects), ElementsAre(Pair(Slot{1}, Value{"found"})));
 }
@@ -146,15 +146,15 @@ TEST(Proposer, SetsAPromiseAsideWhoseChosenValuesCannotBeHad) {
     stage.tick(patience);
     EXPECT_EQ(stage.proposer.reached().promises_set_aside, 1U);
     EXPECT_FALSE(stage.proposer.leads()) << "known chosen is not none: one of three has reported";
-    const Effects effects = stage.promised(m3, {{{1}, Proposal{older, {"found"}}}});
+    const Effects effects = stage.promised(m3, {{{1}, Proposal{earlier, {"found"}}}});
 
     EXPECT_THAT(asked_of(m3, effects), ElementsAre(Pair(Slot{1}, Value{"found"})));
 }
 
 TEST(Proposer, IsPatientAnewWithEveryBallot) {
     Stage stage;
-    stage.proposer.start(older, stage.now);
-    stage.proposer.on_promise(m2, promise(older, {1}, {}, {1}), stage.now);
+    stage.proposer.start(earlier, stage.now);
+    stage.proposer.on_promise(m2, promise(earlier, {1}, {}, {1}), stage.now);
     stage.tick(patience - 1);
     stage.proposer.start(ballot, stage.now);
     stage.promised(m2, {}, {1});
@@ -224,7 +224,7 @@ TEST(Proposer, ProposesAgainWhatMembersOfANewEpochReport) {
     stage.proposer.advance(stage.now);
 
     stage.promised(m4);
-    const Effects effects = stage.promised(m5, {{{2}, Proposal{older, {"found"}}}});
+    const Effects effects = stage.promised(m5, {{{2}, Proposal{earlier, {"found"}}}});
 
     EXPECT_THAT(asked_of(m4, effects), ElementsAre(Pair(Slot{2}, Value{"found"})));
     EXPECT_EQ(stage.proposer.recovered(), Slot{2});
@@ -237,7 +237,7 @@ TEST(Proposer, CountsAVoteOnceAndOnlyAtItsBallot) {
 
     EXPECT_FALSE(stage.proposer.on_accepted(m2, {ballot, {1}}));
     EXPECT_FALSE(stage.proposer.on_accepted(m2, {ballot, {1}}));
-    EXPECT_FALSE(stage.proposer.on_accepted(m3, {older, {1}}));
+    EXPECT_FALSE(stage.proposer.on_accepted(m3, {earlier, {1}}));
     EXPECT_EQ(stage.proposer.on_accepted(m3, {ballot, {1}}), (Chosen{{1}, {"v"}}));
     EXPECT_FALSE(stage.proposer.on_accepted(m1, {ballot, {1}})) << "chosen already";
 }

@@ -2,11 +2,10 @@
 
 #include <gtest/gtest.h>
 
+#include "tests/unit/paxos/driven.h"
+
 namespace gavel::paxos {
 namespace {
-
-constexpr Ballot older{.round = 5, .member = {1}};
-constexpr Ballot newer{.round = 7, .member = {2}};
 
 Durable replayed(std::initializer_list<Record> records) {
     Durable durable;

@@ -33,9 +33,8 @@ using testing::IsEmpty;
 using testing::Not;
 using testing::SizeIs;
 
-constexpr std::uint64_t small_map = 64ULL << 20;
 constexpr Ballot promised{.round = 0x12'3456'789A, .member = {0xBCDE}};
-constexpr Ballot accepted{.round = 3, .member = {1}};
+constexpr Ballot accepted_values{.round = 3, .member = {1}};
 
 class DataDirectory : public testing::Test {
 protected:
@@ -45,11 +44,11 @@ protected:
     // A log with a promise and four accepted slots.
     void fill() {
         LogStore log = open().value();
-        log.commit(std::vector<Record>{PromiseRecord{promised}, AttemptRecord{accepted}});
+        log.commit(std::vector<Record>{PromiseRecord{promised}, AttemptRecord{accepted_values}});
         std::vector<Record> records;
         for (const std::uint64_t slot : {1U, 2U, 3U, 4U}) {
             records.emplace_back(
-                AcceptRecord{{slot}, {accepted, {"marked value " + std::to_string(slot)}}});
+                AcceptRecord{{slot}, {accepted_values, {"marked value " + std::to_string(slot)}}});
         }
         log.commit(records);
         log.settle();
@@ -197,7 +196,8 @@ TEST_F(DataDirectory, ThatCannotBeMadeIsRefused) {
 TEST_F(DataDirectory, CutOffInTheMiddleIsRefused) {
     {
         LogStore log = open().value();
-        log.commit(std::vector<Record>{AcceptRecord{{1}, {accepted, {std::string(100'000, 'v')}}}});
+        log.commit(
+            std::vector<Record>{AcceptRecord{{1}, {accepted_values, {std::string(100'000, 'v')}}}});
     }
     fs::resize_file(log_file, 50'000);
 
@@ -217,7 +217,7 @@ TEST_F(DataDirectory, ThatLacksNothingButFreePagesIsWhole) {
             LogStore log = open().value();
             std::vector<Record> records;
             for (std::uint64_t i = 0; i < 4; ++i) {
-                records.emplace_back(AcceptRecord{{slot + i}, {accepted, some_value()}});
+                records.emplace_back(AcceptRecord{{slot + i}, {accepted_values, some_value()}});
             }
             for (std::uint64_t i = 0; i < 4; ++i) {
                 records.emplace_back(ChosenRecord{{slot + prng.below(4)}, some_value()});
@@ -295,7 +295,7 @@ TEST_F(DataDirectory, WithAJournalThatIsNotItsOwnOrWasSetBackIsRefused) {
 // stand when the machine stops in the middle of it, while commits go on.
 TEST_F(DataDirectory, KeepsWhatBothHalvesOfTheJournalHeldWhenSettlingWasCutShort) {
     const auto commit = [](LogStore& log, std::uint64_t slot) {
-        log.commit(std::vector<Record>{AcceptRecord{{slot}, {accepted, {"v"}}}});
+        log.commit(std::vector<Record>{AcceptRecord{{slot}, {accepted_values, {"v"}}}});
     };
     std::uint64_t slot = 0;
     for (int round = 0; round < 5; ++round) {
@@ -331,7 +331,7 @@ TEST_F(DataDirectory, IsOpenedAgainAndAgain) {
         }
         LogStore log = open().value();
         for (int i = 0; i <= round; ++i) {
-            log.commit(std::vector<Record>{AcceptRecord{{++slot}, {accepted, {"v"}}}});
+            log.commit(std::vector<Record>{AcceptRecord{{++slot}, {accepted_values, {"v"}}}});
             if (i % 2 == 1) log.settle();
         }
     }
@@ -347,12 +347,12 @@ TEST_F(DataDirectory, IsOpenedAfterAnyBatchWasTorn) {
             LogStore log = open().value();
             log.commit(std::vector<Record>{PromiseRecord{promised}});
             for (int i = 0; i < round % 4; ++i) {
-                log.commit(std::vector<Record>{AcceptRecord{{++slot}, {accepted, {"v"}}}});
+                log.commit(std::vector<Record>{AcceptRecord{{++slot}, {accepted_values, {"v"}}}});
                 if (i != round % 3) continue;
                 for (int times = 0; times <= round % 2; ++times) log.settle();
             }
             before = file_bytes(journal);
-            log.commit(std::vector<Record>{AcceptRecord{{slot + 1}, {accepted, {"torn"}}}});
+            log.commit(std::vector<Record>{AcceptRecord{{slot + 1}, {accepted_values, {"torn"}}}});
         }
         std::string torn = file_bytes(journal);
         for (std::size_t at = 0; at < torn.size(); at += Journal::block_bytes) {
@@ -387,8 +387,9 @@ TEST_F(DataDirectory, WithDamageInALongEntryReportsItAndGoesOn) {
     const std::string value = std::string(6'000, 'v') + "marked value" + std::string(6'000, 'v');
     {
         LogStore log = open().value();
-        log.commit(std::vector<Record>{AcceptRecord{{1}, {accepted, {value}}},
-                                       AcceptRecord{{2}, {accepted, {std::string(6'000, 'w')}}}});
+        log.commit(
+            std::vector<Record>{AcceptRecord{{1}, {accepted_values, {value}}},
+                                AcceptRecord{{2}, {accepted_values, {std::string(6'000, 'w')}}}});
         log.settle();
     }
     ASSERT_GT(flip(log_file, "marked value"), 0U);
@@ -454,7 +455,7 @@ TEST_F(DataDirectory, ThatLostItsPromiseNeverVotesAgain) {
 
 TEST_F(DataDirectory, ThatLostItsHighestAttemptNeverVotesAgain) {
     fill();
-    ASSERT_GT(flip(log_file, packed(accepted.number())), 0U);
+    ASSERT_GT(flip(log_file, packed(accepted_values.number())), 0U);
 
     EXPECT_THAT(refusal(), HasSubstr("highest ballot tried"));
 }
@@ -465,8 +466,8 @@ TEST_F(Storage, EndsTheProcessWhenItsMapIsFull) {
     const auto fill_up = [this] {
         LogStore log = LogStore::open({data, 1 << 20}, sample_identity()).value();
         for (std::uint64_t slot = 1; slot < 100; ++slot) {
-            log.commit(
-                std::vector<Record>{AcceptRecord{{slot}, {accepted, {std::string(50'000, 'v')}}}});
+            log.commit(std::vector<Record>{
+                AcceptRecord{{slot}, {accepted_values, {std::string(50'000, 'v')}}}});
         }
     };
 
@@ -487,7 +488,8 @@ TEST_F(Storage, EndsTheProcessWhenACommitFails) {
         std::signal(SIGXFSZ, SIG_IGN);
         const rlimit limit{40'000, 40'000};
         setrlimit(RLIMIT_FSIZE, &limit);
-        log.commit(std::vector<Record>{AcceptRecord{{1}, {accepted, {std::string(200'000, 'v')}}}});
+        log.commit(
+            std::vector<Record>{AcceptRecord{{1}, {accepted_values, {std::string(200'000, 'v')}}}});
     };
 
     EXPECT_EXIT(write_beyond_the_limit(), ExitedWithCode(storage_exit_code),

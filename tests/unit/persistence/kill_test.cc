@@ -25,7 +25,6 @@ namespace {
 using namespace paxos;  // NOLINT(google-build-using-namespace)
 
 constexpr int acknowledgements = 3;  // The child's descriptor for them.
-constexpr std::uint64_t small_map = 64ULL << 20;
 constexpr std::uint64_t batch_slots = 10;
 constexpr const char* folder_variable = "GAVEL_KILL_TEST_FOLDER";
 

@@ -20,7 +20,6 @@ using testing::IsEmpty;
 using testing::SizeIs;
 
 constexpr Ballot ballot{.round = 7, .member = {2}};
-constexpr std::uint64_t small_map = 64ULL << 20;
 
 class LogStoreTest : public testing::Test {
 protected:

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <filesystem>
 #include <functional>
 #include <string>
@@ -35,5 +36,7 @@ std::size_t flip(const std::filesystem::path& file, std::string_view bytes,
 
 std::string file_bytes(const std::filesystem::path& file);
 void write_file(const std::filesystem::path& file, std::string_view bytes);
+
+inline constexpr std::uint64_t small_map = 64ULL << 20;
 
 }  // namespace gavel::persistence

@@ -19,7 +19,7 @@ using namespace statemachine;  // NOLINT(google-build-using-namespace)
 using testing::HasSubstr;
 using testing::IsEmpty;
 
-constexpr std::uint64_t small_map = 256ULL << 20;
+constexpr std::uint64_t state_map = 256ULL << 20;
 
 Row key_row(const std::string& key, const std::string& value, Revision modified = 1) {
     return {{Table::keys, key},
@@ -32,7 +32,7 @@ Row gone(Table table, const std::string& key) { return {{table, key}, std::monos
 class State : public testing::Test {
 protected:
     StateStore store(const Identity& owner = sample_identity()) {
-        auto opened = StateStore::open({folder.path(), owner, small_map});
+        auto opened = StateStore::open({folder.path(), owner, state_map});
         if (!opened) throw std::runtime_error(opened.error().what);
         return std::move(*opened);
     }
@@ -385,7 +385,7 @@ TEST_F(State, OfAnotherOwnerIsRefused) {
     Identity stranger = sample_identity();
     stranger.incarnation = 1;
 
-    const auto opened = StateStore::open({folder.path(), stranger, small_map});
+    const auto opened = StateStore::open({folder.path(), stranger, state_map});
 
     EXPECT_THAT(opened.error().what, HasSubstr("but the log beside it does not"));
 }

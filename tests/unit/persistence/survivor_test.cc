@@ -26,10 +26,9 @@ using testing::IsEmpty;
 using testing::Not;
 using testing::Pair;
 
-constexpr std::uint64_t small_map = 64ULL << 20;
-constexpr Ballot ballot{.round = 7, .member = {2}};
+constexpr Ballot last_ballot{.round = 7, .member = {2}};
 
-Row key_row(const std::string& key, const std::string& value) {
+Row surviving_row(const std::string& key, const std::string& value) {
     return {{Table::keys, key},
             std::make_shared<const statemachine::KeyValue>(statemachine::KeyValue{
                 .key = key, .value = value, .created = 1, .modified = 1, .version = 1})};
@@ -47,12 +46,12 @@ protected:
         store.commit(std::vector<Record>{PromiseRecord{{9, {3}}}, AttemptRecord{{8, {2}}}});
         for (const std::uint64_t slot : {1U, 2U, 3U, 4U}) {
             store.commit(std::vector<Record>{
-                AcceptRecord{{slot}, {ballot, {"marked value " + std::to_string(slot)}}}});
+                AcceptRecord{{slot}, {last_ballot, {"marked value " + std::to_string(slot)}}}});
             if (slot == 2) store.settle();
         }
         store.commit(std::vector<Record>{PrefixRecord{{2}}});
         store.remember(3, {.incarnation = 5, .boot = 2, .mutual = true});
-        state().commit(std::vector<Row>{key_row("k", "marked row")}, {.applied = applied});
+        state().commit(std::vector<Row>{surviving_row("k", "marked row")}, {.applied = applied});
     }
 
     std::string refusal() {
@@ -94,9 +93,9 @@ TEST_F(SurvivorTest, TellsWhatAStartWouldFind) {
     EXPECT_EQ(found.durable.promised, (Ballot{9, {3}}));
     EXPECT_EQ(found.durable.chosen_prefix, Slot{2});
     EXPECT_THAT(found.durable.log,
-                ElementsAre(Pair(Slot{2}, LogEntry{{ballot, {"marked value 2"}}, false}),
-                            Pair(Slot{3}, LogEntry{{ballot, {"marked value 3"}}, false}),
-                            Pair(Slot{4}, LogEntry{{ballot, {"marked value 4"}}, false})));
+                ElementsAre(Pair(Slot{2}, LogEntry{{last_ballot, {"marked value 2"}}, false}),
+                            Pair(Slot{3}, LogEntry{{last_ballot, {"marked value 3"}}, false}),
+                            Pair(Slot{4}, LogEntry{{last_ballot, {"marked value 4"}}, false})));
     EXPECT_THAT(
         found.others,
         ElementsAre(Pair(3, proto::Acquaintance{.incarnation = 5, .boot = 2, .mutual = true})));
@@ -226,7 +225,7 @@ TEST_F(SurvivorTest, TellsWhyNoStartServesIt) {
 // What a log accepted under a state that came from elsewhere may be anything.
 TEST_F(SurvivorTest, DoesNotTakeEntriesUnderAStateThatCameFromElsewhere) {
     leave_a_member(1);
-    state().replace(std::vector<Row>{key_row("k", "from elsewhere")}, {.applied = 3});
+    state().replace(std::vector<Row>{surviving_row("k", "from elsewhere")}, {.applied = 3});
 
     const Survivor survivor = Survivor::open(data).value();
     const auto state_there = survivor.load_state([](const Row&) {}).value();
@@ -245,7 +244,7 @@ protected:
 
     std::optional<StorageError> make() {
         return make_member({data, sample_identity(), small_map},
-                           std::vector<Row>{key_row("k", "v")}, Globals{.applied = base});
+                           std::vector<Row>{surviving_row("k", "v")}, Globals{.applied = base});
     }
     std::string refusal() {
         const auto error = make();

@@ -8,7 +8,7 @@ namespace {
 using testing::ElementsAre;
 using testing::IsEmpty;
 
-struct Lock : testing::Test {
+struct OneLock : testing::Test {
     Driver driver;
     const Machine& machine = driver.machine();
     SessionId one = driver.open(), two = driver.open(), three = driver.open();
@@ -22,7 +22,7 @@ struct Lock : testing::Test {
     }
 };
 
-TEST_F(Lock, IsGrantedWhenFreeWithTheSlotAsToken) {
+TEST_F(OneLock, IsGrantedWhenFreeWithTheSlotAsToken) {
     const Revision slot = driver.next_slot();
 
     const Applied applied =
@@ -39,7 +39,7 @@ TEST_F(Lock, IsGrantedWhenFreeWithTheSlotAsToken) {
     EXPECT_THAT(machine.held_by(one), ElementsAre("deploy"));
 }
 
-TEST_F(Lock, IsNotGrantedToASessionThatDoesNotExist) {
+TEST_F(OneLock, IsNotGrantedToASessionThatDoesNotExist) {
     EXPECT_EQ(acquire(99, 0), Outcome{SessionNotFound{99}});
     EXPECT_FALSE(machine.lock("deploy"));
 
@@ -48,7 +48,7 @@ TEST_F(Lock, IsNotGrantedToASessionThatDoesNotExist) {
     EXPECT_EQ(machine.queue_length("deploy"), 0U);
 }
 
-TEST_F(Lock, KeepsItsTokenWhenItsHolderAsksAgain) {
+TEST_F(OneLock, KeepsItsTokenWhenItsHolderAsksAgain) {
     const Token token = driver.lock("deploy", one);
     const TimeMs since = driver.now();
     driver.pass(1'000);
@@ -60,7 +60,7 @@ TEST_F(Lock, KeepsItsTokenWhenItsHolderAsksAgain) {
     EXPECT_THAT(again.changed, IsEmpty());
 }
 
-TEST_F(Lock, NeverQueuesWithoutAWait) {
+TEST_F(OneLock, NeverQueuesWithoutAWait) {
     const Token token = driver.lock("deploy", one);
     driver.queue("deploy", two);
 
@@ -68,7 +68,7 @@ TEST_F(Lock, NeverQueuesWithoutAWait) {
     EXPECT_EQ(machine.queue_length("deploy"), 1U);
 }
 
-TEST_F(Lock, QueuesInOrderOfArrival) {
+TEST_F(OneLock, QueuesInOrderOfArrival) {
     driver.lock("deploy", one);
 
     EXPECT_EQ(acquire(three, 10'000), (Outcome{LockQueued{.attempt = 5, .position = 1}}));
@@ -82,7 +82,7 @@ TEST_F(Lock, QueuesInOrderOfArrival) {
     EXPECT_THAT(machine.waited_for_by(two), ElementsAre("deploy"));
 }
 
-TEST_F(Lock, GoesToTheNextWaiterWithAHigherToken) {
+TEST_F(OneLock, GoesToTheNextWaiterWithAHigherToken) {
     const Token token = driver.lock("deploy", one);
     driver.queue("deploy", two);
     driver.queue("deploy", three);
@@ -102,7 +102,7 @@ TEST_F(Lock, GoesToTheNextWaiterWithAHigherToken) {
     EXPECT_THAT(machine.waited_for_by(two), IsEmpty());
 }
 
-TEST_F(Lock, GoesToTheNextWaiterWhenTheHoldersSessionLapses) {
+TEST_F(OneLock, GoesToTheNextWaiterWhenTheHoldersSessionLapses) {
     driver.run(LeaderStart{1});
     driver.lock("deploy", one);
     driver.queue("deploy", two);
@@ -113,7 +113,7 @@ TEST_F(Lock, GoesToTheNextWaiterWhenTheHoldersSessionLapses) {
                 ElementsAre("0 expired deploy s1 t5", "1! acquired deploy s2 t7"));
 }
 
-TEST_F(Lock, PassesOverASessionThatEndedWhileItWaited) {
+TEST_F(OneLock, PassesOverASessionThatEndedWhileItWaited) {
     driver.lock("deploy", one);
     driver.queue("deploy", two);
     driver.queue("deploy", three);
@@ -124,7 +124,7 @@ TEST_F(Lock, PassesOverASessionThatEndedWhileItWaited) {
     EXPECT_EQ(holder(), three);
 }
 
-TEST_F(Lock, KeepsThePlaceOfAWaiterThatAsksAgain) {
+TEST_F(OneLock, KeepsThePlaceOfAWaiterThatAsksAgain) {
     driver.lock("deploy", one);
     driver.queue("deploy", two);
     driver.queue("deploy", three);
@@ -144,7 +144,7 @@ TEST_F(Lock, KeepsThePlaceOfAWaiterThatAsksAgain) {
                                                             .metadata = "[2]"}));
 }
 
-TEST_F(Lock, LosesAWaiterThatAsksAgainWithoutAWait) {
+TEST_F(OneLock, LosesAWaiterThatAsksAgainWithoutAWait) {
     const Token token = driver.lock("deploy", one);
     driver.queue("deploy", two);
     driver.queue("deploy", three);
@@ -155,7 +155,7 @@ TEST_F(Lock, LosesAWaiterThatAsksAgainWithoutAWait) {
     EXPECT_EQ(machine.position("deploy", three), 0U);
 }
 
-TEST_F(Lock, LosesAWaiterWhoseWaitTimedOut) {
+TEST_F(OneLock, LosesAWaiterWhoseWaitTimedOut) {
     const Token token = driver.lock("deploy", one);
     const Revision attempt = driver.queue("deploy", two);
 
@@ -166,7 +166,7 @@ TEST_F(Lock, LosesAWaiterWhoseWaitTimedOut) {
     EXPECT_THAT(machine.waited_for_by(two), IsEmpty());
 }
 
-TEST_F(Lock, KeepsAWaiterWhoseEarlierAttemptTimedOut) {
+TEST_F(OneLock, KeepsAWaiterWhoseEarlierAttemptTimedOut) {
     driver.lock("deploy", one);
     const Revision earlier = driver.queue("deploy", two);
     const Revision later = driver.queue("deploy", two);
@@ -177,7 +177,7 @@ TEST_F(Lock, KeepsAWaiterWhoseEarlierAttemptTimedOut) {
     EXPECT_THAT(applied.changed, IsEmpty());
 }
 
-TEST_F(Lock, StaysWithAWaiterWhoseGrantCameBeforeTheTimeOut) {
+TEST_F(OneLock, StaysWithAWaiterWhoseGrantCameBeforeTheTimeOut) {
     driver.lock("deploy", one);
     const Revision attempt = driver.queue("deploy", two);
     const Revision grant = driver.run(ReleaseLock{.name = "deploy", .session = one}).revision;
@@ -188,7 +188,7 @@ TEST_F(Lock, StaysWithAWaiterWhoseGrantCameBeforeTheTimeOut) {
     EXPECT_EQ(holder(), two);
 }
 
-TEST_F(Lock, HasNothingToLeaveForOneThatNeverWaited) {
+TEST_F(OneLock, HasNothingToLeaveForOneThatNeverWaited) {
     EXPECT_EQ(driver.outcome(LeaveQueue{"deploy", two, 1}), Outcome{LockHeld{}});
     driver.lock("deploy", one);
     EXPECT_EQ(driver.outcome(LeaveQueue{"deploy", two, 1}),
@@ -196,7 +196,7 @@ TEST_F(Lock, HasNothingToLeaveForOneThatNeverWaited) {
     EXPECT_EQ(driver.outcome(LeaveQueue{"deploy", 99, 1}), Outcome{SessionNotFound{99}});
 }
 
-TEST_F(Lock, IsReleasedBySessionOrTokenOrBothThatAgree) {
+TEST_F(OneLock, IsReleasedBySessionOrTokenOrBothThatAgree) {
     struct Case {
         bool by_session, by_token;
     };
@@ -211,7 +211,7 @@ TEST_F(Lock, IsReleasedBySessionOrTokenOrBothThatAgree) {
     }
 }
 
-TEST_F(Lock, IsNotReleasedByOthers) {
+TEST_F(OneLock, IsNotReleasedByOthers) {
     EXPECT_EQ(driver.outcome(ReleaseLock{.name = "deploy", .session = one}), Outcome{NotHolder{}});
     const Token old = driver.lock("deploy", one);
     driver.run(ReleaseLock{.name = "deploy", .token = old});
@@ -230,7 +230,7 @@ TEST_F(Lock, IsNotReleasedByOthers) {
     }
 }
 
-TEST_F(Lock, IsLeftByAWaiterThatReleases) {
+TEST_F(OneLock, IsLeftByAWaiterThatReleases) {
     driver.lock("deploy", one);
     driver.queue("deploy", two);
 
@@ -242,7 +242,7 @@ TEST_F(Lock, IsLeftByAWaiterThatReleases) {
     EXPECT_EQ(holder(), one);
 }
 
-TEST_F(Lock, IsGrantedToNobodyDuringTheDelayAfterALapse) {
+TEST_F(OneLock, IsGrantedToNobodyDuringTheDelayAfterALapse) {
     driver.run(LeaderStart{1});
     const SessionId careful = driver.open(2'000);
     const Token token = driver.lock("deploy", careful);
@@ -264,7 +264,7 @@ TEST_F(Lock, IsGrantedToNobodyDuringTheDelayAfterALapse) {
     EXPECT_THAT(driver.run(EndLockDelay{"deploy", lapse.revision}).changed, IsEmpty());
 }
 
-TEST_F(Lock, IsFreeOnceItsDelayEndsWithNobodyWaiting) {
+TEST_F(OneLock, IsFreeOnceItsDelayEndsWithNobodyWaiting) {
     driver.run(LeaderStart{1});
     const SessionId careful = driver.open(2'000);
     driver.lock("deploy", careful);
@@ -276,7 +276,7 @@ TEST_F(Lock, IsFreeOnceItsDelayEndsWithNobodyWaiting) {
     driver.lock("deploy", one);
 }
 
-TEST_F(Lock, HasNoDelayWhenItsHolderLetsGo) {
+TEST_F(OneLock, HasNoDelayWhenItsHolderLetsGo) {
     const SessionId careful = driver.open(2'000);
     driver.lock("deploy", careful);
     driver.lock("other", careful);
@@ -288,7 +288,7 @@ TEST_F(Lock, HasNoDelayWhenItsHolderLetsGo) {
     driver.lock("other", one);
 }
 
-TEST_F(Lock, IsRememberedAfterItsReleaseUntilNewerOnesNeedTheRoom) {
+TEST_F(OneLock, IsRememberedAfterItsReleaseUntilNewerOnesNeedTheRoom) {
     Driver small({.free_locks = 2});
     const SessionId session = small.open();
     for (const char* name : {"c", "a", "b"}) small.lock(name, session);
@@ -302,7 +302,7 @@ TEST_F(Lock, IsRememberedAfterItsReleaseUntilNewerOnesNeedTheRoom) {
     EXPECT_TRUE(small.machine().lock("b"));
 }
 
-TEST_F(Lock, ThatIsTakenAgainIsNotForgotten) {
+TEST_F(OneLock, ThatIsTakenAgainIsNotForgotten) {
     Driver small({.free_locks = 1});
     const SessionId session = small.open();
     small.lock("a", session);
@@ -315,7 +315,7 @@ TEST_F(Lock, ThatIsTakenAgainIsNotForgotten) {
     EXPECT_EQ(small.machine().holder("a", session)->token, token);
 }
 
-TEST_F(Lock, GetsAHigherTokenAfterItWasForgotten) {
+TEST_F(OneLock, GetsAHigherTokenAfterItWasForgotten) {
     Driver small({.free_locks = 0});
     const SessionId session = small.open();
     const Token token = small.lock("a", session);
@@ -325,7 +325,7 @@ TEST_F(Lock, GetsAHigherTokenAfterItWasForgotten) {
     EXPECT_GT(small.lock("a", session), token);
 }
 
-TEST_F(Lock, IsRefusedWhenTooManyAreHeld) {
+TEST_F(OneLock, IsRefusedWhenTooManyAreHeld) {
     Driver small({.locks_held = 2});
     const SessionId session = small.open(), careful = small.open(1'000);
     small.run(LeaderStart{1});
@@ -340,7 +340,7 @@ TEST_F(Lock, IsRefusedWhenTooManyAreHeld) {
     small.lock("c", session);
 }
 
-TEST_F(Lock, IsRefusedToASessionThatHasTooMany) {
+TEST_F(OneLock, IsRefusedToASessionThatHasTooMany) {
     Driver small({.locks_per_session = 2});
     const SessionId greedy = small.open(), other = small.open();
     small.lock("a", other);
@@ -358,7 +358,7 @@ TEST_F(Lock, IsRefusedToASessionThatHasTooMany) {
     small.lock("b", greedy);
 }
 
-TEST_F(Lock, QueuesNobodyWhenTooManyWait) {
+TEST_F(OneLock, QueuesNobodyWhenTooManyWait) {
     Driver small({.waiters = 1});
     const SessionId holder = small.open(), a = small.open(), b = small.open();
     small.lock("x", holder);
@@ -370,7 +370,7 @@ TEST_F(Lock, QueuesNobodyWhenTooManyWait) {
     small.queue("x", b);
 }
 
-TEST_F(Lock, IsListedByPrefixInPages) {
+TEST_F(OneLock, IsListedByPrefixInPages) {
     for (const char* name : {"app/a", "app/b", "app/c", "apq", "b"}) driver.lock(name, one);
     const auto names = [&](std::string_view prefix, std::string_view after, std::size_t limit) {
         std::vector<std::string> found;
@@ -385,7 +385,7 @@ TEST_F(Lock, IsListedByPrefixInPages) {
     EXPECT_EQ(names("", "", 9).size(), 5U);
 }
 
-TEST_F(Lock, HandsOnThroughALongQueueInOrder) {
+TEST_F(OneLock, HandsOnThroughALongQueueInOrder) {
     constexpr std::size_t length = 2'000;
     Machine busy({}, 1, {});
     Revision slot = 0;

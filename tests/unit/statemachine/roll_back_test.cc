@@ -9,7 +9,7 @@ namespace {
 using testing::ElementsAre;
 using testing::IsEmpty;
 using testing::SizeIs;
-using Reason = RollBackRefused::Reason;
+using RollBackReason = RollBackRefused::Reason;
 
 TEST(RollBack, BringsAPrefixBackInOneRevision) {
     Driver driver;
@@ -83,9 +83,9 @@ TEST(RollBack, IsRefusedWhereThePastIsNotKnown) {
     const Revision applied = driver.machine().applied();
 
     EXPECT_EQ(driver.outcome(RollBack{.target = "a/", .is_prefix = true, .to = 2}),
-              (Outcome{RollBackRefused{Reason::compacted, "a/b", 3}}));
+              (Outcome{RollBackRefused{RollBackReason::compacted, "a/b", 3}}));
     EXPECT_EQ(driver.outcome(RollBack{.target = "a/b", .to = applied + 3}),
-              Outcome{RollBackRefused{Reason::future}})
+              Outcome{RollBackRefused{RollBackReason::future}})
         << "the revision of the roll back itself";
     EXPECT_EQ(driver.outcome(RollBack{.target = "a/b", .to = applied + 2}), Outcome{RolledBack{}});
     EXPECT_EQ(driver.machine().key("a/b")->modified, applied);
@@ -99,9 +99,9 @@ TEST(RollBack, OfAPrefixIsRefusedBelowTheFloor) {
     driver.run(LeaderStart{});
 
     EXPECT_EQ(driver.outcome(RollBack{.target = "", .is_prefix = true, .to = 1}),
-              (Outcome{RollBackRefused{Reason::compacted, "", 2}}));
+              (Outcome{RollBackRefused{RollBackReason::compacted, "", 2}}));
     EXPECT_EQ(driver.outcome(RollBack{.target = "a", .to = 1}),
-              (Outcome{RollBackRefused{Reason::compacted, "a", 2}}));
+              (Outcome{RollBackRefused{RollBackReason::compacted, "a", 2}}));
 }
 
 // They live and end with their sessions, whatever was once under their names.
@@ -129,20 +129,20 @@ TEST(RollBack, IsBoundedAndThenChangesNothing) {
     driver.put("a2", "1");
     EXPECT_EQ(driver.machine().plan(all).changes.size(), 2U);
     driver.put("a3", "1");
-    EXPECT_EQ(driver.outcome(all), Outcome{RollBackRefused{Reason::too_many_keys}});
+    EXPECT_EQ(driver.outcome(all), Outcome{RollBackRefused{RollBackReason::too_many_keys}});
     EXPECT_EQ(driver.machine().key_count(), 3U);
 
     const RollBack none{.target = "a", .is_prefix = true, .to = driver.machine().applied()};
     driver.put("a4", "1");
     EXPECT_EQ(driver.machine().plan(none).changes.size(), 1U);
     driver.put("a5", "1");
-    EXPECT_EQ(driver.outcome(none), Outcome{RollBackRefused{Reason::too_many_keys}})
+    EXPECT_EQ(driver.outcome(none), Outcome{RollBackRefused{RollBackReason::too_many_keys}})
         << "there are more than it looks at";
 
     const Revision large = driver.put("b", std::string(2'000, 'v'));
     driver.put("b", "small");
     EXPECT_EQ(driver.outcome(RollBack{.target = "b", .to = large}),
-              Outcome{RollBackRefused{Reason::too_large}});
+              Outcome{RollBackRefused{RollBackReason::too_large}});
 }
 
 TEST(RollBack, KeepsToTheLimitsOfTheStore) {

@@ -8,7 +8,7 @@ namespace {
 using testing::ElementsAre;
 using testing::IsEmpty;
 using testing::SizeIs;
-using Kind = Compare::Kind;
+using CompareKind = Compare::Kind;
 using Did = Transacted::Result::Kind;
 
 PutOperation put(std::string key, std::string value) {
@@ -26,7 +26,7 @@ bool holds(Driver& driver, Compare compare) {
 
 TEST(Transaction, DoesOneBranchOrTheOther) {
     Driver driver;
-    const Transact transact{.compares = {{Kind::absent, "a", 0, {}}},
+    const Transact transact{.compares = {{CompareKind::absent, "a", 0, {}}},
                             .then = {put("a", "first")},
                             .otherwise = {put("b", "second"), get("a")},
                             .author = "ann"};
@@ -50,9 +50,10 @@ TEST(Transaction, SaysWhichCompareFailedFirst) {
     Driver driver;
     driver.put("a", "1");
 
-    const Outcome outcome = driver.outcome(Transact{.compares = {{Kind::exists, "a", 0, {}},
-                                                                 {Kind::exists, "b", 0, {}},
-                                                                 {Kind::exists, "c", 0, {}}}});
+    const Outcome outcome =
+        driver.outcome(Transact{.compares = {{CompareKind::exists, "a", 0, {}},
+                                             {CompareKind::exists, "b", 0, {}},
+                                             {CompareKind::exists, "c", 0, {}}}});
 
     EXPECT_EQ(outcome, Outcome(Transacted{.succeeded = false, .failed = 1}));
 }
@@ -80,14 +81,14 @@ TEST(Transaction, ComparesWhatKeysAreAt) {
         bool expected;
     };
     const std::vector<Case> cases = {
-        {{Kind::exists, "a", 0, {}}, true},   {{Kind::exists, "b", 0, {}}, false},
-        {{Kind::absent, "a", 0, {}}, false},  {{Kind::absent, "b", 0, {}}, true},
-        {{Kind::revision, "a", 3, {}}, true}, {{Kind::revision, "a", 2, {}}, false},
-        {{Kind::revision, "b", 0, {}}, true}, {{Kind::revision, "b", 3, {}}, false},
-        {{Kind::version, "a", 2, {}}, true},  {{Kind::version, "a", 3, {}}, false},
-        {{Kind::version, "b", 0, {}}, true},  {{Kind::version, "b", 1, {}}, false},
-        {{Kind::value, "a", 0, "2"}, true},   {{Kind::value, "a", 0, "1"}, false},
-        {{Kind::value, "b", 0, {}}, false},   {{Kind::json, "b", 0, {}}, false}};
+        {{CompareKind::exists, "a", 0, {}}, true},   {{CompareKind::exists, "b", 0, {}}, false},
+        {{CompareKind::absent, "a", 0, {}}, false},  {{CompareKind::absent, "b", 0, {}}, true},
+        {{CompareKind::revision, "a", 3, {}}, true}, {{CompareKind::revision, "a", 2, {}}, false},
+        {{CompareKind::revision, "b", 0, {}}, true}, {{CompareKind::revision, "b", 3, {}}, false},
+        {{CompareKind::version, "a", 2, {}}, true},  {{CompareKind::version, "a", 3, {}}, false},
+        {{CompareKind::version, "b", 0, {}}, true},  {{CompareKind::version, "b", 1, {}}, false},
+        {{CompareKind::value, "a", 0, "2"}, true},   {{CompareKind::value, "a", 0, "1"}, false},
+        {{CompareKind::value, "b", 0, {}}, false},   {{CompareKind::json, "b", 0, {}}, false}};
     for (const auto& [compare, expected] : cases) {
         EXPECT_EQ(holds(driver, compare), expected)
             << static_cast<int>(compare.kind) << ' ' << compare.name << ' ' << compare.number;
@@ -117,9 +118,9 @@ TEST(Transaction, ComparesJsonWithoutTheBlanksBetweenItsTokens) {
     for (const auto& [stored, compared, expected] : cases) {
         Driver driver;
         driver.put("a", stored);
-        EXPECT_EQ(holds(driver, {Kind::json, "a", 0, compared}), expected)
+        EXPECT_EQ(holds(driver, {CompareKind::json, "a", 0, compared}), expected)
             << stored << " and " << compared;
-        EXPECT_EQ(holds(driver, {Kind::value, "a", 0, compared}), stored == compared);
+        EXPECT_EQ(holds(driver, {CompareKind::value, "a", 0, compared}), stored == compared);
     }
 }
 
@@ -128,13 +129,13 @@ TEST(Transaction, ComparesTheTokenOfALock) {
     const SessionId session = driver.open();
     const Token token = driver.lock("l", session);
 
-    EXPECT_TRUE(holds(driver, {Kind::token, "l", token, {}}));
-    EXPECT_FALSE(holds(driver, {Kind::token, "l", token + 1, {}}));
-    EXPECT_FALSE(holds(driver, {Kind::token, "m", token, {}}));
-    EXPECT_FALSE(holds(driver, {Kind::token, "m", 0, {}}));
+    EXPECT_TRUE(holds(driver, {CompareKind::token, "l", token, {}}));
+    EXPECT_FALSE(holds(driver, {CompareKind::token, "l", token + 1, {}}));
+    EXPECT_FALSE(holds(driver, {CompareKind::token, "m", token, {}}));
+    EXPECT_FALSE(holds(driver, {CompareKind::token, "m", 0, {}}));
     driver.run(ReleaseLock{.name = "l", .session = session});
-    EXPECT_FALSE(holds(driver, {Kind::token, "l", token, {}}));
-    EXPECT_FALSE(holds(driver, {Kind::token, "l", 0, {}}));
+    EXPECT_FALSE(holds(driver, {CompareKind::token, "l", token, {}}));
+    EXPECT_FALSE(holds(driver, {CompareKind::token, "l", 0, {}}));
 }
 
 TEST(Transaction, GetsWhatItHasWritten) {
