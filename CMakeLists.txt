@@ -1,5 +1,10 @@
 cmake_minimum_required(VERSION 3.25)
+set(CMAKE_BUILD_TYPE Release CACHE STRING "Release or Debug")
+set(CMAKE_CXX_FLAGS_RELEASE "-O2 -g1" CACHE STRING "Flags of the release build")
 project(gavel VERSION 0.1.0 LANGUAGES CXX)
+
+option(BUILD_TESTING "Build the tests" OFF)
+option(GAVEL_UNITS "Compile the sources of each target as one unit" ON)
 
 set(GAVEL_DATE 2026-11-25)  # Of the version, for the manual.
 
@@ -13,20 +18,23 @@ set(CMAKE_FIND_PACKAGE_PREFER_CONFIG OFF)
 include(cmake/Tools.cmake)
 include(cmake/Dependencies.cmake)
 
-# One target per room; a target links only what the map in docs/architecture.md allows.
+# One target per room; a target links only what the map in docs/architecture.md allows. The dearest
+# rooms stand first, so that no processor waits for a long compilation at the end.
+add_subdirectory(api)
+add_subdirectory(cli)
+add_subdirectory(daemon)
+add_subdirectory(proto)
+add_subdirectory(statemachine)
+add_subdirectory(core)
+add_subdirectory(persistence)
 add_subdirectory(base)
 add_subdirectory(paxos)
-add_subdirectory(statemachine)
-add_subdirectory(proto)
-add_subdirectory(persistence)
-add_subdirectory(api)
-add_subdirectory(core)
-add_subdirectory(daemon)
-add_subdirectory(cli)
-add_subdirectory(bench)
 include(cmake/Install.cmake)
 
-include(CTest)
 if(BUILD_TESTING)
+  enable_testing()
+  add_subdirectory(bench)
   add_subdirectory(tests)
+else()
+  add_subdirectory(bench EXCLUDE_FROM_ALL)
 endif()

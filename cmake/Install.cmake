@@ -16,7 +16,21 @@ add_custom_command(OUTPUT ${manual}/written
   DEPENDS gavel gaveld VERBATIM)
 add_custom_target(manual ALL DEPENDS ${manual}/written)
 
-install(TARGETS gavel gaveld DESTINATION ${CMAKE_INSTALL_BINDIR})
+# Programs are installed stripped. `--component symbols` puts their symbols where debuggers look.
+set(stripped ${CMAKE_BINARY_DIR}/stripped)
+file(MAKE_DIRECTORY ${stripped})
+foreach(program gavel gaveld)
+  add_custom_command(OUTPUT ${stripped}/${program} ${stripped}/${program}.debug
+    COMMAND ${CMAKE_OBJCOPY} --only-keep-debug $<TARGET_FILE:${program}> ${program}.debug
+    COMMAND ${CMAKE_OBJCOPY} --strip-all --add-gnu-debuglink=${program}.debug
+      $<TARGET_FILE:${program}> ${program}
+    WORKING_DIRECTORY ${stripped} DEPENDS ${program} VERBATIM)
+  add_custom_target(${program}-stripped ALL DEPENDS ${stripped}/${program})
+  install(PROGRAMS ${stripped}/${program} DESTINATION ${CMAKE_INSTALL_BINDIR})
+  install(FILES ${stripped}/${program}.debug DESTINATION ${CMAKE_INSTALL_BINDIR}/.debug
+    COMPONENT symbols EXCLUDE_FROM_ALL)
+endforeach()
+
 install(DIRECTORY ${manual}/ DESTINATION ${CMAKE_INSTALL_MANDIR}/man1
   FILES_MATCHING PATTERN "*.1")
 install(FILES ${manual}/gaveld.8 DESTINATION ${CMAKE_INSTALL_MANDIR}/man8)

@@ -14,45 +14,61 @@ if(MOLD)
   add_link_options(-fuse-ld=mold)
 endif()
 
-add_compile_options(-Wall -Wextra -Wpedantic -Wconversion -Wshadow -Werror)
+# The presets for developers make errors of these; whoever installs is never stopped by a warning.
+add_compile_options(-Wall -Wextra -Wpedantic -Wconversion)
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+  # In a unit, plain -Wshadow would forbid a local name because another file has such a constant,
+  # and g++ takes each source for a header whose private types others could see.
+  add_compile_options(-Wshadow=local -Wno-subobject-linkage)
+endif()
+
+# No path of this machine gets into a program. The compiler cache hands over relative paths, so they
+# are mapped to the same names. The last map that fits wins.
+file(RELATIVE_PATH sources_from_build ${CMAKE_BINARY_DIR} ${CMAKE_SOURCE_DIR}/cmake)
+string(REGEX REPLACE "cmake$" "" sources_from_build ${sources_from_build})
+add_compile_options(-ffile-prefix-map=${sources_from_build}= -ffile-prefix-map=${CMAKE_SOURCE_DIR}/=
+  -ffile-prefix-map=${CMAKE_BINARY_DIR}=. -ffile-prefix-map=${CMAKE_BINARY_DIR}/=)
+
 add_link_options(-Wl,--as-needed)
 include_directories(${CMAKE_SOURCE_DIR})
 
-# gavel_room(NAME LINKS...): a static library of every source in this folder. The globs are
-# re-checked by the build, so a new file needs no change here.
-function(gavel_room name)
-  file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cc)
-  list(FILTER sources EXCLUDE REGEX "/main\\.cc$")
-  if(NOT sources)  # Headers only.
-    add_library(gavel-${name} INTERFACE)
-    target_link_libraries(gavel-${name} INTERFACE ${ARGN})
+# gavel_sources(TARGET FILES...): compiles the files as one unit, or each by itself without
+# GAVEL_UNITS. Most of a file's time goes into headers and templates, and a unit pays for them once.
+# CMake's own unity build would write absolute paths, so that no other clone could use the cache.
+function(gavel_sources target)
+  if(NOT GAVEL_UNITS)
+    target_sources(${target} PRIVATE ${ARGN})
     return()
   endif()
-  add_library(gavel-${name} STATIC ${sources})
+  set(includes "")
+  foreach(source ${ARGN})
+    cmake_path(ABSOLUTE_PATH source)
+    cmake_path(RELATIVE_PATH source BASE_DIRECTORY ${CMAKE_SOURCE_DIR})
+    string(APPEND includes "#include \"${source}\"\n")
+  endforeach()
+  file(CONFIGURE OUTPUT ${target}.cc CONTENT "${includes}")
+  target_sources(${target} PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/${target}.cc)
+endfunction()
+
+# gavel_room(NAME LINKS...): a static library of every source in this folder and below. The globs
+# are re-checked by the build, so a new file needs no change here.
+function(gavel_room name)
+  file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cc)
+  list(FILTER sources EXCLUDE REGEX "(/main|_test)\\.cc$")
+  add_library(gavel-${name} STATIC)
+  gavel_sources(gavel-${name} ${sources})
   target_link_libraries(gavel-${name} PUBLIC ${ARGN})
 endfunction()
 
 # What only a room's own sources may see.
 function(gavel_room_private name)
-  get_target_property(type gavel-${name} TYPE)
-  if(NOT type STREQUAL INTERFACE_LIBRARY)
-    target_link_libraries(gavel-${name} PRIVATE ${ARGN})
-  endif()
-endfunction()
-
-option(GAVEL_BATCHES "Compile several sources at a time, where a target is fit for it" ON)
-
-# For a target whose sources take longer to read and to generate what a library's headers make of
-# them than to compile themselves. They share one namespace then: names in it have to differ, and a
-# header that a source lacks may be another's. The presets for the sanitizers compile each by itself.
-function(gavel_batch target)
-  if(GAVEL_BATCHES)
-    set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 5)
-  endif()
+  target_link_libraries(gavel-${name} PRIVATE ${ARGN})
 endfunction()
 
 # Headers of libraries that most sources of a target include and that take longer than the source
-# itself: compiled once for the target. Sources go on including what they use.
+# itself: compiled once for the target. Sources go on including what they use. A unit needs none.
 function(gavel_precompile target)
-  target_precompile_headers(${target} PRIVATE ${ARGN})
+  if(NOT GAVEL_UNITS)
+    target_precompile_headers(${target} PRIVATE ${ARGN})
+  endif()
 endfunction()

@@ -3,16 +3,14 @@ pkg_check_modules(TOMLPP REQUIRED IMPORTED_TARGET tomlplusplus)
 gavel_room(daemon gavel-core gavel-persistence gavel-api gavel-asio)
 gavel_room_private(daemon PkgConfig::SYSTEMD PkgConfig::TOMLPP CLI11::CLI11
   nlohmann_json::nlohmann_json)
-target_compile_definitions(gavel-daemon PRIVATE GAVEL_VERSION="${PROJECT_VERSION}")
-set_source_files_properties(manual.cc PROPERTIES COMPILE_DEFINITIONS GAVEL_DATE="${GAVEL_DATE}")
+target_compile_definitions(gavel-daemon PRIVATE GAVEL_VERSION="${PROJECT_VERSION}"
+  GAVEL_DATE="${GAVEL_DATE}")
 
-if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/main.cc)
-  add_executable(gaveld main.cc)
-  target_link_libraries(gaveld PRIVATE gavel-daemon)
-  # A seventh less time per command than with the C library's allocator, at the same memory
-  # (docs/performance.md). Sanitizers bring allocators of their own.
-  if(NOT CMAKE_CXX_FLAGS MATCHES "-fsanitize")
-    pkg_check_modules(JEMALLOC REQUIRED IMPORTED_TARGET jemalloc)
-    target_link_libraries(gaveld PRIVATE PkgConfig::JEMALLOC)
-  endif()
+add_executable(gaveld main.cc)
+target_link_libraries(gaveld PRIVATE gavel-daemon)
+# A seventh less time per command than with the C library's allocator, at the same memory
+# (docs/performance.md). Sanitizers bring allocators of their own.
+if(NOT CMAKE_CXX_FLAGS MATCHES "-fsanitize")
+  pkg_check_modules(JEMALLOC REQUIRED IMPORTED_TARGET jemalloc)
+  target_link_libraries(gaveld PRIVATE PkgConfig::JEMALLOC)
 endif()

@@ -1,9 +1,5 @@
 # The generated code keeps its own warnings to itself; only proto/'s .cc files include it.
 file(GLOB schemas CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.proto)
-if(NOT schemas)
-  gavel_room(proto gavel-base gavel-paxos gavel-statemachine)
-  return()
-endif()
 add_library(gavel-schemas STATIC)
 foreach(schema ${schemas})
   get_filename_component(stem ${schema} NAME_WE)

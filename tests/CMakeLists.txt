@@ -1,76 +1,53 @@
 find_package(GTest 1.12 REQUIRED)
 include(GoogleTest)
 
-# unit/<room>/*.cc make the binary unit-<room>; the same goes for conformance/.
-function(gavel_test_binary name folder)
-  file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/*.cc)
-  if(sources)
-    add_executable(${name} ${sources})
-    target_link_libraries(${name} PRIVATE ${ARGN} GTest::gmock_main)
-    gavel_precompile(${name} <gmock/gmock.h> <gtest/gtest.h>)
-    gtest_discover_tests(${name} DISCOVERY_TIMEOUT 30 PROPERTIES TIMEOUT 120)
-  endif()
+# gavel_test_binary(NAME GLOB LINKS... [WITH SOURCES...] [PROPERTIES ...]): a program of tests.
+function(gavel_test_binary name glob)
+  cmake_parse_arguments(PARSE_ARGV 2 given "" "" "WITH;PROPERTIES")
+  file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${glob})
+  add_executable(${name})
+  gavel_sources(${name} ${sources} ${given_WITH})
+  target_link_libraries(${name} PRIVATE ${given_UNPARSED_ARGUMENTS} gavel-test-support
+    GTest::gmock_main)
+  # A test runs once: optimising it takes longer than it saves.
+  target_compile_options(${name} PRIVATE $<$<CONFIG:Release>:-O0 -g0>)
+  gavel_precompile(${name} <gmock/gmock.h> <gtest/gtest.h>)
+  gtest_discover_tests(${name} DISCOVERY_TIMEOUT 30 PROPERTIES TIMEOUT 120 ${given_PROPERTIES})
 endfunction()
 
-gavel_test_binary(unit-base unit/base gavel-base)
-gavel_test_binary(unit-paxos unit/paxos gavel-paxos)
-gavel_test_binary(unit-statemachine unit/statemachine gavel-statemachine)
-gavel_test_binary(unit-proto unit/proto gavel-proto)
-gavel_test_binary(unit-persistence unit/persistence gavel-persistence)
-gavel_test_binary(unit-api unit/api gavel-api gavel-proto nlohmann_json::nlohmann_json)
-gavel_test_binary(unit-core unit/core gavel-core)
-gavel_test_binary(unit-daemon unit/daemon gavel-daemon nlohmann_json::nlohmann_json)
-target_sources(unit-daemon PRIVATE unit/persistence/scratch.cc)
-target_compile_definitions(unit-daemon PRIVATE SOURCE_FOLDER="${CMAKE_SOURCE_DIR}")
-gavel_test_binary(unit-cli unit/cli gavel-cli nlohmann_json::nlohmann_json)
-target_compile_definitions(unit-cli PRIVATE
-  GAVEL_BINARY="$<TARGET_FILE:gavel>" SOURCE_FOLDER="${CMAKE_SOURCE_DIR}")
+set(json nlohmann_json::nlohmann_json)
+gavel_test_binary(unit-api unit/api/*.cc gavel-api gavel-proto ${json})
+gavel_test_binary(unit-base unit/base/*.cc gavel-base)
+gavel_test_binary(unit-bench unit/bench/*.cc gavel-load)
+gavel_test_binary(unit-cli unit/cli/*.cc gavel-cli ${json})
 add_dependencies(unit-cli gavel)
-gavel_test_binary(scenarios scenarios gavel-core)
-gavel_test_binary(unit-bench unit/bench gavel-load)
-gavel_test_binary(unit-linearizability unit/linearizability gavel-base)
-target_sources(unit-linearizability PRIVATE simulation/linearizability.cc
-  simulation/shared_lock.cc simulation/store.cc)
-foreach(room api cli statemachine)
-  gavel_batch(unit-${room})
-endforeach()
-# Each has helpers of the same names as another.
-set_source_files_properties(
-  unit/api/json_test.cc unit/api/member_plan_test.cc unit/api/request_parser_test.cc
-  unit/api/watch_snapshot_test.cc unit/cli/lease_test.cc
-  PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
-foreach(folder simulation cluster contract)
-  if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)
-    add_subdirectory(${folder})
-  endif()
-endforeach()
-gavel_test_binary(conformance conformance gavel-proto gavel-paxos gavel-statemachine)
-if(TARGET conformance)
-  target_sources(conformance PRIVATE
-    unit/statemachine/chance.cc)
-endif()
-gavel_test_binary(whole-way whole_way gavel-daemon nlohmann_json::nlohmann_json)
-if(TARGET whole-way)
-  target_sources(whole-way PRIVATE unit/api/contract.cc unit/api/desk.cc unit/api/fake_gateway.cc
-    unit/persistence/scratch.cc)
-endif()
+gavel_test_binary(unit-core unit/core/*.cc gavel-core)
+gavel_test_binary(unit-daemon unit/daemon/*.cc gavel-daemon ${json}
+  WITH unit/persistence/scratch.cc)
+gavel_test_binary(unit-linearizability unit/linearizability/*.cc gavel-simulation)
+gavel_test_binary(unit-paxos unit/paxos/*.cc gavel-paxos)
+gavel_test_binary(unit-persistence unit/persistence/*.cc gavel-persistence)
+gavel_test_binary(unit-proto unit/proto/*.cc gavel-proto)
+gavel_test_binary(unit-statemachine unit/statemachine/*.cc gavel-statemachine)
+gavel_test_binary(conformance conformance/*.cc gavel-proto WITH unit/statemachine/chance.cc)
+gavel_test_binary(scenarios scenarios/*.cc gavel-core)
+gavel_test_binary(whole-way whole_way/*.cc gavel-daemon ${json}
+  WITH unit/api/contract.cc unit/api/desk.cc unit/api/fake_gateway.cc unit/persistence/scratch.cc)
+
+add_subdirectory(support)
+add_subdirectory(simulation)
+add_subdirectory(cluster)
+add_subdirectory(contract)
+
 add_test(NAME install COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/install/check ${CMAKE_BINARY_DIR})
-if(TARGET gaveld)
-  add_test(NAME systemd-unit COMMAND ${CMAKE_SOURCE_DIR}/scripts/check-unit $<TARGET_FILE:gaveld>)
-endif()
+add_test(NAME systemd-unit COMMAND ${CMAKE_SOURCE_DIR}/scripts/check-unit $<TARGET_FILE:gaveld>)
 # That the sources have not drifted away from the mutations; tests/mutations/run itself takes minutes.
-add_test(NAME mutations-apply COMMAND ${CMAKE_SOURCE_DIR}/tests/mutations/run --check)
-add_test(NAME pages-links COMMAND ${CMAKE_SOURCE_DIR}/tests/pages/check_links)
-if(TARGET gavel AND TARGET gaveld)
-  add_test(NAME quickstart
-    COMMAND ${CMAKE_SOURCE_DIR}/tests/pages/tour $<TARGET_FILE_DIR:gaveld>)
-  set_tests_properties(quickstart PROPERTIES TIMEOUT 120 RUN_SERIAL TRUE LABELS cluster)
-endif()
-if(TARGET gaveld)
-  add_test(NAME models COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/models/run
-    --gaveld $<TARGET_FILE:gaveld> --seed 1 --operations 1500)
-  add_test(NAME models-notice-lies COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/models/run
-    --gaveld $<TARGET_FILE:gaveld> --seed 1 --lies)
-  set_tests_properties(models models-notice-lies PROPERTIES
-    TIMEOUT 240 RUN_SERIAL TRUE LABELS cluster)
-endif()
+add_test(NAME mutations-apply COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/mutations/run --check)
+add_test(NAME pages-links COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/pages/check_links)
+add_test(NAME quickstart COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/pages/tour $<TARGET_FILE_DIR:gaveld>)
+add_test(NAME models COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/models/run
+  --gaveld $<TARGET_FILE:gaveld> --seed 1 --operations 1500)
+add_test(NAME models-notice-lies COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/models/run
+  --gaveld $<TARGET_FILE:gaveld> --seed 1 --lies)
+set_tests_properties(quickstart models models-notice-lies PROPERTIES
+  TIMEOUT 240 RUN_SERIAL TRUE LABELS cluster)

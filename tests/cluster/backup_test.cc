@@ -11,6 +11,7 @@
 #include <thread>
 
 #include "tests/cluster/cluster.h"
+#include "tests/support/paths.h"
 
 namespace gavel::test {
 namespace {
@@ -37,14 +38,18 @@ protected:
     }
     int backup(std::size_t through, const std::vector<std::string>& options = {}) {
         std::vector<std::string> arguments{
-            GAVEL_BINARY, "--endpoint", "http://127.0.0.1:" + std::to_string(cluster.port(through)),
-            "-o",         "json",       "backup",
+            program("gavel"),
+            "--endpoint",
+            "http://127.0.0.1:" + std::to_string(cluster.port(through)),
+            "-o",
+            "json",
+            "backup",
             file};
         arguments.insert(arguments.end(), options.begin(), options.end());
         return run(arguments);
     }
     int recover(const std::vector<std::string>& options) {
-        std::vector<std::string> arguments{GAVELD_BINARY, "recover", "--backup", file};
+        std::vector<std::string> arguments{program("gaveld"), "recover", "--backup", file};
         arguments.insert(arguments.end(), options.begin(), options.end());
         return run(arguments);
     }
@@ -120,7 +125,7 @@ TEST_F(ClusterBackup, MakesANewClusterWithTheKeysThatWereInItAndNoLiveToken) {
     ASSERT_EQ(recover(options), 0) << out << err;
 
     const int port = free_port();
-    Process fresh({GAVELD_BINARY, "--data-dir", (cluster.folder() / "fresh").string(),
+    Process fresh({program("gaveld"), "--data-dir", (cluster.folder() / "fresh").string(),
                    "--listen=127.0.0.1:" + std::to_string(port),
                    "--peer-listen=127.0.0.1:" + std::to_string(peer_port)},
                   cluster.folder() / "fresh.log");
@@ -229,10 +234,10 @@ TEST(ClusterBackupTakenSlowly, DoesNotFillTheMapOfTheState) {
     // The file stays as large as it has become, which is no reason to cut the next one.
     const std::string endpoint = "http://127.0.0.1:" + std::to_string(cluster.port(0));
     const std::string file = cluster.folder() / "gavel.backup";
-    EXPECT_EQ(
-        Process({GAVEL_BINARY, "--endpoint", endpoint, "backup", file}, cluster.folder() / "backup")
-            .wait(60s),
-        0);
+    EXPECT_EQ(Process({program("gavel"), "--endpoint", endpoint, "backup", file},
+                      cluster.folder() / "backup")
+                  .wait(60s),
+              0);
 }
 
 }  // namespace

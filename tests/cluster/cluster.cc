@@ -7,6 +7,7 @@
 #include <algorithm>
 
 #include "cli/sse.h"
+#include "tests/support/paths.h"
 
 namespace gavel::test {
 
@@ -62,8 +63,8 @@ void Client::watch(const std::string& target,
 
 Cluster::Cluster(std::size_t members, std::vector<std::string> further_options)
     : further_options_(std::move(further_options)) {
-    std::filesystem::create_directories(CLUSTER_DATA);
-    std::string pattern = std::string(CLUSTER_DATA) + "/XXXXXX";
+    std::filesystem::create_directories(build_folder() + "/cluster-data");
+    std::string pattern = build_folder() + "/cluster-data/XXXXXX";
     if (::mkdtemp(pattern.data()) == nullptr) throw std::runtime_error("no folder for the data");
     folder_ = pattern;
     members_.resize(members);
@@ -90,7 +91,7 @@ Cluster::~Cluster() {
 
 std::vector<std::string> Cluster::arguments(std::size_t member) const {
     const auto& self = members_.at(member);
-    std::vector<std::string> all{GAVELD_BINARY, "--name=" + self.name,
+    std::vector<std::string> all{program("gaveld"), "--name=" + self.name,
                                  "--data-dir=" + (folder_ / self.name).string(),
                                  "--listen=127.0.0.1:" + std::to_string(self.port),
                                  "--peer-listen=127.0.0.1:" + std::to_string(self.peer_port)};

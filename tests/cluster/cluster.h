@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "cli/http_client.h"
-#include "tests/cluster/process.h"
+#include "tests/support/process.h"
 
 namespace gavel::test {
 

@@ -2,6 +2,7 @@
 #include <signal.h>
 
 #include "tests/cluster/cluster.h"
+#include "tests/support/paths.h"
 
 namespace gavel::test {
 namespace {
@@ -16,8 +17,8 @@ struct Diagnosed {
 Diagnosed doctor(const Cluster& cluster, std::size_t through, int look) {
     const auto output = cluster.folder() / ("doctor" + std::to_string(look));
     Process process(
-        {GAVEL_BINARY, "--endpoint", "http://127.0.0.1:" + std::to_string(cluster.port(through)),
-         "doctor", "-o", "json"},
+        {program("gavel"), "--endpoint",
+         "http://127.0.0.1:" + std::to_string(cluster.port(through)), "doctor", "-o", "json"},
         output);
     const int code = process.wait(30s);
     return {code, json::parse(contents(output.string() + ".out"), nullptr, false)};

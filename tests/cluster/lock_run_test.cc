@@ -6,7 +6,8 @@
 #include <sstream>
 
 #include "tests/cluster/cluster.h"
-#include "tests/cluster/process.h"
+#include "tests/support/paths.h"
+#include "tests/support/process.h"
 
 namespace gavel::test {
 namespace {
@@ -39,7 +40,7 @@ while test -e "$diary"; do note runs; sleep 0.01; done
     // `through` names members in the order in which gavel asks them.
     Process run(const std::string& who, const std::vector<std::size_t>& through,
                 const std::string& manners = "obeys", const std::string& ttl = "2s") {
-        std::vector<std::string> arguments{GAVEL_BINARY};
+        std::vector<std::string> arguments{program("gavel")};
         for (const std::size_t member : through) {
             arguments.push_back("--endpoint=http://127.0.0.1:" +
                                 std::to_string(cluster_.port(member)));

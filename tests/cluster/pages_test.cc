@@ -12,6 +12,7 @@
 
 #include "tests/cluster/reader.h"
 #include "tests/cluster/undecodable.h"
+#include "tests/support/paths.h"
 
 namespace gavel::test {
 namespace {
@@ -83,7 +84,7 @@ const std::vector<Untyped> untyped{
 std::vector<std::string> pages() {
     std::vector<std::string> found;
     for (const fs::path folder : {"", "docs", "docs/model", "tests/mutations"}) {
-        for (const auto& file : fs::directory_iterator(SOURCE_FOLDER / folder)) {
+        for (const auto& file : fs::directory_iterator(source_folder() / folder)) {
             if (file.path().extension() != ".md") continue;
             found.push_back((folder / file.path().filename()).string());
         }
@@ -92,9 +93,7 @@ std::vector<std::string> pages() {
     return found;
 }
 
-std::string text_of(const std::string& page) {
-    return contents(std::string(SOURCE_FOLDER) + '/' + page);
-}
+std::string text_of(const std::string& page) { return contents(source_folder() + '/' + page); }
 
 // Every section that has commands.
 std::vector<Section> sections() {
@@ -280,12 +279,12 @@ std::string with(const std::map<std::string, std::string>& known, const std::str
 }
 
 TEST(CliPage, ShowsWhatThePlaygroundPrintsAndLeavesNothingBehind) {
-    const auto all = examples(contents(std::string(SOURCE_FOLDER) + "/docs/cli.md"),
-                              "## `gavel playground [-n 3]`");
+    const auto all =
+        examples(contents(source_folder() + "/docs/cli.md"), "## `gavel playground [-n 3]`");
     ASSERT_EQ(all.size(), 2U);
     const std::string output = ::testing::TempDir() + "playground" + std::to_string(::getpid());
     const auto printed = [&] { return contents(output + ".out"); };
-    const auto path = std::filesystem::path(GAVEL_BINARY).parent_path().string();
+    const auto path = std::filesystem::path(program("gavel")).parent_path().string();
     Process playground(
         {"/bin/bash", "-c", "PATH=" + path + ":$PATH; exec 2>&1; exec " + all[0].command}, output);
     ASSERT_TRUE(eventually([&] { return printed().ends_with("^C\n"); }, 40s)) << printed();

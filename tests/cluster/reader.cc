@@ -7,6 +7,8 @@
 #include <fstream>
 #include <regex>
 
+#include "tests/support/paths.h"
+
 namespace gavel::test {
 namespace {
 
@@ -66,8 +68,8 @@ Reader::Reader(Members members) {
         EXPECT_TRUE(eventually([this] { return acquainted(); })) << "members do not hear of others";
     }
     std::filesystem::create_directories(bin());
-    std::filesystem::create_symlink(GAVEL_BINARY, bin() / "gavel");
-    std::filesystem::create_symlink(GAVELD_BINARY, bin() / "gaveld");
+    std::filesystem::create_symlink(program("gavel"), bin() / "gavel");
+    std::filesystem::create_symlink(program("gaveld"), bin() / "gaveld");
     // What the examples run or read, and is the reader's own.
     script(bin() / "systemctl", "echo \"$@\" >>reloads");
     script(folder() / "deploy.sh", "test -n \"$GAVEL_LOCK_TOKEN\"");
@@ -82,7 +84,7 @@ Reader::Reader(Members members) {
 }
 
 void Reader::read(const std::string& page, const std::string& heading) {
-    const auto all = examples(contents(std::string(SOURCE_FOLDER) + '/' + page), heading);
+    const auto all = examples(contents(source_folder() + '/' + page), heading);
     ASSERT_FALSE(all.empty()) << heading;
     for (auto example = all.begin(); example != all.end(); ++example) {
         SCOPED_TRACE(page + ':' + std::to_string(example->line) + ": " + example->command);

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "tests/cluster/cluster.h"
+#include "tests/support/paths.h"
 
 namespace gavel::test {
 namespace {
@@ -23,7 +24,7 @@ struct Gaveld {
     Client client() const { return Client(port); }
     std::string log() const { return contents(folder.string() + ".log.err"); }
     void start(const std::vector<std::string>& further = {}) {
-        std::vector<std::string> arguments{GAVELD_BINARY, "--data-dir=" + folder.string(),
+        std::vector<std::string> arguments{program("gaveld"), "--data-dir=" + folder.string(),
                                            "--listen=127.0.0.1:" + std::to_string(port),
                                            "--peer-listen=" + peer_address()};
         arguments.insert(arguments.end(), further.begin(), further.end());
@@ -45,7 +46,7 @@ protected:
     // gaveld recover; what it says goes to `out` and `err`.
     int recover(std::vector<std::string> arguments) {
         for (const char* kind : {".out", ".err"}) fs::remove(folder("recover").string() + kind);
-        arguments.insert(arguments.begin(), {GAVELD_BINARY, "recover"});
+        arguments.insert(arguments.begin(), {program("gaveld"), "recover"});
         const int code = Process(arguments, folder("recover").string()).wait(30s);
         out = contents(folder("recover").string() + ".out");
         err = contents(folder("recover").string() + ".err");

@@ -14,6 +14,7 @@
 #include "tests/cluster/cluster.h"
 #include "tests/simulation/linearizability.h"
 #include "tests/simulation/shared_lock.h"
+#include "tests/support/paths.h"
 
 namespace gavel::test {
 namespace {
@@ -334,7 +335,7 @@ TEST(ClusterSharedLock, IsSharedByCommandsUnderGavelLockAndBrokenByAnOperator) {
     auto client = cluster.client(cluster.leader());
     const auto folder = cluster.folder();
     const auto gavel = [&](std::vector<std::string> arguments, const std::string& output) {
-        std::vector<std::string> line{GAVEL_BINARY, "--endpoint",
+        std::vector<std::string> line{program("gavel"), "--endpoint",
                                       "http://127.0.0.1:" + std::to_string(cluster.port(0))};
         line.insert(line.end(), arguments.begin(), arguments.end());
         return Process(line, folder / output);

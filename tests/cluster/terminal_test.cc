@@ -7,6 +7,7 @@
 #include <array>
 
 #include "tests/cluster/cluster.h"
+#include "tests/support/paths.h"
 
 namespace gavel::test {
 namespace {
@@ -41,9 +42,8 @@ TEST(ClusterTerminal, ShowsColoursAndNothingElseDoes) {
     Cluster cluster;
     cluster.start_all();
     cluster.leader();
-    const std::string gavel = std::string(GAVEL_BINARY) +
-                              " --endpoint=http://127.0.0.1:" + std::to_string(cluster.port(0)) +
-                              " ";
+    const std::string gavel =
+        program("gavel") + " --endpoint=http://127.0.0.1:" + std::to_string(cluster.port(0)) + " ";
     const std::string members = gavel + "member ls", unknown = gavel + "get no/such/key";
 
     EXPECT_THAT(on_a_terminal(members), HasSubstr("\x1b[32mvoter, leader\x1b[0m"));

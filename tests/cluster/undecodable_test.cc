@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "persistence/log_store.h"
+#include "tests/support/paths.h"
 
 namespace gavel::test {
 namespace {
@@ -31,7 +32,7 @@ protected:
 
     // Of every member's state on the disk: its slot and its hash.
     std::set<std::string> states() {
-        std::vector<std::string> look{GAVELD_BINARY, "recover", "-o", "json"};
+        std::vector<std::string> look{program("gaveld"), "recover", "-o", "json"};
         for (const char* name : {"n1", "n2", "n3"}) {
             look.push_back("--data-dir=" + (cluster.folder() / name).string());
         }

@@ -6,7 +6,8 @@
 #include <thread>
 
 #include "tests/cluster/cluster.h"
-#include "tests/cluster/process.h"
+#include "tests/support/paths.h"
+#include "tests/support/process.h"
 
 namespace gavel::test {
 namespace {
@@ -64,7 +65,7 @@ TEST_F(ClusterWatchSnapshot, EndsWhileALargeValueIsWrittenAgainAndAgain) {
 TEST_F(ClusterWatchSnapshot, IsShownByTheCommandLine) {
     const auto output = cluster_.folder() / "watch";
     Process watching(
-        {GAVEL_BINARY, "--endpoint=http://127.0.0.1:" + std::to_string(cluster_.port(leader_)),
+        {program("gavel"), "--endpoint=http://127.0.0.1:" + std::to_string(cluster_.port(leader_)),
          "watch", "snap/", "--snapshot", "--exec", "/bin/sh", "-c",
          "cat >/dev/null; echo \"$GAVEL_SNAPSHOT $GAVEL_KEY\""},
         output);

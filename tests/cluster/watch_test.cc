@@ -9,7 +9,8 @@
 #include <thread>
 
 #include "tests/cluster/cluster.h"
-#include "tests/cluster/process.h"
+#include "tests/support/paths.h"
+#include "tests/support/process.h"
 
 namespace gavel::test {
 namespace {
@@ -484,7 +485,7 @@ TEST(ClusterWatch, RunsACommandThatReadsTheEventOrDoesNot) {
     const std::string output = (cluster.folder() / "watch").string();
     const auto watch = [&](const std::string& script) {
         return Process(
-            {GAVEL_BINARY, "--endpoint=http://127.0.0.1:" + std::to_string(cluster.port(0)),
+            {program("gavel"), "--endpoint=http://127.0.0.1:" + std::to_string(cluster.port(0)),
              "watch", "app/", "--locks", "", "--count=3",
              "--since=" + std::to_string(start.value("revision", 0UL)), "--exec", "/bin/sh", "-c",
              script},

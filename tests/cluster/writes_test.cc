@@ -11,21 +11,22 @@
 
 #include "base/prng.h"
 #include "tests/cluster/cluster.h"
+#include "tests/support/paths.h"
 
 namespace gavel::test {
 namespace {
 
 // `gavel lock NAME --ttl 2s -- sh -c SCRIPT`, which finds `gavel` on its PATH.
 Process lock_and_run(const Cluster& cluster, const std::string& lock, const std::string& script) {
-    const auto path = std::filesystem::path(GAVEL_BINARY).parent_path().string();
+    const auto path = std::filesystem::path(program("gavel")).parent_path().string();
     std::string endpoints;
     for (std::size_t member = 0; member < cluster.size(); ++member) {
         endpoints += (endpoints.empty() ? "http://127.0.0.1:" : ",http://127.0.0.1:") +
                      std::to_string(cluster.port(member));
     }
     return Process({"/usr/bin/env", "-C", cluster.folder().string(),
-                    "PATH=" + path + ":/usr/bin:/bin", "GAVEL_ENDPOINTS=" + endpoints, GAVEL_BINARY,
-                    "lock", lock, "--ttl", "2s", "--", "/bin/sh", "-c", script},
+                    "PATH=" + path + ":/usr/bin:/bin", "GAVEL_ENDPOINTS=" + endpoints,
+                    program("gavel"), "lock", lock, "--ttl", "2s", "--", "/bin/sh", "-c", script},
                    cluster.folder() / "holder");
 }
 

@@ -11,8 +11,9 @@
 #include <filesystem>
 #include <string>
 
-#include "tests/cluster/process.h"
 #include "tests/simulation/last_words.h"
+#include "tests/support/paths.h"
+#include "tests/support/process.h"
 
 namespace gavel::simulation {
 namespace {
@@ -76,7 +77,7 @@ public:
         std::string pattern = std::filesystem::temp_directory_path() / "gavel-sim-test-XXXXXX";
         if (::mkdtemp(pattern.data()) == nullptr) throw std::runtime_error("no folder for output");
         folder_ = pattern;
-        words.insert(words.begin(), GAVEL_SIM);
+        words.insert(words.begin(), test::program("gavel-sim"));
         process_ = test::Process(words, (folder_ / "sim").string());
     }
     ~Program() {

@@ -7,6 +7,7 @@
 #include <sstream>
 
 #include "tests/simulation/campaign.h"
+#include "tests/support/paths.h"
 
 namespace gavel::simulation {
 namespace {
@@ -53,8 +54,8 @@ TEST(Simulation, FailsACampaignThatNeverMetOneOfItsFaults) {
 }
 
 TEST(Simulation, PassesTheSeedsThatOnceFailed) {
-    std::ifstream file(REGRESSIONS);
-    ASSERT_TRUE(file) << REGRESSIONS;
+    std::ifstream file(test::source_folder() + "/tests/simulation/regressions.txt");
+    ASSERT_TRUE(file);
     for (std::string line; std::getline(file, line);) {
         std::uint64_t seed = 0;
         if (line.empty() || line.front() == '#' || !(std::istringstream(line) >> seed)) continue;

@@ -6,6 +6,7 @@
 
 #include "cli/app.h"
 #include "cli/completion_scripts.h"
+#include "tests/support/paths.h"
 #include "tests/unit/cli/fake_server.h"
 #include "tests/unit/cli/run.h"
 #include "tests/unit/cli/shell.h"
@@ -196,8 +197,9 @@ std::string in_bash(const FakeServer& server, const std::string& line, const std
                              std::string(completion_script(Shell::bash)) +
                              "COMP_WORDBREAKS=$' \\t\\n\"\\'><=;|&(:'\nCOMP_LINE='" + line +
                              "'\nCOMP_POINT=${#COMP_LINE}\nCOMP_WORDS=(" + words +
-                             ")\nCOMP_CWORD=$((${#COMP_WORDS[@]} - 1))\n_gavel " GAVEL_BINARY " '" +
-                             current + "' ''\nprintf '%s\\n' \"${COMPREPLY[@]}\" | sort -u\n");
+                             ")\nCOMP_CWORD=$((${#COMP_WORDS[@]} - 1))\n_gavel " +
+                             gavel::test::program("gavel") + " '" + current +
+                             "' ''\nprintf '%s\\n' \"${COMPREPLY[@]}\" | sort -u\n");
 }
 
 TEST(Completion, WorksInBash) {
@@ -226,8 +228,8 @@ TEST(Completion, WorksInFish) {
     const auto ask = [&](const std::string& line) {
         return shell("fish", "set -gx GAVEL_ENDPOINTS " + server.endpoint().url() + "\n" +
                                  std::string(completion_script(Shell::fish)) + "set -gx PATH " +
-                                 test::folder_of(GAVEL_BINARY) + " $PATH\ncomplete -C '" + line +
-                                 "'\n");
+                                 test::folder_of(gavel::test::program("gavel")) +
+                                 " $PATH\ncomplete -C '" + line + "'\n");
     };
 
     EXPECT_EQ(ask("gavel playg"), "playground\tRun a throw-away cluster on loopback\n");
@@ -243,7 +245,7 @@ TEST(Completion, WorksInZsh) {
         return shell("zsh", R"(
 zmodload zsh/zpty
 zpty z "TERM=dumb zsh -f -i"
-zpty -w z 'PATH=)" + test::folder_of(GAVEL_BINARY) +
+zpty -w z 'PATH=)" + test::folder_of(gavel::test::program("gavel")) +
                                 R"(:$PATH; PS1=; unsetopt zle_bracketed_paste 2>/dev/null'
 zpty -w z 'export GAVEL_ENDPOINTS=)" +
                                 server.endpoint().url() + R"('

@@ -9,6 +9,7 @@
 
 #include "cli/app.h"
 #include "cli/manual.h"
+#include "tests/support/paths.h"
 #include "tests/unit/cli/run.h"
 
 namespace gavel::cli {
@@ -21,7 +22,7 @@ using testing::Not;
 
 std::string page() {
     std::ostringstream text;
-    text << std::ifstream(SOURCE_FOLDER "/docs/cli.md").rdbuf();
+    text << std::ifstream(gavel::test::source_folder() + "/docs/cli.md").rdbuf();
     return text.str();
 }
 

@@ -6,6 +6,7 @@
 #include <fstream>
 
 #include "daemon/settings.h"
+#include "tests/support/paths.h"
 
 namespace gavel::daemon {
 namespace {
@@ -243,7 +244,7 @@ TEST(Options, OnlyPrintHelpAndVersion) {
 }
 
 TEST(Options, AreAllInTheOperatorsTable) {
-    std::ifstream file(std::string(SOURCE_FOLDER) + "/docs/operating.md");
+    std::ifstream file(test::source_folder() + "/docs/operating.md");
     const std::string page{std::istreambuf_iterator<char>(file), {}};
 
     for (const auto& setting : settings()) {

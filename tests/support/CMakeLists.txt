@@ -1,0 +1,3 @@
+gavel_room(test-support)
+target_compile_definitions(gavel-test-support PRIVATE
+  SOURCE_FOLDER="${CMAKE_SOURCE_DIR}" BUILD_FOLDER="${CMAKE_BINARY_DIR}")
