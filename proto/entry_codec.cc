@@ -6,6 +6,7 @@
 #include "proto/bounds_codec.h"
 #include "proto/codec.h"
 #include "proto/entry.pb.h"
+#include "proto/lock_details_codec.h"
 #include "proto/wire.h"
 #include "statemachine/limits.h"
 
@@ -41,7 +42,7 @@ void put(const AcquireLock& from, schema::Entry& to) {
     auto& command = *to.mutable_acquire_lock();
     command.set_name(from.name);
     command.set_session(from.session);
-    command.set_metadata(from.metadata);
+    put_details(from.details, command);
     command.set_wait_ms(from.wait);
     command.set_mode(static_cast<schema::LockMode>(from.mode));
     command.set_limit(from.limit);
@@ -57,7 +58,7 @@ void put(const AcquireLocks& from, schema::Entry& to) {
         listed.set_mode(static_cast<schema::LockMode>(wanted.mode));
         listed.set_limit(wanted.limit);
     }
-    command.set_metadata(from.metadata);
+    put_details(from.details, command);
     command.set_wait_ms(from.wait);
     command.set_ttl_ms(from.ttl);
 }
@@ -265,7 +266,7 @@ LockMode take_mode(const M& from, Check& check) {
 AcquireLock take(schema::AcquireLock& from, Check& check) {
     return {.name = check.text(from.mutable_name(), name_bytes_max),
             .session = from.session(),
-            .metadata = check.text(from.mutable_metadata(), metadata_bytes_max),
+            .details = take_details(from, check),
             .wait = check.duration(from.wait_ms()),
             .mode = take_mode(from, check),
             .limit = from.limit(),
@@ -275,7 +276,7 @@ AcquireLock take(schema::AcquireLock& from, Check& check) {
 AcquireLocks take(schema::AcquireLocks& from, Check& check) {
     AcquireLocks command{.session = from.session(),
                          .locks = {},
-                         .metadata = check.text(from.mutable_metadata(), metadata_bytes_max),
+                         .details = take_details(from, check),
                          .wait = check.duration(from.wait_ms()),
                          .ttl = check.duration(from.ttl_ms())};
     const auto count = static_cast<std::size_t>(from.locks_size());

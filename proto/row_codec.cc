@@ -4,6 +4,7 @@
 #include "base/invariant.h"
 #include "proto/bounds_codec.h"
 #include "proto/codec.h"
+#include "proto/lock_details_codec.h"
 #include "proto/outcome_codec.h"
 #include "proto/state.pb.h"
 #include "proto/wire.h"
@@ -29,7 +30,7 @@ void put_into(const Holder& from, schema::Holder& to) {
     to.set_session(from.session);
     to.set_token(from.token);
     to.set_since(from.since);
-    to.set_metadata(from.metadata);
+    put_details(from.details, to);
     to.set_lock(from.lock);
     to.set_mode(static_cast<schema::HoldMode>(from.mode));
     to.set_limit(from.limit);
@@ -59,7 +60,7 @@ void put_into(const Waiter& from, schema::Waiter& to) {
     to.set_attempt(from.attempt);
     to.set_wait_ms(from.wait);
     to.set_since(from.since);
-    to.set_metadata(from.metadata);
+    put_details(from.details, to);
     to.set_idempotency_key(from.idempotency_key);
     to.set_mode(static_cast<schema::HoldMode>(from.mode));
     to.set_limit(from.limit);
@@ -193,7 +194,7 @@ Holder take(schema::Holder& from, Check& check) {
             .session = from.session(),
             .token = from.token(),
             .since = from.since(),
-            .metadata = check.text(from.mutable_metadata(), metadata_bytes_max),
+            .details = take_details(from, check),
             .mode = check.alternative(from.mode(), LockMode::shared),
             .limit = from.limit()};
 }
@@ -227,7 +228,7 @@ Waiter take(schema::Waiter& from, Check& check) {
         .attempt = from.attempt(),
         .wait = check.duration(from.wait_ms()),
         .since = from.since(),
-        .metadata = check.text(from.mutable_metadata(), metadata_bytes_max),
+        .details = take_details(from, check),
         .idempotency_key = check.text(from.mutable_idempotency_key(), idempotency_key_bytes_max),
         .mode = check.alternative(from.mode(), LockMode::shared),
         .limit = from.limit()};

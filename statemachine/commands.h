@@ -44,9 +44,9 @@ struct ExpireSession {
 // Idempotent per (session, lock): a repeat finds the lock held, or its old place in the queue.
 struct AcquireLock {
     std::string name{};
-    SessionId session{};     // 0: one is opened for it, and ends with the lock or the wait.
-    std::string metadata{};  // JSON text, opaque here.
-    DurationMs wait{};       // 0: do not queue.
+    SessionId session{};  // 0: one is opened for it, and ends with the lock or the wait.
+    LockDetails details{};
+    DurationMs wait{};  // 0: do not queue.
     LockMode mode{};
     // At most so many share the lock: a semaphore. 0: as many as may share any lock.
     std::uint64_t limit{};
@@ -267,7 +267,7 @@ struct AcquireLocks {
     };
     SessionId session{};          // 0: one is opened for them, and ends with the last or the wait.
     std::vector<Wanted> locks{};  // At most locks_per_command_max.
-    std::string metadata{};       // JSON text, opaque here; of each.
+    LockDetails details{};        // Of each.
     DurationMs wait{};            // 0: do not queue.
     DurationMs ttl{};             // Of the session that is opened.
     bool operator==(const AcquireLocks&) const = default;

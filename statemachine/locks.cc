@@ -14,7 +14,7 @@ Outcome Locks::acquire(Step& step, const AcquireLock& command, std::string_view 
     const Wanted wanted{.name = command.name, .mode = command.mode, .limit = command.limit};
     return acquire(step, Asked{.session = command.session,
                                .locks = {&wanted, 1},
-                               .metadata = command.metadata,
+                               .details = command.details,
                                .wait = command.wait,
                                .ttl = command.ttl,
                                .idempotency_key = idempotency_key});
@@ -23,7 +23,7 @@ Outcome Locks::acquire(Step& step, const AcquireLock& command, std::string_view 
 Outcome Locks::acquire(Step& step, const AcquireLocks& command, std::string_view idempotency_key) {
     return acquire(step, Asked{.session = command.session,
                                .locks = command.locks,
-                               .metadata = command.metadata,
+                               .details = command.details,
                                .wait = command.wait,
                                .ttl = command.ttl,
                                .idempotency_key = idempotency_key});
@@ -109,7 +109,7 @@ Outcome Locks::take(Step& step, const Asked& asked) {
                .session = session,
                .token = step.revision,
                .since = step.time,
-               .metadata = std::string(asked.metadata),
+               .details = asked.details,
                .mode = wanted.mode,
                .limit = wanted.limit});
     }
@@ -139,7 +139,7 @@ Outcome Locks::enqueue(Step& step, const Asked& asked, const std::string& blocke
                    .attempt = step.revision,
                    .wait = asked.wait,
                    .since = step.time,
-                   .metadata = std::string(asked.metadata),
+                   .details = asked.details,
                    .idempotency_key = std::string(asked.idempotency_key),
                    .mode = wanted.mode,
                    .limit = wanted.limit});
@@ -191,7 +191,7 @@ Outcome Locks::ask_again(Step& step, Revision place, const Asked& asked) {
         Waiter waiter = *present;
         waiter.attempt = step.revision;
         waiter.wait = asked.wait;
-        waiter.metadata = asked.metadata;
+        waiter.details = asked.details;
         waiter.idempotency_key = asked.idempotency_key;
         present = std::make_shared<const Waiter>(std::move(waiter));
         step.rows.put(std::move(row), present, replaced);

@@ -100,7 +100,7 @@ private:
     struct Asked {  // An acquire.
         SessionId session{};
         std::span<const Wanted> locks{};
-        std::string_view metadata{};
+        const LockDetails& details;
         DurationMs wait{};
         DurationMs ttl{};
         std::string_view idempotency_key{};

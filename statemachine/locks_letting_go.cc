@@ -249,7 +249,7 @@ void Locks::hand_on_to(Step& step, Table::iterator at, Revision place, Names& to
                .session = waiter->session,
                .token = step.revision,
                .since = step.time,
-               .metadata = waiter->metadata,
+               .details = waiter->details,
                .mode = waiter->mode,
                .limit = waiter->limit});
         ++step.granted;

@@ -26,9 +26,12 @@ struct Fields {
         digest.number(session.ending ? 1 + ordinal(*session.ending) : 0);
     }
 
+    void add(const LockDetails& details) { digest.text(details.metadata); }
+
     void add(const Holder& holder) {
         digest.text(holder.lock).number(holder.session).number(holder.token);
-        digest.number(unsigned_of(holder.since)).text(holder.metadata);
+        digest.number(unsigned_of(holder.since));
+        add(holder.details);
         digest.number(ordinal(holder.mode)).number(holder.limit);
     }
 
@@ -49,7 +52,8 @@ struct Fields {
         digest.text(waiter.lock).number(waiter.session).number(waiter.place);
         digest.number(waiter.attempt).number(unsigned_of(waiter.wait));
         digest.number(unsigned_of(waiter.since));
-        digest.text(waiter.metadata).text(waiter.idempotency_key);
+        add(waiter.details);
+        digest.text(waiter.idempotency_key);
         digest.number(ordinal(waiter.mode)).number(waiter.limit);
     }
 

@@ -33,7 +33,7 @@ struct Holder {
     SessionId session{};
     Token token{};
     TimeMs since{};
-    std::string metadata{};
+    LockDetails details{};
     LockMode mode{};
     std::uint64_t limit{};  // AcquireLock; the same of all who share a lock or wait to.
     bool operator==(const Holder&) const = default;
@@ -69,7 +69,7 @@ struct Waiter {
     Revision attempt{};  // Revision of the latest acquire.
     DurationMs wait{};   // Of the latest acquire.
     TimeMs since{};
-    std::string metadata{};
+    LockDetails details{};
     std::string idempotency_key{};  // Whose outcome the grant completes; may be empty.
     LockMode mode{};
     std::uint64_t limit{};

@@ -44,6 +44,14 @@ struct RequestId {
 // How a session has a lock: alone, or together with others that share it.
 enum class LockMode : std::uint8_t { exclusive, shared };
 
+// What a client attaches to its hold of a lock, for others to see. The state machine hands it on
+// whole, from the acquire to the waiter to the holder, so a new field here needs no change there.
+struct LockDetails {
+    std::string metadata{};  // JSON text, opaque here.
+
+    bool operator==(const LockDetails&) const = default;
+};
+
 enum class Role : std::uint8_t { voter, learner };
 
 struct Member {

@@ -10,6 +10,7 @@
 #include "api/json/json.h"
 #include "api/names.h"
 #include "api/numbers.h"
+#include "api/resources/lock_details.h"
 #include "api/resources/resources.h"
 #include "statemachine/limits.h"
 
@@ -103,13 +104,8 @@ Result<statemachine::AcquireLock, Problem> parse_acquire(const Call& call) {
         if (handled) continue;
         if (field.name == "session") {
             if (auto problem = read_session(field, command.session)) return *std::move(problem);
-        } else if (field.name == "metadata") {
-            auto metadata = metadata_field(field);
-            if (!metadata) return metadata.error();
-            command.metadata = *std::move(metadata);
-        } else {
-            return bad_field(field.name,
-                             "there is no such field; there are: session mode limit metadata");
+        } else if (auto unfit = read_lock_detail(field, "session mode limit", command.details)) {
+            return *std::move(unfit);
         }
     }
     if (command.session == 0 && !*ttl) {
@@ -150,7 +146,7 @@ Result<Wanted, Problem> parse_wanted(const JsonField& element) {
         }
         wish.name = field.text;
     }
-    if (wish.name.empty()) return bad_field("name", "is missing of one of the locks");
+    if (wish.name.empty()) return bad_field("name", "is missing in one of the locks");
     return wanted_of(std::move(wish));
 }
 
@@ -183,10 +179,6 @@ Result<statemachine::AcquireLocks, Problem> parse_acquire_several(const Call& ca
             auto locks = parse_locks(field);
             if (!locks) return locks.error();
             command.locks = *std::move(locks);
-        } else if (field.name == "metadata") {
-            auto metadata = metadata_field(field);
-            if (!metadata) return metadata.error();
-            command.metadata = *std::move(metadata);
         } else if (field.name == "wait") {
             const auto wait = duration_field(field, milliseconds(0), options.wait_max);
             if (!wait) return wait.error();
@@ -195,9 +187,9 @@ Result<statemachine::AcquireLocks, Problem> parse_acquire_several(const Call& ca
             const auto ttl = duration_field(field, options.ttl_min, options.ttl_max);
             if (!ttl) return ttl.error();
             command.ttl = ttl->count();
-        } else {
-            return bad_field(field.name,
-                             "there is no such field; there are: session ttl locks metadata wait");
+        } else if (auto unfit =
+                       read_lock_detail(field, "session ttl locks wait", command.details)) {
+            return *std::move(unfit);
         }
     }
     if (command.session == 0 && command.ttl == 0) {

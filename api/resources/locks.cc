@@ -7,6 +7,7 @@
 #include "api/durations.h"
 #include "api/json/json.h"
 #include "api/numbers.h"
+#include "api/resources/lock_details.h"
 #include "api/resources/resources.h"
 
 namespace gavel::api {
@@ -58,10 +59,6 @@ LockView view_of_lock(const Machine& state, const std::string& name, statemachin
 
 bool is_held(const LockView& view) { return view.lock.holder_count > 0; }
 
-void write_metadata(JsonWriter& json, const std::string& metadata) {
-    json.raw("metadata", metadata.empty() ? "{}" : metadata);
-}
-
 std::string_view word_for(LockMode mode) {
     return mode == LockMode::shared ? "shared" : "exclusive";
 }
@@ -91,7 +88,7 @@ void write_head(JsonWriter& json, const LockView& view, const Leases& leases) {
         const auto held_for = std::max<std::int64_t>(view.now - holder.since, 0);
         json.text("held_for", format_duration(milliseconds(held_for)));
         write_expires_in(json, leases, holder.session);
-        write_metadata(json, holder.metadata);
+        write_lock_details(json, holder.details);
         json.close('}');
     }
     json.close(']').number("holder_count", view.lock.holder_count);
@@ -139,7 +136,7 @@ Response explained(const LockView& view, const Leases& leases) {
         json.open('{').text("session", session_id(waiter.session));
         json.text("session_name", view.queue_names[i]).number("position", i + 1);
         json.text("mode", word_for(waiter.mode)).text("since", format_time(waiter.since));
-        write_metadata(json, waiter.metadata);
+        write_lock_details(json, waiter.details);
         json.close('}');
     }
     json.close(']').number("queue_length", view.lock.queue_length);

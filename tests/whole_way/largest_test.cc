@@ -41,7 +41,7 @@ TEST_F(LargestChange, TakesALockFromAllWhoShareItAndHandsItToAsManyOthers) {
     for (std::size_t i = 0; i < limits.holders_per_lock + limits.grants_per_command; ++i) {
         desk.gateway.run(statemachine::AcquireLock{.name = lock,
                                                    .session = desk.gateway.open_session(),
-                                                   .metadata = "{}",
+                                                   .details = {"{}"},
                                                    .wait = 600'000,
                                                    .mode = statemachine::LockMode::shared});
     }
@@ -79,7 +79,7 @@ TEST_F(LargestChange, IsFollowedByQuestionsThatTheLeaderCanRead) {
     for (std::size_t i = 0; i <= statemachine::leases_max; ++i) {
         desk.gateway.run(statemachine::AcquireLock{.name = lock,
                                                    .session = desk.gateway.open_session(),
-                                                   .metadata = "{}",
+                                                   .details = {"{}"},
                                                    .mode = statemachine::LockMode::shared});
     }
 

@@ -367,7 +367,7 @@ TEST(SnapshotSink, FetchesFromAnOlderMember) {
     whole.apply(22, {.command = statemachine::SetSchema{.prefix = "b", .text = "true"}});
     whole.apply(23, {.command = statemachine::SetQuota{.prefix = "a", .bounds = {.keys = 9}}});
     whole.apply(
-        24, {.command = statemachine::AcquireLock{.name = "l", .metadata = "{}", .ttl = 15'000}});
+        24, {.command = statemachine::AcquireLock{.name = "l", .details = {"{}"}, .ttl = 15'000}});
     for (const Table cut_in : {Table{}, Table::schemas, Table::quotas}) {
         OldReader reader(whole, cut_in);
         SnapshotSink sink{{}, alpha};

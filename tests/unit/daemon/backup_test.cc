@@ -88,7 +88,7 @@ protected:
         apply(statemachine::SetSchema{.prefix = "k", .text = "true"});
         apply(statemachine::SetSchema{.prefix = "l", .text = "true"});
         apply(statemachine::SetQuota{.prefix = "k", .bounds = {.keys = 9}});
-        apply(statemachine::AcquireLock{.name = "l", .metadata = "{}", .ttl = 15'000});
+        apply(statemachine::AcquireLock{.name = "l", .details = {"{}"}, .ttl = 15'000});
         auto latest = header();
         latest.applied = state_.applied();
         return latest;

@@ -94,10 +94,10 @@ TEST(EntryCodec, RefusesTextBeyondItsLimit) {
     EXPECT_TRUE(refused(OpenSession{.name = label}));
     EXPECT_TRUE(refused(OpenSession{.name = "s", .metadata = metadata}));
     EXPECT_TRUE(refused(AcquireLock{.name = name}));
-    EXPECT_TRUE(refused(AcquireLock{.name = "l", .metadata = metadata}));
+    EXPECT_TRUE(refused(AcquireLock{.name = "l", .details = {metadata}}));
     EXPECT_TRUE(refused(AcquireLocks{.session = 1, .locks = {{.name = name}}}));
     EXPECT_TRUE(
-        refused(AcquireLocks{.session = 1, .locks = {{.name = "l"}}, .metadata = metadata}));
+        refused(AcquireLocks{.session = 1, .locks = {{.name = "l"}}, .details = {metadata}}));
     EXPECT_TRUE(refused(ReleaseLock{.name = name}));
     EXPECT_TRUE(refused(ReleaseLock{.name = "l", .reason = label}));
     EXPECT_TRUE(refused(ReleaseLock{.name = "l", .author = label}));

@@ -154,7 +154,7 @@ Command Chance::acquire(const std::string& lock, SessionId who) {
     const bool opens = prng_.chance(10);
     return AcquireLock{.name = lock,
                        .session = opens ? 0 : who,
-                       .metadata = name("m", 3),
+                       .details = {name("m", 3)},
                        .wait = prng_.chance(75) ? 5'000 : 0,
                        .mode = mode,
                        .limit = limit(mode),
@@ -165,7 +165,7 @@ Command Chance::acquire_several(SessionId who) {
     const bool opens = who == 0 || prng_.chance(10);
     AcquireLocks command{.session = opens ? 0 : who,
                          .locks = {},
-                         .metadata = name("m", 3),
+                         .details = {name("m", 3)},
                          .wait = prng_.chance(75) ? 5'000 : 0,
                          .ttl = opens ? 1'000 : 0};
     for (int i = 0; i < 5; ++i) {

@@ -26,7 +26,7 @@ TEST_F(OneLock, IsGrantedWhenFreeWithTheSlotAsToken) {
     const Revision slot = driver.next_slot();
 
     const Applied applied =
-        driver.run(AcquireLock{.name = "deploy", .session = one, .metadata = "{\"who\":\"ci\"}"});
+        driver.run(AcquireLock{.name = "deploy", .session = one, .details = {"{\"who\":\"ci\"}"}});
 
     EXPECT_EQ(applied.outcome,
               (Outcome{LockGranted{.token = slot, .since = driver.now(), .fresh = true}}));
@@ -35,7 +35,7 @@ TEST_F(OneLock, IsGrantedWhenFreeWithTheSlotAsToken) {
                                                       .session = one,
                                                       .token = slot,
                                                       .since = driver.now(),
-                                                      .metadata = "{\"who\":\"ci\"}"}));
+                                                      .details = {"{\"who\":\"ci\"}"}}));
     EXPECT_THAT(machine.held_by(one), ElementsAre("deploy"));
 }
 
@@ -131,8 +131,8 @@ TEST_F(OneLock, KeepsThePlaceOfAWaiterThatAsksAgain) {
     const TimeMs since = driver.now();
     driver.pass(100);
 
-    const Applied again =
-        driver.run(AcquireLock{.name = "deploy", .session = two, .metadata = "[2]", .wait = 7'000});
+    const Applied again = driver.run(
+        AcquireLock{.name = "deploy", .session = two, .details = {"[2]"}, .wait = 7'000});
 
     EXPECT_EQ(again.outcome, (Outcome{LockQueued{.attempt = again.revision, .position = 1}}));
     EXPECT_EQ(*machine.lock("deploy")->queue.at(0), (Waiter{.lock = "deploy",
@@ -141,7 +141,7 @@ TEST_F(OneLock, KeepsThePlaceOfAWaiterThatAsksAgain) {
                                                             .attempt = again.revision,
                                                             .wait = 7'000,
                                                             .since = since,
-                                                            .metadata = "[2]"}));
+                                                            .details = {"[2]"}}));
 }
 
 TEST_F(OneLock, LosesAWaiterThatAsksAgainWithoutAWait) {

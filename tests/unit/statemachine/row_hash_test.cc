@@ -60,17 +60,18 @@ TEST(RowHash, DependsOnEachFieldOfAHolder) {
     expect_told_apart<Holder>(
         {}, {[](Holder& h) { h.lock = "x"; }, [](Holder& h) { h.session = 1; },
              [](Holder& h) { h.token = 1; }, [](Holder& h) { h.since = 1; },
-             [](Holder& h) { h.metadata = "x"; }, [](Holder& h) { h.mode = LockMode::shared; },
-             [](Holder& h) { h.limit = 1; }});
+             [](Holder& h) { h.details.metadata = "x"; },
+             [](Holder& h) { h.mode = LockMode::shared; }, [](Holder& h) { h.limit = 1; }});
 }
 
 TEST(RowHash, DependsOnEachFieldOfAWaiter) {
     expect_told_apart<Waiter>(
-        {}, {[](Waiter& w) { w.lock = "x"; }, [](Waiter& w) { w.session = 1; },
-             [](Waiter& w) { w.place = 1; }, [](Waiter& w) { w.attempt = 1; },
-             [](Waiter& w) { w.wait = 1; }, [](Waiter& w) { w.since = 1; },
-             [](Waiter& w) { w.metadata = "x"; }, [](Waiter& w) { w.idempotency_key = "x"; },
-             [](Waiter& w) { w.mode = LockMode::shared; }, [](Waiter& w) { w.limit = 1; }});
+        {},
+        {[](Waiter& w) { w.lock = "x"; }, [](Waiter& w) { w.session = 1; },
+         [](Waiter& w) { w.place = 1; }, [](Waiter& w) { w.attempt = 1; },
+         [](Waiter& w) { w.wait = 1; }, [](Waiter& w) { w.since = 1; },
+         [](Waiter& w) { w.details.metadata = "x"; }, [](Waiter& w) { w.idempotency_key = "x"; },
+         [](Waiter& w) { w.mode = LockMode::shared; }, [](Waiter& w) { w.limit = 1; }});
 }
 
 TEST(RowHash, DependsOnEachFieldOfAKey) {

@@ -29,7 +29,7 @@ struct SeveralLocks : testing::Test {
 
 TEST_F(SeveralLocks, AreGrantedTogetherUnderOneToken) {
     const Applied applied = driver.run(AcquireLocks{
-        .session = one, .locks = {{"b"}, {"a", LockMode::shared, 2}}, .metadata = "{\"m\":1}"});
+        .session = one, .locks = {{"b"}, {"a", LockMode::shared, 2}}, .details = {"{\"m\":1}"}});
 
     EXPECT_EQ(applied.outcome,
               (Outcome{LockGranted{.token = 4, .since = driver.now(), .fresh = true}}));
@@ -38,7 +38,7 @@ TEST_F(SeveralLocks, AreGrantedTogetherUnderOneToken) {
                                                  .session = one,
                                                  .token = 4,
                                                  .since = driver.now(),
-                                                 .metadata = "{\"m\":1}",
+                                                 .details = {"{\"m\":1}"},
                                                  .mode = LockMode::shared,
                                                  .limit = 2}));
     EXPECT_EQ(ask(one, {{"b"}, {"a", LockMode::shared, 2}}),

@@ -1,0 +1,26 @@
+#include "api/resources/lock_details.h"
+
+#include <string>
+#include <utility>
+
+#include "api/resources/resources.h"
+
+namespace gavel::api {
+
+std::optional<Problem> read_lock_detail(const JsonField& field, std::string_view own_fields,
+                                        statemachine::LockDetails& into) {
+    if (field.name == "metadata") {
+        auto metadata = metadata_field(field);
+        if (!metadata) return metadata.error();
+        into.metadata = *std::move(metadata);
+        return std::nullopt;
+    }
+    return bad_field(field.name,
+                     "there is no such field; there are: " + std::string(own_fields) + " metadata");
+}
+
+void write_lock_details(JsonWriter& json, const statemachine::LockDetails& details) {
+    json.raw("metadata", details.metadata.empty() ? "{}" : details.metadata);
+}
+
+}  // namespace gavel::api

@@ -1,0 +1,20 @@
+#pragma once
+
+#include "proto/wire.h"
+#include "statemachine/limits.h"
+#include "statemachine/types.h"
+
+namespace gavel::proto {
+
+// For the codec's sources. `M` is AcquireLock, AcquireLocks, Holder or Waiter of the schema.
+template <class M>
+void put_details(const statemachine::LockDetails& from, M& to) {
+    to.set_metadata(from.metadata);
+}
+
+template <class M>
+statemachine::LockDetails take_details(M& from, Check& check) {
+    return {.metadata = check.text(from.mutable_metadata(), statemachine::metadata_bytes_max)};
+}
+
+}  // namespace gavel::proto
