@@ -4,6 +4,7 @@
 
 #include "api/json/json.h"
 #include "api/numbers.h"
+#include "base/complete.h"
 #include "base/invariant.h"
 #include "statemachine/limits.h"
 
@@ -96,7 +97,7 @@ constexpr bool in_order() {
     return true;
 }
 static_assert(in_order(), "the table is looked up by position");
-static_assert(kinds.size() == static_cast<std::size_t>(Code::http_version) + 1);
+static_assert(is_last_enumerator<kinds.back().code>, "every code has its row");
 
 template <class... Cases>
 struct Overloaded : Cases... {
@@ -114,6 +115,7 @@ std::string members_of(JsonWriter& object) {
 }
 
 Problem held(const statemachine::LockHeld& outcome) {
+    static_assert(fields_of<statemachine::LockHeld> == 5);
     const std::uint64_t count = outcome.holder != 0 ? outcome.others + 1 : 0;
     JsonWriter json;
     json.open('{').key("holders").open('[');
@@ -140,6 +142,8 @@ Problem held(const statemachine::LockHeld& outcome) {
 
 // "session s4, which waits for b behind s5, which waits for a behind s4".
 Problem deadlocked(const statemachine::Deadlock& outcome) {
+    static_assert(fields_of<statemachine::Deadlock> == 2);
+    static_assert(fields_of<statemachine::Deadlock::Wait> == 2);
     JsonWriter json;
     json.open('{').key("cycle").open('[');
     std::string detail;
@@ -156,6 +160,7 @@ Problem deadlocked(const statemachine::Deadlock& outcome) {
 }
 
 Problem refused(const statemachine::LockRefused& outcome) {
+    static_assert(fields_of<statemachine::LockRefused> == 3);
     using Reason = statemachine::LockRefused::Reason;
     JsonWriter json;
     json.open('{').text("lock", outcome.lock);
@@ -184,6 +189,7 @@ Problem refused(const statemachine::LockRefused& outcome) {
 }
 
 std::string why_not(const statemachine::NotHolder& outcome) {
+    static_assert(fields_of<statemachine::NotHolder> == 2);
     if (outcome.sharing > 0) {
         return std::to_string(outcome.sharing) + " sessions have that token: name one as well";
     }
@@ -220,6 +226,7 @@ std::string why(const statemachine::MembersRefused& outcome) {
 }
 
 Problem refused(const statemachine::MembersRefused& outcome) {
+    static_assert(fields_of<statemachine::MembersRefused> == 2);
     if (outcome.reason == statemachine::MembersRefused::Reason::no_such_member) {
         return {Code::member_not_found, why(outcome)};
     }
@@ -228,6 +235,7 @@ Problem refused(const statemachine::MembersRefused& outcome) {
 }
 
 Problem refused(const statemachine::RollBackRefused& outcome) {
+    static_assert(fields_of<statemachine::RollBackRefused> == 3);
     using Reason = statemachine::RollBackRefused::Reason;
     switch (outcome.reason) {
         case Reason::compacted:
@@ -282,22 +290,27 @@ Problem too_much(statemachine::TooMuch::What what) {
             Code::too_much_at_once, std::move(detail),
             ",\"limit\":\"" + std::string(limit) + "\",\"most\":" + std::to_string(most)};
     };
-    if (what == statemachine::TooMuch::What::keys_deleted) {
-        return problem(
-            "there are more than " + std::to_string(limits.deleted_at_once) +
-                " keys; delete some of them first, what is below longer names or one by one",
-            "keys_deleted", limits.deleted_at_once);
-    }
-    if (what == statemachine::TooMuch::What::bytes_compared) {
-        return problem(
-            "the values to compare as JSON have more than 4 MiB; compare their revisions",
-            "bytes_compared", limits.compared_at_once);
+    using What = statemachine::TooMuch::What;
+    switch (what) {
+        case What::keys_deleted:
+            return problem(
+                "there are more than " + std::to_string(limits.deleted_at_once) +
+                    " keys; delete some of them first, what is below longer names or one by one",
+                "keys_deleted", limits.deleted_at_once);
+        case What::bytes_compared:
+            return problem(
+                "the values to compare as JSON have more than 4 MiB; compare their revisions",
+                "bytes_compared", limits.compared_at_once);
+        case What::bytes_got:
+            break;
     }
     return problem("the values to get have more than 4 MiB; get fewer at once", "bytes_got",
                    limits.got_at_once);
 }
 
 Problem exceeded(const statemachine::QuotaExceeded& outcome) {
+    static_assert(fields_of<statemachine::QuotaExceeded> == 5);
+    static_assert(is_last_enumerator<statemachine::QuotaExceeded::What::sessions>);
     constexpr std::string_view names[] = {"bytes", "keys", "sessions"};
     const auto name = names[static_cast<std::size_t>(outcome.what)];
     const auto number = [](std::uint64_t value) { return std::to_string(value); };
@@ -406,11 +419,13 @@ Problem to_problem(const Failure& failure, bool has_idempotency_key) {
 
 Problem to_problem(const statemachine::Outcome& outcome) {
     using namespace statemachine;
-    const auto unexpected = [](const auto&) -> Problem {
+    // A refusal without a case below does not compile.
+    const auto unexpected = [](const Success auto&) -> Problem {
         invariant_broken("an outcome fits its command", __FILE__, __LINE__);
     };
     return std::visit(
         Overloaded{[](const SessionNotFound& no) {
+                       static_assert(fields_of<SessionNotFound> == 1);
                        return Problem{Code::session_not_found, "session " + session_id(no.session) +
                                                                    " has ended or never was"};
                    },
@@ -419,19 +434,30 @@ Problem to_problem(const statemachine::Outcome& outcome) {
                    [](const NotHolder& no) {
                        return Problem{Code::not_holder, why_not(no)};
                    },
+                   [](const RuleNotFound&) {
+                       return Problem{Code::not_found, "none is set for that prefix"};
+                   },
                    [](const KeyNotFound&) {
                        return Problem{Code::key_not_found, "there is no such key"};
                    },
                    [](const PreconditionFailed& no) {
+                       static_assert(fields_of<PreconditionFailed> == 1);
                        return Problem{Code::precondition_failed,
                                       no.present == 0
                                           ? "there is no such key"
                                           : "the key is at revision " + std::to_string(no.present),
                                       ",\"revision\":" + std::to_string(no.present)};
                    },
-                   [](const LimitReached& no) { return limit(no.what); },
-                   [](const TooMuch& no) { return too_much(no.what); },
+                   [](const LimitReached& no) {
+                       static_assert(fields_of<LimitReached> == 1);
+                       return limit(no.what);
+                   },
+                   [](const TooMuch& no) {
+                       static_assert(fields_of<TooMuch> == 1);
+                       return too_much(no.what);
+                   },
                    [](const StaleToken& no) {
+                       static_assert(fields_of<StaleToken> == 1);
                        return Problem{Code::stale_token,
                                       no.live == 0 ? "nobody holds the lock"
                                                    : "the live token is " + std::to_string(no.live),
@@ -453,6 +479,7 @@ Problem to_problem(const statemachine::Outcome& outcome) {
                                       "method, target or body differ from the first use"};
                    },
                    [](const EpochMismatch& no) {
+                       static_assert(fields_of<EpochMismatch> == 1);
                        return Problem{Code::epoch_mismatch,
                                       "the members changed meanwhile: the newest epoch is " +
                                           std::to_string(no.present),

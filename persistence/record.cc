@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/complete.h"
 #include "base/crc32c.h"
 
 namespace gavel::persistence {
@@ -115,6 +116,7 @@ std::string packed(std::uint64_t number) {
 }
 
 std::string packed(const Identity& identity) {
+    static_assert(fields_of<Identity> == 9);
     std::string payload;
     append(payload, identity.cluster_id);
     append(payload, identity.name);
@@ -137,21 +139,26 @@ struct PackRecord {
     std::string& onto;
 
     void operator()(const paxos::PromiseRecord& record) const {
+        static_assert(fields_of<paxos::PromiseRecord> == 1);
         kind(Kind::promise, record.ballot.number());
     }
     void operator()(const paxos::AttemptRecord& record) const {
+        static_assert(fields_of<paxos::AttemptRecord> == 1);
         kind(Kind::attempt, record.ballot.number());
     }
     void operator()(const paxos::AcceptRecord& record) const {
+        static_assert(fields_of<paxos::AcceptRecord> == 2);
         kind(Kind::accept, record.slot.number);
         append(onto, record.proposal.ballot.number());
         append(onto, record.proposal.value.command.view());
     }
     void operator()(const paxos::ChosenRecord& record) const {
+        static_assert(fields_of<paxos::ChosenRecord> == 2);
         kind(Kind::chosen, record.slot.number);
         append(onto, record.value.command.view());
     }
     void operator()(const paxos::PrefixRecord& record) const {
+        static_assert(fields_of<paxos::PrefixRecord> == 1);
         kind(Kind::prefix, record.slot.number);
     }
 
@@ -163,6 +170,11 @@ private:
 };
 
 std::optional<paxos::Record> take_record(Unpacker& fields) {
+    static_assert(fields_of<paxos::PromiseRecord> == 1);
+    static_assert(fields_of<paxos::AttemptRecord> == 1);
+    static_assert(fields_of<paxos::AcceptRecord> == 2);
+    static_assert(fields_of<paxos::ChosenRecord> == 2);
+    static_assert(fields_of<paxos::PrefixRecord> == 1);
     const auto kind = static_cast<Kind>(fields.byte());
     const std::uint64_t number = fields.number();
     switch (kind) {
@@ -217,11 +229,13 @@ std::optional<std::vector<paxos::Record>> unpacked_records(std::string_view payl
 }
 
 std::string packed(const proto::Acquaintance& acquaintance) {
+    static_assert(fields_of<proto::Acquaintance> == 5);
     return packed(acquaintance.incarnation) + packed(acquaintance.boot) + packed(acquaintance.run) +
            packed(acquaintance.writes) + packed(std::uint64_t{acquaintance.mutual});
 }
 
 std::string packed(const std::vector<proto::Run>& runs) {
+    static_assert(fields_of<proto::Run> == 2);
     std::string payload;
     for (const proto::Run& run : runs) payload += packed(run.id) + packed(run.began);
     return payload;
@@ -235,6 +249,7 @@ std::optional<std::uint64_t> unpacked_number(std::string_view payload) {
 }
 
 std::optional<proto::Acquaintance> unpacked_acquaintance(std::string_view payload) {
+    static_assert(fields_of<proto::Acquaintance> == 5);
     Unpacker fields(payload);
     proto::Acquaintance acquaintance{.incarnation = fields.number(),
                                      .boot = fields.number(),
@@ -247,6 +262,7 @@ std::optional<proto::Acquaintance> unpacked_acquaintance(std::string_view payloa
 }
 
 std::optional<std::vector<proto::Run>> unpacked_runs(std::string_view payload) {
+    static_assert(fields_of<proto::Run> == 2);
     Unpacker fields(payload);
     std::vector<proto::Run> runs;
     while (!fields.complete()) {
@@ -258,6 +274,7 @@ std::optional<std::vector<proto::Run>> unpacked_runs(std::string_view payload) {
 }
 
 std::optional<Identity> unpacked_identity(std::string_view payload) {
+    static_assert(fields_of<Identity> == 9);
     Unpacker fields(payload);
     Identity identity;
     identity.cluster_id = fields.text();

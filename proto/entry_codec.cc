@@ -2,6 +2,7 @@
 #include <set>
 #include <utility>
 
+#include "base/complete.h"
 #include "base/invariant.h"
 #include "proto/bounds_codec.h"
 #include "proto/codec.h"
@@ -16,10 +17,12 @@ namespace {
 using namespace statemachine;  // NOLINT(google-build-using-namespace)
 
 void put(const LeaderStart& from, schema::Entry& to) {
+    static_assert(fields_of<LeaderStart> == 1);
     to.mutable_leader_start()->set_leader(from.leader);
 }
 
 void put(const OpenSession& from, schema::Entry& to) {
+    static_assert(fields_of<OpenSession> == 5);
     auto& command = *to.mutable_open_session();
     command.set_name(from.name);
     command.set_ttl_ms(from.ttl);
@@ -29,16 +32,19 @@ void put(const OpenSession& from, schema::Entry& to) {
 }
 
 void put(const EndSession& from, schema::Entry& to) {
+    static_assert(fields_of<EndSession> == 1);
     to.mutable_end_session()->set_session(from.session);
 }
 
 void put(const ExpireSession& from, schema::Entry& to) {
+    static_assert(fields_of<ExpireSession> == 2);
     auto& command = *to.mutable_expire_session();
     command.set_session(from.session);
     command.set_leader_start(from.leader_start);
 }
 
 void put(const AcquireLock& from, schema::Entry& to) {
+    static_assert(fields_of<AcquireLock> == 7);
     auto& command = *to.mutable_acquire_lock();
     command.set_name(from.name);
     command.set_session(from.session);
@@ -50,6 +56,8 @@ void put(const AcquireLock& from, schema::Entry& to) {
 }
 
 void put(const AcquireLocks& from, schema::Entry& to) {
+    static_assert(fields_of<AcquireLocks> == 5);
+    static_assert(fields_of<AcquireLocks::Wanted> == 3);
     auto& command = *to.mutable_acquire_locks();
     command.set_session(from.session);
     for (const auto& wanted : from.locks) {
@@ -64,6 +72,7 @@ void put(const AcquireLocks& from, schema::Entry& to) {
 }
 
 void put(const ReleaseLock& from, schema::Entry& to) {
+    static_assert(fields_of<ReleaseLock> == 6);
     auto& command = *to.mutable_release_lock();
     command.set_name(from.name);
     if (from.session) command.set_session(*from.session);
@@ -74,6 +83,7 @@ void put(const ReleaseLock& from, schema::Entry& to) {
 }
 
 void put(const LeaveQueue& from, schema::Entry& to) {
+    static_assert(fields_of<LeaveQueue> == 3);
     auto& command = *to.mutable_leave_queue();
     command.set_name(from.name);
     command.set_session(from.session);
@@ -81,6 +91,7 @@ void put(const LeaveQueue& from, schema::Entry& to) {
 }
 
 void put(const EndLockDelay& from, schema::Entry& to) {
+    static_assert(fields_of<EndLockDelay> == 2);
     auto& command = *to.mutable_end_lock_delay();
     command.set_name(from.name);
     command.set_delayed_at(from.delayed_at);
@@ -88,6 +99,7 @@ void put(const EndLockDelay& from, schema::Entry& to) {
 
 template <class M>
 void put_precondition(const Precondition& from, M& to) {
+    static_assert(fields_of<Precondition> == 2);
     if (from == Precondition{}) return;
     auto& precondition = *to.mutable_precondition();
     precondition.set_kind(static_cast<schema::Precondition::Kind>(from.kind));
@@ -96,6 +108,7 @@ void put_precondition(const Precondition& from, M& to) {
 
 template <class M>
 void put_guard(const std::optional<Guard>& from, M& to) {
+    static_assert(fields_of<Guard> == 3);
     if (!from) return;
     auto& guard = *to.mutable_guard();
     guard.set_lock(from->lock);
@@ -104,6 +117,7 @@ void put_guard(const std::optional<Guard>& from, M& to) {
 }
 
 void put(const PutKey& from, schema::Entry& to) {
+    static_assert(fields_of<PutKey> == 9);
     auto& command = *to.mutable_put_key();
     command.set_key(from.key);
     command.set_value(from.value.view().data(), from.value.size());
@@ -117,6 +131,7 @@ void put(const PutKey& from, schema::Entry& to) {
 }
 
 void put(const DeleteKey& from, schema::Entry& to) {
+    static_assert(fields_of<DeleteKey> == 5);
     auto& command = *to.mutable_delete_key();
     command.set_key(from.key);
     command.set_author(from.author);
@@ -126,6 +141,7 @@ void put(const DeleteKey& from, schema::Entry& to) {
 }
 
 void put(const DeletePrefix& from, schema::Entry& to) {
+    static_assert(fields_of<DeletePrefix> == 4);
     auto& command = *to.mutable_delete_prefix();
     command.set_key(from.key);
     command.set_author(from.author);
@@ -134,6 +150,7 @@ void put(const DeletePrefix& from, schema::Entry& to) {
 }
 
 void put(const Compare& from, schema::Compare& to) {
+    static_assert(fields_of<Compare> == 5);
     to.set_kind(static_cast<schema::Compare::Kind>(from.kind));
     to.set_name(from.name);
     to.set_number(from.number);
@@ -142,6 +159,7 @@ void put(const Compare& from, schema::Compare& to) {
 }
 
 void put(const PutOperation& from, schema::Operation& to) {
+    static_assert(fields_of<PutOperation> == 5);
     auto& operation = *to.mutable_put();
     operation.set_key(from.key);
     operation.set_value(from.value.view().data(), from.value.size());
@@ -151,14 +169,19 @@ void put(const PutOperation& from, schema::Operation& to) {
 }
 
 void put(const DeleteOperation& from, schema::Operation& to) {
+    static_assert(fields_of<DeleteOperation> == 2);
     auto& operation = *to.mutable_delete_();
     operation.set_key(from.key);
     operation.set_recursive(from.recursive);
 }
 
-void put(const GetOperation& from, schema::Operation& to) { to.mutable_get()->set_key(from.key); }
+void put(const GetOperation& from, schema::Operation& to) {
+    static_assert(fields_of<GetOperation> == 1);
+    to.mutable_get()->set_key(from.key);
+}
 
 void put(const Transact& from, schema::Entry& to) {
+    static_assert(fields_of<Transact> == 6);
     auto& command = *to.mutable_transact();
     for (const Compare& compare : from.compares) put(compare, *command.add_compares());
     for (const Operation& operation : from.then) {
@@ -173,6 +196,7 @@ void put(const Transact& from, schema::Entry& to) {
 }
 
 void put(const AddMember& from, schema::MemberChange& to) {
+    static_assert(fields_of<AddMember> == 4);
     auto& change = *to.mutable_add();
     change.set_name(from.name);
     change.set_peer_address(from.peer_address);
@@ -181,16 +205,19 @@ void put(const AddMember& from, schema::MemberChange& to) {
 }
 
 void put(const SetRole& from, schema::MemberChange& to) {
+    static_assert(fields_of<SetRole> == 2);
     auto& change = *to.mutable_set_role();
     change.set_member(from.member);
     change.set_role(static_cast<schema::MemberChange::SetRole::Role>(from.role));
 }
 
 void put(const RemoveMember& from, schema::MemberChange& to) {
+    static_assert(fields_of<RemoveMember> == 1);
     to.mutable_remove()->set_member(from.member);
 }
 
 void put(const ChangeMembers& from, schema::Entry& to) {
+    static_assert(fields_of<ChangeMembers> == 2);
     auto& command = *to.mutable_change_members();
     command.set_based_on(from.based_on);
     for (const MemberChange& change : from.changes) {
@@ -199,6 +226,8 @@ void put(const ChangeMembers& from, schema::Entry& to) {
 }
 
 void put(const PinMembers& from, schema::Entry& to) {
+    static_assert(fields_of<PinMembers> == 1);
+    static_assert(fields_of<PinMembers::Pin> == 2);
     auto& command = *to.mutable_pin_members();
     for (const auto& pin : from.pins) {
         auto& listed = *command.add_pins();
@@ -208,6 +237,7 @@ void put(const PinMembers& from, schema::Entry& to) {
 }
 
 void put(const RollBack& from, schema::Entry& to) {
+    static_assert(fields_of<RollBack> == 7);
     auto& command = *to.mutable_roll_back();
     command.set_target(from.target);
     command.set_is_prefix(from.is_prefix);
@@ -219,6 +249,7 @@ void put(const RollBack& from, schema::Entry& to) {
 }
 
 void put(const SetSchema& from, schema::Entry& to) {
+    static_assert(fields_of<SetSchema> == 3);
     auto& command = *to.mutable_set_schema();
     command.set_prefix(from.prefix);
     command.set_text(from.text);
@@ -226,22 +257,26 @@ void put(const SetSchema& from, schema::Entry& to) {
 }
 
 void put(const SetQuota& from, schema::Entry& to) {
+    static_assert(fields_of<SetQuota> == 2);
     auto& command = *to.mutable_set_quota();
     command.set_prefix(from.prefix);
     put_bounds(from.bounds, command);
 }
 
 void put(const ExpireSessions& from, schema::Entry& to) {
+    static_assert(fields_of<ExpireSessions> == 2);
     auto& command = *to.mutable_expire_sessions();
     command.mutable_sessions()->Add(from.sessions.begin(), from.sessions.end());
     command.set_leader_start(from.leader_start);
 }
 
 LeaderStart take(schema::LeaderStart& from, Check& check) {
+    static_assert(fields_of<LeaderStart> == 1);
     return {.leader = check.member(from.leader())};
 }
 
 OpenSession take(schema::OpenSession& from, Check& check) {
+    static_assert(fields_of<OpenSession> == 5);
     return {.name = check.text(from.mutable_name(), label_bytes_max),
             .ttl = check.duration(from.ttl_ms()),
             .lock_delay = check.duration(from.lock_delay_ms()),
@@ -249,21 +284,26 @@ OpenSession take(schema::OpenSession& from, Check& check) {
             .ends_with_locks = from.ends_with_locks()};
 }
 
-EndSession take(schema::EndSession& from, Check&) { return {.session = from.session()}; }
+EndSession take(schema::EndSession& from, Check&) {
+    static_assert(fields_of<EndSession> == 1);
+    return {.session = from.session()};
+}
 
 ExpireSession take(schema::ExpireSession& from, Check&) {
+    static_assert(fields_of<ExpireSession> == 2);
     return {.session = from.session(), .leader_start = from.leader_start()};
 }
 
 // Only what is shared has a limit.
 template <class M>
 LockMode take_mode(const M& from, Check& check) {
-    const auto mode = check.alternative(from.mode(), LockMode::shared);
+    const auto mode = check.alternative<LockMode::shared>(from.mode());
     check.that(mode == LockMode::shared || from.limit() == 0);
     return mode;
 }
 
 AcquireLock take(schema::AcquireLock& from, Check& check) {
+    static_assert(fields_of<AcquireLock> == 7);
     return {.name = check.text(from.mutable_name(), name_bytes_max),
             .session = from.session(),
             .details = take_details(from, check),
@@ -274,6 +314,8 @@ AcquireLock take(schema::AcquireLock& from, Check& check) {
 }
 
 AcquireLocks take(schema::AcquireLocks& from, Check& check) {
+    static_assert(fields_of<AcquireLocks> == 5);
+    static_assert(fields_of<AcquireLocks::Wanted> == 3);
     AcquireLocks command{.session = from.session(),
                          .locks = {},
                          .details = take_details(from, check),
@@ -294,6 +336,7 @@ AcquireLocks take(schema::AcquireLocks& from, Check& check) {
 }
 
 ReleaseLock take(schema::ReleaseLock& from, Check& check) {
+    static_assert(fields_of<ReleaseLock> == 6);
     ReleaseLock command{.name = check.text(from.mutable_name(), name_bytes_max)};
     if (from.has_session()) command.session = from.session();
     if (from.has_token()) command.token = from.token();
@@ -304,19 +347,22 @@ ReleaseLock take(schema::ReleaseLock& from, Check& check) {
 }
 
 LeaveQueue take(schema::LeaveQueue& from, Check& check) {
+    static_assert(fields_of<LeaveQueue> == 3);
     return {.name = check.text(from.mutable_name(), name_bytes_max),
             .session = from.session(),
             .attempt = from.attempt()};
 }
 
 EndLockDelay take(schema::EndLockDelay& from, Check& check) {
+    static_assert(fields_of<EndLockDelay> == 2);
     return {.name = check.text(from.mutable_name(), name_bytes_max),
             .delayed_at = from.delayed_at()};
 }
 
 Precondition take(schema::Precondition& from, Check& check) {
+    static_assert(fields_of<Precondition> == 2);
     Precondition precondition{
-        .kind = check.alternative(from.kind(), Precondition::Kind::none_matches),
+        .kind = check.alternative<Precondition::Kind::none_matches>(from.kind()),
         .revisions = {from.revisions().begin(), from.revisions().end()}};
     check.that(precondition != Precondition{});
     return precondition;
@@ -330,6 +376,7 @@ Precondition take_precondition(M& from, Check& check) {
 
 template <class M>
 std::optional<Guard> take_guard(M& from, Check& check) {
+    static_assert(fields_of<Guard> == 3);
     if (!from.has_guard()) return std::nullopt;
     auto& guard = check.known(*from.mutable_guard());
     return Guard{.lock = check.text(guard.mutable_lock(), name_bytes_max),
@@ -338,6 +385,7 @@ std::optional<Guard> take_guard(M& from, Check& check) {
 }
 
 PutKey take(schema::PutKey& from, Check& check) {
+    static_assert(fields_of<PutKey> == 9);
     return {.key = check.text(from.mutable_key(), name_bytes_max),
             .value = check.bytes(from.mutable_value(), value_bytes_max),
             .content_type = check.text(from.mutable_content_type(), label_bytes_max),
@@ -350,6 +398,7 @@ PutKey take(schema::PutKey& from, Check& check) {
 }
 
 DeleteKey take(schema::DeleteKey& from, Check& check) {
+    static_assert(fields_of<DeleteKey> == 5);
     return {.key = check.text(from.mutable_key(), name_bytes_max),
             .author = check.text(from.mutable_author(), label_bytes_max),
             .precondition = take_precondition(from, check),
@@ -358,6 +407,7 @@ DeleteKey take(schema::DeleteKey& from, Check& check) {
 }
 
 DeletePrefix take(schema::DeletePrefix& from, Check& check) {
+    static_assert(fields_of<DeletePrefix> == 4);
     return {.key = check.text(from.mutable_key(), name_bytes_max),
             .author = check.text(from.mutable_author(), label_bytes_max),
             .guard = take_guard(from, check),
@@ -365,7 +415,8 @@ DeletePrefix take(schema::DeletePrefix& from, Check& check) {
 }
 
 Compare take(schema::Compare& from, Check& check) {
-    return {.kind = check.alternative(from.kind(), Compare::Kind::token),
+    static_assert(fields_of<Compare> == 5);
+    return {.kind = check.alternative<Compare::Kind::token>(from.kind()),
             .name = check.text(from.mutable_name(), name_bytes_max),
             .number = from.number(),
             .value = check.bytes(from.mutable_value(), value_bytes_max),
@@ -373,6 +424,7 @@ Compare take(schema::Compare& from, Check& check) {
 }
 
 PutOperation take(schema::Operation::Put& from, Check& check) {
+    static_assert(fields_of<PutOperation> == 5);
     return {.key = check.text(from.mutable_key(), name_bytes_max),
             .value = check.bytes(from.mutable_value(), value_bytes_max),
             .content_type = check.text(from.mutable_content_type(), label_bytes_max),
@@ -381,10 +433,12 @@ PutOperation take(schema::Operation::Put& from, Check& check) {
 }
 
 DeleteOperation take(schema::Operation::Delete& from, Check& check) {
+    static_assert(fields_of<DeleteOperation> == 2);
     return {.key = check.text(from.mutable_key(), name_bytes_max), .recursive = from.recursive()};
 }
 
 GetOperation take(schema::Operation::Get& from, Check& check) {
+    static_assert(fields_of<GetOperation> == 1);
     return {.key = check.text(from.mutable_key(), name_bytes_max)};
 }
 
@@ -407,6 +461,7 @@ Operation take(schema::Operation& from, Check& check) {
 }
 
 Transact take(schema::Transact& from, Check& check) {
+    static_assert(fields_of<Transact> == 6);
     Transact command{.author = check.text(from.mutable_author(), label_bytes_max),
                      .guard = take_guard(from, check),
                      .reason = check.text(from.mutable_reason(), label_bytes_max)};
@@ -425,6 +480,7 @@ Transact take(schema::Transact& from, Check& check) {
 }
 
 AddMember take(schema::MemberChange::Add& from, Check& check) {
+    static_assert(fields_of<AddMember> == 4);
     return {.name = check.text(from.mutable_name(), label_bytes_max),
             .peer_address = check.text(from.mutable_peer_address(), address_bytes_max),
             .incarnation = from.incarnation(),
@@ -432,11 +488,13 @@ AddMember take(schema::MemberChange::Add& from, Check& check) {
 }
 
 SetRole take(schema::MemberChange::SetRole& from, Check& check) {
+    static_assert(fields_of<SetRole> == 2);
     return {.member = check.member(from.member()),
-            .role = check.alternative(from.role(), Role::learner)};
+            .role = check.alternative<Role::learner>(from.role())};
 }
 
 RemoveMember take(schema::MemberChange::Remove& from, Check& check) {
+    static_assert(fields_of<RemoveMember> == 1);
     return {.member = check.member(from.member())};
 }
 
@@ -459,6 +517,7 @@ MemberChange take(schema::MemberChange& from, Check& check) {
 }
 
 ChangeMembers take(schema::ChangeMembers& from, Check& check) {
+    static_assert(fields_of<ChangeMembers> == 2);
     ChangeMembers command{.based_on = from.based_on()};
     check.that(static_cast<std::size_t>(from.changes_size()) <= member_changes_max);
     for (auto& change : *from.mutable_changes()) {
@@ -468,17 +527,21 @@ ChangeMembers take(schema::ChangeMembers& from, Check& check) {
 }
 
 SetSchema take(schema::SetSchema& from, Check& check) {
+    static_assert(fields_of<SetSchema> == 3);
     return {.prefix = check.text(from.mutable_prefix(), name_bytes_max),
             .text = check.text(from.mutable_text(), schema_bytes_max),
             .author = check.text(from.mutable_author(), label_bytes_max)};
 }
 
 SetQuota take(schema::SetQuota& from, Check& check) {
+    static_assert(fields_of<SetQuota> == 2);
     return {.prefix = check.text(from.mutable_prefix(), name_bytes_max),
             .bounds = take_bounds(from)};
 }
 
 PinMembers take(schema::PinMembers& from, Check& check) {
+    static_assert(fields_of<PinMembers> == 1);
+    static_assert(fields_of<PinMembers::Pin> == 2);
     PinMembers command;
     check.that(static_cast<std::size_t>(from.pins_size()) <= member_changes_max);
     for (auto& pin : *from.mutable_pins()) {
@@ -489,6 +552,7 @@ PinMembers take(schema::PinMembers& from, Check& check) {
 }
 
 RollBack take(schema::RollBack& from, Check& check) {
+    static_assert(fields_of<RollBack> == 7);
     return {.target = check.text(from.mutable_target(), name_bytes_max),
             .is_prefix = from.is_prefix(),
             .to = from.to(),
@@ -499,6 +563,7 @@ RollBack take(schema::RollBack& from, Check& check) {
 }
 
 ExpireSessions take(schema::ExpireSessions& from, Check& check) {
+    static_assert(fields_of<ExpireSessions> == 2);
     check.that(static_cast<std::size_t>(from.sessions_size()) <= expired_sessions_max);
     return {.sessions = {from.sessions().begin(), from.sessions().end()},
             .leader_start = from.leader_start()};
@@ -555,6 +620,9 @@ Command take_command(schema::Entry& from, Check& check) {
 }
 
 Entry take(schema::Entry& from, Check& check) {
+    static_assert(fields_of<Entry> == 5);
+    static_assert(fields_of<RequestId> == 3);
+    static_assert(fields_of<IdempotencyKey> == 2);
     check.that(from.has_stamp());
     Entry entry{.request = {.member = check.member(from.member()),
                             .boot = from.boot(),
@@ -574,6 +642,9 @@ Entry take(schema::Entry& from, Check& check) {
 }  // namespace
 
 std::string encode(const Entry& entry) {
+    static_assert(fields_of<Entry> == 5);
+    static_assert(fields_of<RequestId> == 3);
+    static_assert(fields_of<IdempotencyKey> == 2);
     Scratch<schema::Entry> message;
     message->set_member(entry.request.member);
     message->set_boot(entry.request.boot);

@@ -1,5 +1,6 @@
 #include <utility>
 
+#include "base/complete.h"
 #include "proto/codec.h"
 #include "proto/state.pb.h"
 #include "proto/wire.h"
@@ -11,6 +12,7 @@ namespace {
 using namespace statemachine;  // NOLINT(google-build-using-namespace)
 
 void put_into(const Member& from, schema::Member& to) {
+    static_assert(fields_of<Member> == 6);
     to.set_id(from.id);
     to.set_name(from.name);
     to.set_peer_address(from.peer_address);
@@ -20,21 +22,24 @@ void put_into(const Member& from, schema::Member& to) {
 }
 
 void put_into(const Epoch& from, schema::Epoch& to) {
+    static_assert(fields_of<Epoch> == 3);
     to.set_number(from.number);
     to.set_first_slot(from.first_slot);
     for (const auto& member : from.members) put_into(member, *to.add_members());
 }
 
 Member take(schema::Member& from, Check& check) {
+    static_assert(fields_of<Member> == 6);
     return {.id = check.member(from.id()),
             .name = check.text(from.mutable_name(), label_bytes_max),
             .peer_address = check.text(from.mutable_peer_address(), address_bytes_max),
-            .role = check.alternative(from.role(), Role::learner),
+            .role = check.alternative<Role::learner>(from.role()),
             .incarnation = from.incarnation(),
             .wants_vote = from.wants_vote()};
 }
 
 Epoch take(schema::Epoch& from, Check& check) {
+    static_assert(fields_of<Epoch> == 3);
     Epoch epoch{.number = from.number(), .first_slot = from.first_slot()};
     for (auto& listed : *from.mutable_members()) {
         Member member = take(check.known(listed), check);
@@ -45,6 +50,8 @@ Epoch take(schema::Epoch& from, Check& check) {
 }
 
 Globals take(schema::Globals& from, Check& check) {
+    static_assert(fields_of<Globals> == 11);
+    static_assert(fields_of<RemovedMember> == 3);
     Globals globals{.applied = from.applied(),
                     .time = from.time(),
                     .leader_start = from.leader_start(),
@@ -68,6 +75,8 @@ Globals take(schema::Globals& from, Check& check) {
 }  // namespace
 
 std::string encode(const Globals& globals) {
+    static_assert(fields_of<Globals> == 11);
+    static_assert(fields_of<RemovedMember> == 3);
     Scratch<schema::Globals> message;
     message->set_applied(globals.applied);
     message->set_time(globals.time);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "base/complete.h"
 #include "proto/wire.h"
 #include "statemachine/limits.h"
 #include "statemachine/types.h"
@@ -9,11 +10,13 @@ namespace gavel::proto {
 // For the codec's sources. `M` is AcquireLock, AcquireLocks, Holder or Waiter of the schema.
 template <class M>
 void put_details(const statemachine::LockDetails& from, M& to) {
+    static_assert(fields_of<statemachine::LockDetails> == 1);
     to.set_metadata(from.metadata);
 }
 
 template <class M>
 statemachine::LockDetails take_details(M& from, Check& check) {
+    static_assert(fields_of<statemachine::LockDetails> == 1);
     return {.metadata = check.text(from.mutable_metadata(), statemachine::metadata_bytes_max)};
 }
 

@@ -1,3 +1,4 @@
+#include "base/complete.h"
 #include "proto/ballot.h"
 #include "proto/codec.h"
 #include "proto/log.pb.h"
@@ -6,6 +7,9 @@
 namespace gavel::proto {
 
 std::string encode(const paxos::LogEntry& entry) {
+    static_assert(fields_of<paxos::LogEntry> == 2);
+    static_assert(fields_of<paxos::Proposal> == 2);
+    static_assert(fields_of<paxos::Value> == 1);
     Scratch<schema::LogEntry> message;
     message->set_ballot(entry.proposal.ballot.number());
     message->set_chosen(entry.chosen);
@@ -15,6 +19,9 @@ std::string encode(const paxos::LogEntry& entry) {
 }
 
 Result<paxos::LogEntry> decode_log_entry(std::string_view bytes) {
+    static_assert(fields_of<paxos::LogEntry> == 2);
+    static_assert(fields_of<paxos::Proposal> == 2);
+    static_assert(fields_of<paxos::Value> == 1);
     return decoded<schema::LogEntry, paxos::LogEntry>(
         bytes, [](schema::LogEntry& from, Check& check) -> paxos::LogEntry {
             check.that(from.ballot() != 0 || from.chosen());

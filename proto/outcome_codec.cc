@@ -1,5 +1,6 @@
 #include "proto/outcome_codec.h"
 
+#include "base/complete.h"
 #include "proto/state.pb.h"
 #include "statemachine/limits.h"
 
@@ -8,19 +9,28 @@ namespace {
 
 using namespace statemachine;  // NOLINT(google-build-using-namespace)
 
-void put_one(const Done&, schema::Outcome& to) { to.mutable_done(); }
+void put_one(const Done&, schema::Outcome& to) {
+    static_assert(fields_of<Done> == 0);
+    to.mutable_done();
+}
 
 void put_one(const SessionOpened& from, schema::Outcome& to) {
+    static_assert(fields_of<SessionOpened> == 1);
     to.mutable_session_opened()->set_session(from.session);
 }
 
-void put_one(const SessionEnded&, schema::Outcome& to) { to.mutable_session_ended(); }
+void put_one(const SessionEnded&, schema::Outcome& to) {
+    static_assert(fields_of<SessionEnded> == 0);
+    to.mutable_session_ended();
+}
 
 void put_one(const SessionNotFound& from, schema::Outcome& to) {
+    static_assert(fields_of<SessionNotFound> == 1);
     to.mutable_session_not_found()->set_session(from.session);
 }
 
 void put_one(const LockGranted& from, schema::Outcome& to) {
+    static_assert(fields_of<LockGranted> == 4);
     auto& outcome = *to.mutable_lock_granted();
     outcome.set_token(from.token);
     outcome.set_since(from.since);
@@ -29,6 +39,7 @@ void put_one(const LockGranted& from, schema::Outcome& to) {
 }
 
 void put_one(const LockQueued& from, schema::Outcome& to) {
+    static_assert(fields_of<LockQueued> == 3);
     auto& outcome = *to.mutable_lock_queued();
     outcome.set_attempt(from.attempt);
     outcome.set_position(from.position);
@@ -36,6 +47,7 @@ void put_one(const LockQueued& from, schema::Outcome& to) {
 }
 
 void put_one(const LockHeld& from, schema::Outcome& to) {
+    static_assert(fields_of<LockHeld> == 5);
     auto& outcome = *to.mutable_lock_held();
     outcome.set_holder(from.holder);
     outcome.set_token(from.token);
@@ -45,42 +57,61 @@ void put_one(const LockHeld& from, schema::Outcome& to) {
 }
 
 void put_one(const LockReleased& from, schema::Outcome& to) {
+    static_assert(fields_of<LockReleased> == 1);
     to.mutable_lock_released()->set_token(from.token);
 }
 
-void put_one(const LeftQueue&, schema::Outcome& to) { to.mutable_left_queue(); }
+void put_one(const LeftQueue&, schema::Outcome& to) {
+    static_assert(fields_of<LeftQueue> == 0);
+    to.mutable_left_queue();
+}
 
 void put_one(const NotHolder& from, schema::Outcome& to) {
+    static_assert(fields_of<NotHolder> == 2);
     auto& outcome = *to.mutable_not_holder();
     outcome.set_holder(from.holder);
     outcome.set_sharing(from.sharing);
 }
 
 void put_one(const KeyPut& from, schema::Outcome& to) {
+    static_assert(fields_of<KeyPut> == 2);
     auto& outcome = *to.mutable_key_put();
     outcome.set_version(from.version);
     outcome.set_created(from.created);
 }
 
-void put_one(const KeyDeleted&, schema::Outcome& to) { to.mutable_key_deleted(); }
+void put_one(const KeyDeleted&, schema::Outcome& to) {
+    static_assert(fields_of<KeyDeleted> == 0);
+    to.mutable_key_deleted();
+}
 
-void put_one(const KeyNotFound&, schema::Outcome& to) { to.mutable_key_not_found(); }
+void put_one(const KeyNotFound&, schema::Outcome& to) {
+    static_assert(fields_of<KeyNotFound> == 0);
+    to.mutable_key_not_found();
+}
 
 void put_one(const PreconditionFailed& from, schema::Outcome& to) {
+    static_assert(fields_of<PreconditionFailed> == 1);
     to.mutable_precondition_failed()->set_present(from.present);
 }
 
 void put_one(const LimitReached& from, schema::Outcome& to) {
+    static_assert(fields_of<LimitReached> == 1);
     to.mutable_limit_reached()->set_what(static_cast<schema::LimitReached::What>(from.what));
 }
 
 void put_one(const IdempotencyKeyReused&, schema::Outcome& to) {
+    static_assert(fields_of<IdempotencyKeyReused> == 0);
     to.mutable_idempotency_key_reused();
 }
 
-void put_one(const RequestTooOld&, schema::Outcome& to) { to.mutable_request_too_old(); }
+void put_one(const RequestTooOld&, schema::Outcome& to) {
+    static_assert(fields_of<RequestTooOld> == 0);
+    to.mutable_request_too_old();
+}
 
 void put_one(const MembersChanged& from, schema::Outcome& to) {
+    static_assert(fields_of<MembersChanged> == 3);
     auto& outcome = *to.mutable_members_changed();
     outcome.set_epoch(from.epoch);
     outcome.set_first_slot(from.first_slot);
@@ -88,16 +119,20 @@ void put_one(const MembersChanged& from, schema::Outcome& to) {
 }
 
 void put_one(const EpochMismatch& from, schema::Outcome& to) {
+    static_assert(fields_of<EpochMismatch> == 1);
     to.mutable_epoch_mismatch()->set_present(from.present);
 }
 
 void put_one(const MembersRefused& from, schema::Outcome& to) {
+    static_assert(fields_of<MembersRefused> == 2);
     auto& outcome = *to.mutable_members_refused();
     outcome.set_reason(static_cast<schema::MembersRefused::Reason>(from.reason));
     outcome.set_member(from.member);
 }
 
 void put_one(const Transacted& from, schema::Outcome& to) {
+    static_assert(fields_of<Transacted> == 3);
+    static_assert(fields_of<Transacted::Result> == 2);
     auto& outcome = *to.mutable_transacted();
     outcome.set_succeeded(from.succeeded);
     outcome.set_failed(from.failed);
@@ -109,24 +144,29 @@ void put_one(const Transacted& from, schema::Outcome& to) {
 }
 
 void put_one(const StaleToken& from, schema::Outcome& to) {
+    static_assert(fields_of<StaleToken> == 1);
     to.mutable_stale_token()->set_live(from.live);
 }
 
 void put_one(const PrefixDeleted& from, schema::Outcome& to) {
+    static_assert(fields_of<PrefixDeleted> == 1);
     to.mutable_prefix_deleted()->set_count(from.count);
 }
 
 void put_one(const TooMuch& from, schema::Outcome& to) {
+    static_assert(fields_of<TooMuch> == 1);
     to.mutable_too_much()->set_what(static_cast<schema::TooMuch::What>(from.what));
 }
 
 void put_one(const RolledBack& from, schema::Outcome& to) {
+    static_assert(fields_of<RolledBack> == 2);
     auto& outcome = *to.mutable_rolled_back();
     outcome.set_restored(from.restored);
     outcome.set_deleted(from.deleted);
 }
 
 void put_one(const RollBackRefused& from, schema::Outcome& to) {
+    static_assert(fields_of<RollBackRefused> == 3);
     auto& outcome = *to.mutable_roll_back_refused();
     outcome.set_reason(static_cast<schema::RollBackRefused::Reason>(from.reason));
     outcome.set_key(from.key);
@@ -134,6 +174,8 @@ void put_one(const RollBackRefused& from, schema::Outcome& to) {
 }
 
 void put_one(const Deadlock& from, schema::Outcome& to) {
+    static_assert(fields_of<Deadlock> == 2);
+    static_assert(fields_of<Deadlock::Wait> == 2);
     auto& outcome = *to.mutable_deadlock();
     for (const auto& wait : from.cycle) {
         auto& listed = *outcome.add_cycle();
@@ -144,6 +186,7 @@ void put_one(const Deadlock& from, schema::Outcome& to) {
 }
 
 void put_one(const LockRefused& from, schema::Outcome& to) {
+    static_assert(fields_of<LockRefused> == 3);
     auto& outcome = *to.mutable_lock_refused();
     outcome.set_reason(static_cast<schema::LockRefused::Reason>(from.reason));
     outcome.set_lock(from.lock);
@@ -151,10 +194,12 @@ void put_one(const LockRefused& from, schema::Outcome& to) {
 }
 
 void put_one(const SessionEnding& from, schema::Outcome& to) {
+    static_assert(fields_of<SessionEnding> == 1);
     to.mutable_session_ending()->set_left(from.left);
 }
 
 void put_one(const QuotaExceeded& from, schema::Outcome& to) {
+    static_assert(fields_of<QuotaExceeded> == 5);
     auto& outcome = *to.mutable_quota_exceeded();
     outcome.set_what(static_cast<schema::QuotaExceeded::What>(from.what));
     outcome.set_prefix(from.prefix);
@@ -163,25 +208,43 @@ void put_one(const QuotaExceeded& from, schema::Outcome& to) {
     outcome.set_more(from.more);
 }
 
-void put_one(const StorageFull&, schema::Outcome& to) { to.mutable_storage_full(); }
+void put_one(const StorageFull&, schema::Outcome& to) {
+    static_assert(fields_of<StorageFull> == 0);
+    to.mutable_storage_full();
+}
 
-void put_one(const RuleNotFound&, schema::Outcome& to) { to.mutable_rule_not_found(); }
+void put_one(const RuleNotFound&, schema::Outcome& to) {
+    static_assert(fields_of<RuleNotFound> == 0);
+    to.mutable_rule_not_found();
+}
 
 void put_one(const SchemaChanged& from, schema::Outcome& to) {
+    static_assert(fields_of<SchemaChanged> == 1);
     to.mutable_schema_changed()->set_present(from.present);
 }
 
-Done take_one(schema::Done&, Check&) { return {}; }
+Done take_one(schema::Done&, Check&) {
+    static_assert(fields_of<Done> == 0);
+    return {};
+}
 
-SessionOpened take_one(schema::SessionOpened& from, Check&) { return {.session = from.session()}; }
+SessionOpened take_one(schema::SessionOpened& from, Check&) {
+    static_assert(fields_of<SessionOpened> == 1);
+    return {.session = from.session()};
+}
 
-SessionEnded take_one(schema::SessionEnded&, Check&) { return {}; }
+SessionEnded take_one(schema::SessionEnded&, Check&) {
+    static_assert(fields_of<SessionEnded> == 0);
+    return {};
+}
 
 SessionNotFound take_one(schema::SessionNotFound& from, Check&) {
+    static_assert(fields_of<SessionNotFound> == 1);
     return {.session = from.session()};
 }
 
 LockGranted take_one(schema::LockGranted& from, Check&) {
+    static_assert(fields_of<LockGranted> == 4);
     return {.token = from.token(),
             .since = from.since(),
             .fresh = from.fresh(),
@@ -189,10 +252,12 @@ LockGranted take_one(schema::LockGranted& from, Check&) {
 }
 
 LockQueued take_one(schema::LockQueued& from, Check&) {
+    static_assert(fields_of<LockQueued> == 3);
     return {.attempt = from.attempt(), .position = from.position(), .session = from.session()};
 }
 
 LockHeld take_one(schema::LockHeld& from, Check& check) {
+    static_assert(fields_of<LockHeld> == 5);
     return {.holder = from.holder(),
             .token = from.token(),
             .position = from.position(),
@@ -200,59 +265,90 @@ LockHeld take_one(schema::LockHeld& from, Check& check) {
             .lock = check.text(from.mutable_lock(), name_bytes_max)};
 }
 
-LockReleased take_one(schema::LockReleased& from, Check&) { return {.token = from.token()}; }
+LockReleased take_one(schema::LockReleased& from, Check&) {
+    static_assert(fields_of<LockReleased> == 1);
+    return {.token = from.token()};
+}
 
-LeftQueue take_one(schema::LeftQueue&, Check&) { return {}; }
+LeftQueue take_one(schema::LeftQueue&, Check&) {
+    static_assert(fields_of<LeftQueue> == 0);
+    return {};
+}
 
 NotHolder take_one(schema::NotHolder& from, Check&) {
+    static_assert(fields_of<NotHolder> == 2);
     return {.holder = from.holder(), .sharing = from.sharing()};
 }
 
 KeyPut take_one(schema::KeyPut& from, Check&) {
+    static_assert(fields_of<KeyPut> == 2);
     return {.version = from.version(), .created = from.created()};
 }
 
-KeyDeleted take_one(schema::KeyDeleted&, Check&) { return {}; }
+KeyDeleted take_one(schema::KeyDeleted&, Check&) {
+    static_assert(fields_of<KeyDeleted> == 0);
+    return {};
+}
 
-KeyNotFound take_one(schema::KeyNotFound&, Check&) { return {}; }
+KeyNotFound take_one(schema::KeyNotFound&, Check&) {
+    static_assert(fields_of<KeyNotFound> == 0);
+    return {};
+}
 
 PreconditionFailed take_one(schema::PreconditionFailed& from, Check&) {
+    static_assert(fields_of<PreconditionFailed> == 1);
     return {.present = from.present()};
 }
 
 LimitReached take_one(schema::LimitReached& from, Check& check) {
-    return {.what = check.alternative(from.what(), LimitReached::What::schemas)};
+    static_assert(fields_of<LimitReached> == 1);
+    return {.what = check.alternative<LimitReached::What::schemas>(from.what())};
 }
 
-IdempotencyKeyReused take_one(schema::IdempotencyKeyReused&, Check&) { return {}; }
+IdempotencyKeyReused take_one(schema::IdempotencyKeyReused&, Check&) {
+    static_assert(fields_of<IdempotencyKeyReused> == 0);
+    return {};
+}
 
-RequestTooOld take_one(schema::RequestTooOld&, Check&) { return {}; }
+RequestTooOld take_one(schema::RequestTooOld&, Check&) {
+    static_assert(fields_of<RequestTooOld> == 0);
+    return {};
+}
 
 MembersChanged take_one(schema::MembersChanged& from, Check& check) {
+    static_assert(fields_of<MembersChanged> == 3);
     MembersChanged outcome{.epoch = from.epoch(), .first_slot = from.first_slot()};
     for (const std::uint32_t member : from.added()) outcome.added.push_back(check.member(member));
     return outcome;
 }
 
-EpochMismatch take_one(schema::EpochMismatch& from, Check&) { return {.present = from.present()}; }
+EpochMismatch take_one(schema::EpochMismatch& from, Check&) {
+    static_assert(fields_of<EpochMismatch> == 1);
+    return {.present = from.present()};
+}
 
 MembersRefused take_one(schema::MembersRefused& from, Check& check) {
-    return {.reason = check.alternative(from.reason(), MembersRefused::Reason::ids_used_up),
+    static_assert(fields_of<MembersRefused> == 2);
+    return {.reason = check.alternative<MembersRefused::Reason::ids_used_up>(from.reason()),
             .member = check.member(from.member())};
 }
 
 Transacted take_one(schema::Transacted& from, Check& check) {
+    static_assert(fields_of<Transacted> == 3);
+    static_assert(fields_of<Transacted::Result> == 2);
     Transacted outcome{.succeeded = from.succeeded(), .failed = from.failed()};
     check.that(static_cast<std::size_t>(from.results_size()) <= transaction_parts_max);
     for (auto& result : *from.mutable_results()) {
         outcome.results.push_back(
-            {.kind = check.alternative(check.known(result).kind(), Transacted::Result::Kind::got),
+            {.kind = check.alternative<Transacted::Result::Kind::got>(check.known(result).kind()),
              .number = result.number()});
     }
     return outcome;
 }
 
 Deadlock take_one(schema::Deadlock& from, Check& check) {
+    static_assert(fields_of<Deadlock> == 2);
+    static_assert(fields_of<Deadlock::Wait> == 2);
     Deadlock outcome{.cycle = {}, .length = from.length()};
     check.that(static_cast<std::size_t>(from.cycle_size()) <= deadlock_cycle_max);
     for (auto& wait : *from.mutable_cycle()) {
@@ -262,44 +358,67 @@ Deadlock take_one(schema::Deadlock& from, Check& check) {
     return outcome;
 }
 
-StaleToken take_one(schema::StaleToken& from, Check&) { return {.live = from.live()}; }
+StaleToken take_one(schema::StaleToken& from, Check&) {
+    static_assert(fields_of<StaleToken> == 1);
+    return {.live = from.live()};
+}
 
-PrefixDeleted take_one(schema::PrefixDeleted& from, Check&) { return {.count = from.count()}; }
+PrefixDeleted take_one(schema::PrefixDeleted& from, Check&) {
+    static_assert(fields_of<PrefixDeleted> == 1);
+    return {.count = from.count()};
+}
 
 TooMuch take_one(schema::TooMuch& from, Check& check) {
-    return {.what = check.alternative(from.what(), TooMuch::What::bytes_compared)};
+    static_assert(fields_of<TooMuch> == 1);
+    return {.what = check.alternative<TooMuch::What::bytes_compared>(from.what())};
 }
 
 RolledBack take_one(schema::RolledBack& from, Check&) {
+    static_assert(fields_of<RolledBack> == 2);
     return {.restored = from.restored(), .deleted = from.deleted()};
 }
 
 RollBackRefused take_one(schema::RollBackRefused& from, Check& check) {
-    return {.reason = check.alternative(from.reason(), RollBackRefused::Reason::too_large),
+    static_assert(fields_of<RollBackRefused> == 3);
+    return {.reason = check.alternative<RollBackRefused::Reason::too_large>(from.reason()),
             .key = check.text(from.mutable_key(), name_bytes_max),
             .oldest = from.oldest()};
 }
 
 LockRefused take_one(schema::LockRefused& from, Check& check) {
-    return {.reason = check.alternative(from.reason(), LockRefused::Reason::held),
+    static_assert(fields_of<LockRefused> == 3);
+    return {.reason = check.alternative<LockRefused::Reason::held>(from.reason()),
             .lock = check.text(from.mutable_lock(), name_bytes_max),
             .limit = from.limit()};
 }
 
-SessionEnding take_one(schema::SessionEnding& from, Check&) { return {.left = from.left()}; }
+SessionEnding take_one(schema::SessionEnding& from, Check&) {
+    static_assert(fields_of<SessionEnding> == 1);
+    return {.left = from.left()};
+}
 QuotaExceeded take_one(schema::QuotaExceeded& from, Check& check) {
-    return {.what = check.alternative(from.what(), QuotaExceeded::What::sessions),
+    static_assert(fields_of<QuotaExceeded> == 5);
+    return {.what = check.alternative<QuotaExceeded::What::sessions>(from.what()),
             .prefix = check.text(from.mutable_prefix(), name_bytes_max),
             .limit = from.limit(),
             .used = from.used(),
             .more = from.more()};
 }
 
-StorageFull take_one(schema::StorageFull&, Check&) { return {}; }
+StorageFull take_one(schema::StorageFull&, Check&) {
+    static_assert(fields_of<StorageFull> == 0);
+    return {};
+}
 
-RuleNotFound take_one(schema::RuleNotFound&, Check&) { return {}; }
+RuleNotFound take_one(schema::RuleNotFound&, Check&) {
+    static_assert(fields_of<RuleNotFound> == 0);
+    return {};
+}
 
-SchemaChanged take_one(schema::SchemaChanged& from, Check&) { return {.present = from.present()}; }
+SchemaChanged take_one(schema::SchemaChanged& from, Check&) {
+    static_assert(fields_of<SchemaChanged> == 1);
+    return {.present = from.present()};
+}
 
 }  // namespace
 

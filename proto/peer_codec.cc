@@ -2,6 +2,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "base/complete.h"
 #include "proto/ballot.h"
 #include "proto/codec.h"
 #include "proto/peer.pb.h"
@@ -16,12 +17,14 @@ using statemachine::address_bytes_max;
 using statemachine::label_bytes_max;
 
 void put(const paxos::Canvass& from, schema::PeerMessage& to) {
+    static_assert(fields_of<paxos::Canvass> == 2);
     auto& message = *to.mutable_canvass();
     message.set_number(from.number);
     message.set_chosen_prefix(from.chosen_prefix.number);
 }
 
 void put(const paxos::CanvassAnswer& from, schema::PeerMessage& to) {
+    static_assert(fields_of<paxos::CanvassAnswer> == 4);
     auto& message = *to.mutable_canvass_answer();
     message.set_number(from.number);
     message.set_would(from.would);
@@ -30,25 +33,32 @@ void put(const paxos::CanvassAnswer& from, schema::PeerMessage& to) {
 }
 
 void put(const paxos::Prepare& from, schema::PeerMessage& to) {
+    static_assert(fields_of<paxos::Prepare> == 2);
     auto& message = *to.mutable_prepare();
     message.set_ballot(from.ballot.number());
     message.set_from(from.from.number);
 }
 
 void put(const paxos::Proposal& from, schema::Report& to) {
+    static_assert(fields_of<paxos::Proposal> == 2);
     auto& accepted = *to.mutable_accepted();
     accepted.set_ballot(from.ballot.number());
     accepted.set_command(from.value.command.view().data(), from.value.command.size());
 }
 
 void put(const paxos::KnownChosen& from, schema::Report& to) {
+    static_assert(fields_of<paxos::KnownChosen> == 1);
     to.mutable_known_chosen()->set_command(from.value.command.view().data(),
                                            from.value.command.size());
 }
 
-void put(const paxos::Faulty&, schema::Report& to) { to.mutable_faulty(); }
+void put(const paxos::Faulty&, schema::Report& to) {
+    static_assert(fields_of<paxos::Faulty> == 0);
+    to.mutable_faulty();
+}
 
 void put(const paxos::Promise& from, schema::PeerMessage& to) {
+    static_assert(fields_of<paxos::Promise> == 6);
     auto& message = *to.mutable_promise();
     message.set_ballot(from.ballot.number());
     message.set_boot(from.boot);
@@ -63,6 +73,7 @@ void put(const paxos::Promise& from, schema::PeerMessage& to) {
 }
 
 void put(const paxos::Reject& from, schema::PeerMessage& to) {
+    static_assert(fields_of<paxos::Reject> == 2);
     auto& message = *to.mutable_reject();
     message.set_refused(from.refused.number());
     message.set_promised(from.promised.number());
@@ -71,6 +82,7 @@ void put(const paxos::Reject& from, schema::PeerMessage& to) {
 constexpr std::uint32_t all_learners = 65'535;
 
 std::uint32_t number_of(paxos::LearnerMode mode) {
+    static_assert(fields_of<paxos::LearnerMode> == 2);
     switch (mode.kind) {
         case paxos::LearnerMode::Kind::set:
             return mode.size;
@@ -83,6 +95,7 @@ std::uint32_t number_of(paxos::LearnerMode mode) {
 }
 
 paxos::LearnerMode learner_mode(std::uint32_t number, Check& check) {
+    static_assert(fields_of<paxos::LearnerMode> == 2);
     using Kind = paxos::LearnerMode::Kind;
     check.that(number <= all_learners);
     if (number == 0) return {};
@@ -91,6 +104,8 @@ paxos::LearnerMode learner_mode(std::uint32_t number, Check& check) {
 }
 
 void put(const paxos::Accept& from, schema::PeerMessage& to) {
+    static_assert(fields_of<paxos::Accept> == 5);
+    static_assert(fields_of<paxos::Value> == 1);
     auto& message = *to.mutable_accept();
     message.set_ballot(from.ballot.number());
     message.set_slot(from.slot.number);
@@ -100,12 +115,14 @@ void put(const paxos::Accept& from, schema::PeerMessage& to) {
 }
 
 void put(const paxos::Accepted& from, schema::PeerMessage& to) {
+    static_assert(fields_of<paxos::Accepted> == 2);
     auto& message = *to.mutable_accepted();
     message.set_ballot(from.ballot.number());
     message.set_slot(from.slot.number);
 }
 
 void put(const paxos::Heartbeat& from, schema::PeerMessage& to) {
+    static_assert(fields_of<paxos::Heartbeat> == 3);
     auto& message = *to.mutable_heartbeat();
     message.set_ballot(from.ballot.number());
     message.set_round(from.round);
@@ -113,6 +130,7 @@ void put(const paxos::Heartbeat& from, schema::PeerMessage& to) {
 }
 
 void put(const paxos::HeartbeatAck& from, schema::PeerMessage& to) {
+    static_assert(fields_of<paxos::HeartbeatAck> == 3);
     auto& message = *to.mutable_heartbeat_ack();
     message.set_ballot(from.ballot.number());
     message.set_round(from.round);
@@ -120,10 +138,12 @@ void put(const paxos::HeartbeatAck& from, schema::PeerMessage& to) {
 }
 
 void put(const paxos::Learn& from, schema::PeerMessage& to) {
+    static_assert(fields_of<paxos::Learn> == 1);
     to.mutable_learn()->set_from(from.from.number);
 }
 
 void put(const paxos::LearnAnswer& from, schema::PeerMessage& to) {
+    static_assert(fields_of<paxos::LearnAnswer> == 4);
     auto& message = *to.mutable_learn_answer();
     message.set_from(from.from.number);
     message.set_oldest(from.oldest.number);
@@ -134,20 +154,24 @@ void put(const paxos::LearnAnswer& from, schema::PeerMessage& to) {
 }
 
 void put(const paxos::ReadIndexAsk& from, schema::PeerMessage& to) {
+    static_assert(fields_of<paxos::ReadIndexAsk> == 1);
     to.mutable_read_index_ask()->set_number(from.number);
 }
 
 void put(const paxos::ReadIndexAnswer& from, schema::PeerMessage& to) {
+    static_assert(fields_of<paxos::ReadIndexAnswer> == 2);
     auto& message = *to.mutable_read_index_answer();
     message.set_number(from.number);
     message.set_index(from.index.number);
 }
 
 void put(const paxos::HandOver& from, schema::PeerMessage& to) {
+    static_assert(fields_of<paxos::HandOver> == 1);
     to.mutable_hand_over()->set_ballot(from.ballot.number());
 }
 
 void put(const paxos::Notice& from, schema::PeerMessage& to) {
+    static_assert(fields_of<paxos::Notice> == 3);
     auto& message = *to.mutable_notice();
     message.set_ballot(from.ballot.number());
     message.set_first(from.first.number);
@@ -159,16 +183,19 @@ void put(const paxos::Message& from, schema::PeerMessage& to) {
 }
 
 void put(const Forward& from, schema::PeerMessage& to) {
+    static_assert(fields_of<Forward> == 1);
     to.mutable_forward()->set_entry(from.entry.view().data(), from.entry.size());
 }
 
 void put(const KeepAlive& from, schema::PeerMessage& to) {
+    static_assert(fields_of<KeepAlive> == 2);
     auto& message = *to.mutable_keep_alive();
     message.set_number(from.number);
     message.set_session(from.session);
 }
 
 void put(const KeepAliveAnswer& from, schema::PeerMessage& to) {
+    static_assert(fields_of<KeepAliveAnswer> == 4);
     auto& message = *to.mutable_keep_alive_answer();
     message.set_number(from.number);
     message.set_verdict(static_cast<schema::KeepAliveAnswer::Verdict>(from.verdict));
@@ -177,12 +204,15 @@ void put(const KeepAliveAnswer& from, schema::PeerMessage& to) {
 }
 
 void put(const LeasesAsk& from, schema::PeerMessage& to) {
+    static_assert(fields_of<LeasesAsk> == 2);
     auto& message = *to.mutable_leases_ask();
     message.set_number(from.number);
     for (const auto session : from.sessions) message.add_sessions(session);
 }
 
 void put(const LeasesAnswer& from, schema::PeerMessage& to) {
+    static_assert(fields_of<LeasesAnswer> == 2);
+    static_assert(fields_of<Lease> == 2);
     auto& message = *to.mutable_leases_answer();
     message.set_number(from.number);
     for (const auto& lease : from.leases) {
@@ -193,22 +223,27 @@ void put(const LeasesAnswer& from, schema::PeerMessage& to) {
 }
 
 void put(const HandOverAsk& from, schema::PeerMessage& to) {
+    static_assert(fields_of<HandOverAsk> == 2);
     to.mutable_hand_over_ask()->set_to(from.to);
     to.mutable_hand_over_ask()->set_force(from.force);
 }
 
 void put(const statemachine::RowKey& from, schema::RowKey& to) {
+    static_assert(fields_of<statemachine::RowKey> == 2);
     to.set_table(static_cast<std::uint32_t>(from.table));
     to.set_key(from.key);
 }
 
 void put(const SnapshotAsk& from, schema::PeerMessage& to) {
+    static_assert(fields_of<SnapshotAsk> == 2);
     auto& message = *to.mutable_snapshot_ask();
     message.set_applied(from.applied);
     put(from.after, *message.mutable_after());
 }
 
 void put(const SnapshotChunk& from, schema::PeerMessage& to) {
+    static_assert(fields_of<SnapshotChunk> == 5);
+    static_assert(fields_of<EncodedRow> == 2);
     auto& message = *to.mutable_snapshot_chunk();
     message.set_applied(from.applied);
     put(from.after, *message.mutable_after());
@@ -222,6 +257,8 @@ void put(const SnapshotChunk& from, schema::PeerMessage& to) {
 }
 
 void put(const MemberReport& from, schema::PeerMessage& to) {
+    static_assert(fields_of<MemberReport> == 7);
+    static_assert(fields_of<StateHash> == 2);
     auto& message = *to.mutable_member_report();
     message.set_applied(from.applied);
     message.set_client_address(from.client_address);
@@ -239,14 +276,17 @@ void put(const MemberReport& from, schema::PeerMessage& to) {
 paxos::Slot slot(std::uint64_t number) { return {number}; }
 
 paxos::Value value(std::string* command, Check& check) {
+    static_assert(fields_of<paxos::Value> == 1);
     return {check.bytes(command, command_bytes_max)};
 }
 
 paxos::Canvass take(schema::Canvass& from, Check&) {
+    static_assert(fields_of<paxos::Canvass> == 2);
     return {.number = from.number(), .chosen_prefix = slot(from.chosen_prefix())};
 }
 
 paxos::CanvassAnswer take(schema::CanvassAnswer& from, Check& check) {
+    static_assert(fields_of<paxos::CanvassAnswer> == 4);
     return {.number = from.number(),
             .would = from.would(),
             .promised = ballot_or_none(from.promised(), check),
@@ -254,10 +294,14 @@ paxos::CanvassAnswer take(schema::CanvassAnswer& from, Check& check) {
 }
 
 paxos::Prepare take(schema::Prepare& from, Check& check) {
+    static_assert(fields_of<paxos::Prepare> == 2);
     return {.ballot = ballot(from.ballot(), check), .from = slot(from.from())};
 }
 
 paxos::Report take(schema::Report& from, Check& check) {
+    static_assert(fields_of<paxos::Proposal> == 2);
+    static_assert(fields_of<paxos::KnownChosen> == 1);
+    static_assert(fields_of<paxos::Faulty> == 0);
     switch (from.report_case()) {
         case schema::Report::kAccepted: {
             auto& accepted = check.known(*from.mutable_accepted());
@@ -279,6 +323,7 @@ paxos::Report take(schema::Report& from, Check& check) {
 }
 
 paxos::Promise take(schema::Promise& from, Check& check) {
+    static_assert(fields_of<paxos::Promise> == 6);
     paxos::Promise promise{.ballot = ballot(from.ballot(), check),
                            .boot = from.boot(),
                            .first = slot(from.first()),
@@ -295,11 +340,13 @@ paxos::Promise take(schema::Promise& from, Check& check) {
 }
 
 paxos::Reject take(schema::Reject& from, Check& check) {
+    static_assert(fields_of<paxos::Reject> == 2);
     return {.refused = ballot_or_none(from.refused(), check),
             .promised = ballot_or_none(from.promised(), check)};
 }
 
 paxos::Accept take(schema::Accept& from, Check& check) {
+    static_assert(fields_of<paxos::Accept> == 5);
     return {.ballot = ballot(from.ballot(), check),
             .slot = slot(from.slot()),
             .value = value(from.mutable_command(), check),
@@ -308,24 +355,31 @@ paxos::Accept take(schema::Accept& from, Check& check) {
 }
 
 paxos::Accepted take(schema::Accepted& from, Check& check) {
+    static_assert(fields_of<paxos::Accepted> == 2);
     return {.ballot = ballot(from.ballot(), check), .slot = slot(from.slot())};
 }
 
 paxos::Heartbeat take(schema::Heartbeat& from, Check& check) {
+    static_assert(fields_of<paxos::Heartbeat> == 3);
     return {.ballot = ballot(from.ballot(), check),
             .round = from.round(),
             .chosen_prefix = slot(from.chosen_prefix())};
 }
 
 paxos::HeartbeatAck take(schema::HeartbeatAck& from, Check& check) {
+    static_assert(fields_of<paxos::HeartbeatAck> == 3);
     return {.ballot = ballot(from.ballot(), check),
             .round = from.round(),
             .executed = slot(from.executed())};
 }
 
-paxos::Learn take(schema::Learn& from, Check&) { return {.from = slot(from.from())}; }
+paxos::Learn take(schema::Learn& from, Check&) {
+    static_assert(fields_of<paxos::Learn> == 1);
+    return {.from = slot(from.from())};
+}
 
 paxos::LearnAnswer take(schema::LearnAnswer& from, Check& check) {
+    static_assert(fields_of<paxos::LearnAnswer> == 4);
     paxos::LearnAnswer answer{.from = slot(from.from()),
                               .oldest = slot(from.oldest()),
                               .chosen_prefix = slot(from.chosen_prefix())};
@@ -334,17 +388,23 @@ paxos::LearnAnswer take(schema::LearnAnswer& from, Check& check) {
     return answer;
 }
 
-paxos::ReadIndexAsk take(schema::ReadIndexAsk& from, Check&) { return {.number = from.number()}; }
+paxos::ReadIndexAsk take(schema::ReadIndexAsk& from, Check&) {
+    static_assert(fields_of<paxos::ReadIndexAsk> == 1);
+    return {.number = from.number()};
+}
 
 paxos::ReadIndexAnswer take(schema::ReadIndexAnswer& from, Check&) {
+    static_assert(fields_of<paxos::ReadIndexAnswer> == 2);
     return {.number = from.number(), .index = slot(from.index())};
 }
 
 paxos::HandOver take(schema::HandOver& from, Check& check) {
+    static_assert(fields_of<paxos::HandOver> == 1);
     return {.ballot = ballot(from.ballot(), check)};
 }
 
 paxos::Notice take(schema::Notice& from, Check& check) {
+    static_assert(fields_of<paxos::Notice> == 3);
     check.that(from.first() <= from.last());
     return {.ballot = ballot(from.ballot(), check),
             .first = slot(from.first()),
@@ -352,26 +412,32 @@ paxos::Notice take(schema::Notice& from, Check& check) {
 }
 
 Forward take(schema::Forward& from, Check& check) {
+    static_assert(fields_of<Forward> == 1);
     return {.entry = check.bytes(from.mutable_entry(), command_bytes_max)};
 }
 
 KeepAlive take(schema::KeepAlive& from, Check&) {
+    static_assert(fields_of<KeepAlive> == 2);
     return {.number = from.number(), .session = from.session()};
 }
 
 KeepAliveAnswer take(schema::KeepAliveAnswer& from, Check& check) {
+    static_assert(fields_of<KeepAliveAnswer> == 4);
     return {.number = from.number(),
-            .verdict = check.alternative(from.verdict(), KeepAliveAnswer::Verdict::not_leader),
+            .verdict = check.alternative<KeepAliveAnswer::Verdict::not_leader>(from.verdict()),
             .expires_in = check.duration(from.expires_in_ms()),
             .leader_start = from.leader_start()};
 }
 
 LeasesAsk take(schema::LeasesAsk& from, Check& check) {
+    static_assert(fields_of<LeasesAsk> == 2);
     check.that(static_cast<std::size_t>(from.sessions_size()) <= leases_max);
     return {.number = from.number(), .sessions = {from.sessions().begin(), from.sessions().end()}};
 }
 
 LeasesAnswer take(schema::LeasesAnswer& from, Check& check) {
+    static_assert(fields_of<LeasesAnswer> == 2);
+    static_assert(fields_of<Lease> == 2);
     check.that(static_cast<std::size_t>(from.leases_size()) <= leases_max);
     LeasesAnswer answer{.number = from.number()};
     for (auto& listed : *from.mutable_leases()) {
@@ -382,6 +448,7 @@ LeasesAnswer take(schema::LeasesAnswer& from, Check& check) {
 }
 
 HandOverAsk take(schema::HandOverAsk& from, Check& check) {
+    static_assert(fields_of<HandOverAsk> == 2);
     check.that(from.to() <= std::numeric_limits<statemachine::MemberNumber>::max());
     return {.to = static_cast<statemachine::MemberNumber>(from.to()), .force = from.force()};
 }
@@ -406,12 +473,14 @@ bool is_table(std::uint32_t number) {
 }
 
 statemachine::RowKey take(schema::RowKey& from, Check& check) {
+    static_assert(fields_of<statemachine::RowKey> == 2);
     check.that(is_table(from.table()) || (from.table() == 0 && from.key().empty()));
     return {static_cast<statemachine::Table>(from.table()),
             check.text(from.mutable_key(), statemachine::row_key_bytes_max)};
 }
 
 SnapshotAsk take(schema::SnapshotAsk& from, Check& check) {
+    static_assert(fields_of<SnapshotAsk> == 2);
     check.that(from.has_after());
     SnapshotAsk ask{.applied = from.applied(),
                     .after = take(check.known(*from.mutable_after()), check)};
@@ -420,6 +489,8 @@ SnapshotAsk take(schema::SnapshotAsk& from, Check& check) {
 }
 
 SnapshotChunk take(schema::SnapshotChunk& from, Check& check) {
+    static_assert(fields_of<SnapshotChunk> == 5);
+    static_assert(fields_of<EncodedRow> == 2);
     check.that(from.has_after() && from.applied() != 0);
     SnapshotChunk chunk{.applied = from.applied(),
                         .after = take(check.known(*from.mutable_after()), check),
@@ -441,6 +512,8 @@ SnapshotChunk take(schema::SnapshotChunk& from, Check& check) {
 }
 
 MemberReport take(schema::MemberReport& from, Check& check) {
+    static_assert(fields_of<MemberReport> == 7);
+    static_assert(fields_of<StateHash> == 2);
     MemberReport report{
         .applied = from.applied(),
         .client_address = check.text(from.mutable_client_address(), label_bytes_max),
@@ -520,6 +593,8 @@ PeerMessage take(schema::PeerMessage& from, Check& check) {
 }
 
 void put(const Hello& from, schema::Hello& to) {
+    static_assert(fields_of<Hello> == 10);
+    static_assert(fields_of<Run> == 2);
     to.set_format_level(from.format_level);
     to.set_cluster_id(from.cluster_id);
     to.set_member(from.member);
@@ -538,6 +613,7 @@ void put(const Hello& from, schema::Hello& to) {
 
 // None of them forgot what was written in the one before.
 std::vector<Run> take_runs(schema::Hello& from, Check& check) {
+    static_assert(fields_of<Run> == 2);
     check.that(!from.runs().empty() && from.runs().size() <= static_cast<int>(runs_max));
     check.that(from.boot() >= static_cast<std::uint64_t>(from.runs().size()));
     std::vector<Run> runs;
@@ -553,6 +629,7 @@ std::vector<Run> take_runs(schema::Hello& from, Check& check) {
 }
 
 Hello take(schema::Hello& from, Check& check) {
+    static_assert(fields_of<Hello> == 10);
     return {.format_level = from.format_level(),
             .cluster_id = check.text(from.mutable_cluster_id(), label_bytes_max),
             .member = check.member(from.member()),
@@ -579,12 +656,15 @@ Result<PeerMessage> decode_peer_message(std::string_view bytes) {
 }
 
 std::string encode(const Hello& hello) {
+    static_assert(fields_of<Hello> == 10);
+    static_assert(fields_of<Run> == 2);
     Scratch<schema::Hello> message;
     put(hello, *message);
     return serialized(*message);
 }
 
 std::string encode(const Farewell& farewell) {
+    static_assert(fields_of<Farewell> == 3);
     Scratch<schema::Farewell> message;
     put(farewell.hello, *message->mutable_hello());
     message->set_reason(farewell.reason);
@@ -593,10 +673,11 @@ std::string encode(const Farewell& farewell) {
 }
 
 Result<Farewell> decode_farewell(std::string_view bytes) {
+    static_assert(fields_of<Farewell> == 3);
     return decoded<schema::Farewell, Farewell>(bytes, [](schema::Farewell& message, Check& check) {
         check.that(message.has_hello());
         return Farewell{.hello = take(check.known(*message.mutable_hello()), check),
-                        .why = check.alternative(message.why(), Farewell::Why::set_back),
+                        .why = check.alternative<Farewell::Why::set_back>(message.why()),
                         .reason = check.text(message.mutable_reason(), reason_bytes_max)};
     });
 }

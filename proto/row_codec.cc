@@ -1,6 +1,7 @@
 #include <memory>
 #include <utility>
 
+#include "base/complete.h"
 #include "base/invariant.h"
 #include "proto/bounds_codec.h"
 #include "proto/codec.h"
@@ -16,6 +17,7 @@ namespace {
 using namespace statemachine;  // NOLINT(google-build-using-namespace)
 
 void put_into(const Session& from, schema::Session& to) {
+    static_assert(fields_of<Session> == 8);
     to.set_id(from.id);
     to.set_name(from.name);
     to.set_ttl_ms(from.ttl);
@@ -27,6 +29,7 @@ void put_into(const Session& from, schema::Session& to) {
 }
 
 void put_into(const Holder& from, schema::Holder& to) {
+    static_assert(fields_of<Holder> == 7);
     to.set_session(from.session);
     to.set_token(from.token);
     to.set_since(from.since);
@@ -37,6 +40,8 @@ void put_into(const Holder& from, schema::Holder& to) {
 }
 
 void put_into(const Lock& from, schema::Lock& to) {
+    static_assert(fields_of<Lock> == 5);
+    static_assert(fields_of<LastRelease> == 7);
     to.set_name(from.name);
     to.set_delay_ms(from.delay);
     to.set_delayed_at(from.delayed_at);
@@ -54,6 +59,7 @@ void put_into(const Lock& from, schema::Lock& to) {
 }
 
 void put_into(const Waiter& from, schema::Waiter& to) {
+    static_assert(fields_of<Waiter> == 10);
     to.set_lock(from.lock);
     to.set_session(from.session);
     to.set_place(from.place);
@@ -67,6 +73,7 @@ void put_into(const Waiter& from, schema::Waiter& to) {
 }
 
 void put_into(const KeyValue& from, schema::KeyValue& to) {
+    static_assert(fields_of<KeyValue> == 12);
     to.set_key(from.key);
     to.set_value(from.value.view().data(), from.value.size());
     to.set_content_type(from.content_type);
@@ -82,6 +89,7 @@ void put_into(const KeyValue& from, schema::KeyValue& to) {
 }
 
 void put_into(const KeyDeletion& from, schema::KeyDeletion& to) {
+    static_assert(fields_of<KeyDeletion> == 6);
     to.set_key(from.key);
     to.set_revision(from.revision);
     to.set_version(from.version);
@@ -91,6 +99,7 @@ void put_into(const KeyDeletion& from, schema::KeyDeletion& to) {
 }
 
 void put_into(const PastVersion& from, schema::PastVersion& to) {
+    static_assert(fields_of<PastVersion> == 3);
     if (const auto* put = std::get_if<Ptr<KeyValue>>(&from.change)) {
         put_into(**put, *to.mutable_put());
     } else {
@@ -101,17 +110,20 @@ void put_into(const PastVersion& from, schema::PastVersion& to) {
 }
 
 void put_body(const KeyPutEvent& from, schema::Event& to) {
+    static_assert(fields_of<KeyPutEvent> == 1);
     invariant(from.value != nullptr, "the event of a put names the value");
     put_into(*from.value, *to.mutable_key_put());
 }
 
 void put_body(const KeyDeletedEvent& from, schema::Event& to) {
+    static_assert(fields_of<KeyDeletedEvent> == 2);
     auto& body = *to.mutable_key_deleted();
     body.set_key(from.key);
     body.set_version(from.version);
 }
 
 void put_body(const LockEvent& from, schema::Event& to) {
+    static_assert(fields_of<LockEvent> == 7);
     auto& body = *to.mutable_lock();
     body.set_lock(from.lock);
     body.set_change(static_cast<schema::LockEvent::Change>(from.change));
@@ -123,6 +135,7 @@ void put_body(const LockEvent& from, schema::Event& to) {
 }
 
 void put_body(const MemberEvent& from, schema::Event& to) {
+    static_assert(fields_of<MemberEvent> == 7);
     auto& body = *to.mutable_member();
     body.set_member(from.member);
     body.set_name(from.name);
@@ -134,6 +147,8 @@ void put_body(const MemberEvent& from, schema::Event& to) {
 }
 
 void put_into(const Change& from, schema::Change& to) {
+    static_assert(fields_of<Change> == 3);
+    static_assert(fields_of<Event> == 4);
     to.set_revision(from.revision);
     to.set_at(from.at);
     for (const auto& event : from.events) {
@@ -146,6 +161,8 @@ void put_into(const Change& from, schema::Change& to) {
 }
 
 void put_into(const RequestRecord& from, schema::RequestRecord& to) {
+    static_assert(fields_of<RequestRecord> == 3);
+    static_assert(fields_of<RequestId> == 3);
     to.set_member(from.request.member);
     to.set_boot(from.request.boot);
     to.set_number(from.request.number);
@@ -154,6 +171,7 @@ void put_into(const RequestRecord& from, schema::RequestRecord& to) {
 }
 
 void put_into(const IdempotencyRecord& from, schema::IdempotencyRecord& to) {
+    static_assert(fields_of<IdempotencyRecord> == 5);
     to.set_key(from.key);
     to.set_fingerprint(from.fingerprint);
     to.set_revision(from.revision);
@@ -162,6 +180,7 @@ void put_into(const IdempotencyRecord& from, schema::IdempotencyRecord& to) {
 }
 
 void put_into(const Schema& from, schema::Schema& to) {
+    static_assert(fields_of<Schema> == 5);
     to.set_prefix(from.prefix);
     to.set_text(from.text);
     to.set_author(from.author);
@@ -170,11 +189,13 @@ void put_into(const Schema& from, schema::Schema& to) {
 }
 
 void put_into(const Quota& from, schema::Quota& to) {
+    static_assert(fields_of<Quota> == 2);
     to.set_prefix(from.prefix);
     put_bounds(from.bounds, to);
 }
 
 Session take(schema::Session& from, Check& check) {
+    static_assert(fields_of<Session> == 8);
     Session session{.id = from.id(),
                     .name = check.text(from.mutable_name(), label_bytes_max),
                     .ttl = check.duration(from.ttl_ms()),
@@ -183,33 +204,37 @@ Session take(schema::Session& from, Check& check) {
                     .created_at = from.created_at(),
                     .ends_with_locks = from.ends_with_locks()};
     if (from.has_ending()) {
-        session.ending = check.alternative(from.ending(), ReleaseReason::session_expired);
-        check.that(*session.ending != ReleaseReason::released);
+        session.ending = check.alternative<ReleaseReason::forced>(from.ending());
+        check.that(session.ending == ReleaseReason::session_ended ||
+                   session.ending == ReleaseReason::session_expired);
     }
     return session;
 }
 
 Holder take(schema::Holder& from, Check& check) {
+    static_assert(fields_of<Holder> == 7);
     return {.lock = check.text(from.mutable_lock(), name_bytes_max),
             .session = from.session(),
             .token = from.token(),
             .since = from.since(),
             .details = take_details(from, check),
-            .mode = check.alternative(from.mode(), LockMode::shared),
+            .mode = check.alternative<LockMode::shared>(from.mode()),
             .limit = from.limit()};
 }
 
 LastRelease take(schema::LastRelease& from, Check& check) {
+    static_assert(fields_of<LastRelease> == 7);
     return {.session = from.session(),
             .token = from.token(),
             .at = from.at(),
             .revision = from.revision(),
-            .reason = check.alternative(from.reason(), ReleaseReason::forced),
+            .reason = check.alternative<ReleaseReason::forced>(from.reason()),
             .author = check.text(from.mutable_author(), label_bytes_max),
             .comment = check.text(from.mutable_comment(), label_bytes_max)};
 }
 
 Lock take(schema::Lock& from, Check& check) {
+    static_assert(fields_of<Lock> == 5);
     Lock lock{.name = check.text(from.mutable_name(), name_bytes_max)};
     lock.delay = check.duration(from.delay_ms());
     lock.delayed_at = from.delayed_at();
@@ -221,6 +246,7 @@ Lock take(schema::Lock& from, Check& check) {
 }
 
 Waiter take(schema::Waiter& from, Check& check) {
+    static_assert(fields_of<Waiter> == 10);
     return {
         .lock = check.text(from.mutable_lock(), name_bytes_max),
         .session = from.session(),
@@ -230,11 +256,12 @@ Waiter take(schema::Waiter& from, Check& check) {
         .since = from.since(),
         .details = take_details(from, check),
         .idempotency_key = check.text(from.mutable_idempotency_key(), idempotency_key_bytes_max),
-        .mode = check.alternative(from.mode(), LockMode::shared),
+        .mode = check.alternative<LockMode::shared>(from.mode()),
         .limit = from.limit()};
 }
 
 KeyValue take(schema::KeyValue& from, Check& check) {
+    static_assert(fields_of<KeyValue> == 12);
     return {.key = check.text(from.mutable_key(), name_bytes_max),
             .value = check.bytes(from.mutable_value(), value_bytes_max),
             .content_type = check.text(from.mutable_content_type(), label_bytes_max),
@@ -250,6 +277,7 @@ KeyValue take(schema::KeyValue& from, Check& check) {
 }
 
 KeyDeletion take(schema::KeyDeletion& from, Check& check) {
+    static_assert(fields_of<KeyDeletion> == 6);
     return {.key = check.text(from.mutable_key(), name_bytes_max),
             .revision = from.revision(),
             .version = from.version(),
@@ -259,6 +287,7 @@ KeyDeletion take(schema::KeyDeletion& from, Check& check) {
 }
 
 PastVersion take(schema::PastVersion& from, Check& check) {
+    static_assert(fields_of<PastVersion> == 3);
     PastVersion version{.over = from.over(), .over_at = from.over_at()};
     if (from.has_put()) {
         version.change =
@@ -272,30 +301,34 @@ PastVersion take(schema::PastVersion& from, Check& check) {
 }
 
 KeyDeletedEvent take(schema::KeyDeletedEvent& from, Check& check) {
+    static_assert(fields_of<KeyDeletedEvent> == 2);
     return {.key = check.text(from.mutable_key(), name_bytes_max), .version = from.version()};
 }
 
 LockEvent take(schema::LockEvent& from, Check& check) {
+    static_assert(fields_of<LockEvent> == 7);
     return {.lock = check.text(from.mutable_lock(), name_bytes_max),
-            .change = check.alternative(from.change(), LockEvent::Change::delay_ended),
+            .change = check.alternative<LockEvent::Change::delay_ended>(from.change()),
             .session = from.session(),
             .token = from.token(),
-            .mode = check.alternative(from.mode(), LockMode::shared),
+            .mode = check.alternative<LockMode::shared>(from.mode()),
             .author = check.text(from.mutable_author(), label_bytes_max),
             .comment = check.text(from.mutable_comment(), label_bytes_max)};
 }
 
 MemberEvent take(schema::MemberEvent& from, Check& check) {
+    static_assert(fields_of<MemberEvent> == 7);
     return {.member = check.member(from.member()),
             .name = check.text(from.mutable_name(), label_bytes_max),
             .peer_address = check.text(from.mutable_peer_address(), address_bytes_max),
-            .change = check.alternative(from.change(), MemberEvent::Change::role_changed),
-            .role = check.alternative(from.role(), Role::learner),
+            .change = check.alternative<MemberEvent::Change::role_changed>(from.change()),
+            .role = check.alternative<Role::learner>(from.role()),
             .epoch = from.epoch(),
             .first_slot = from.first_slot()};
 }
 
 EventBody take_body(schema::Event& from, Check& check) {
+    static_assert(fields_of<KeyPutEvent> == 1);
     switch (from.body_case()) {
         case schema::Event::kKeyPut:
             return KeyPutEvent{std::make_shared<const KeyValue>(
@@ -314,6 +347,7 @@ EventBody take_body(schema::Event& from, Check& check) {
 }
 
 Event take(schema::Event& from, Check& check) {
+    static_assert(fields_of<Event> == 4);
     return {.revision = from.revision(),
             .index = from.index(),
             .last = from.last(),
@@ -321,6 +355,7 @@ Event take(schema::Event& from, Check& check) {
 }
 
 Change take(schema::Change& from, Check& check) {
+    static_assert(fields_of<Change> == 3);
     Change change{.revision = from.revision(), .at = from.at()};
     change.events.reserve(static_cast<std::size_t>(from.events_size()));
     for (auto& event : *from.mutable_events()) {
@@ -336,6 +371,8 @@ Outcome outcome_in(M& from, Check& check) {
 }
 
 RequestRecord take(schema::RequestRecord& from, Check& check) {
+    static_assert(fields_of<RequestRecord> == 3);
+    static_assert(fields_of<RequestId> == 3);
     return {.request = {.member = check.member(from.member()),
                         .boot = from.boot(),
                         .number = from.number()},
@@ -344,6 +381,7 @@ RequestRecord take(schema::RequestRecord& from, Check& check) {
 }
 
 IdempotencyRecord take(schema::IdempotencyRecord& from, Check& check) {
+    static_assert(fields_of<IdempotencyRecord> == 5);
     return {.key = check.text(from.mutable_key(), idempotency_key_bytes_max),
             .fingerprint = from.fingerprint(),
             .revision = from.revision(),
@@ -352,6 +390,7 @@ IdempotencyRecord take(schema::IdempotencyRecord& from, Check& check) {
 }
 
 Schema take(schema::Schema& from, Check& check) {
+    static_assert(fields_of<Schema> == 5);
     check.that(!from.text().empty());
     return {.prefix = check.text(from.mutable_prefix(), name_bytes_max),
             .text = check.text(from.mutable_text(), schema_bytes_max),
@@ -361,6 +400,7 @@ Schema take(schema::Schema& from, Check& check) {
 }
 
 Quota take(schema::Quota& from, Check& check) {
+    static_assert(fields_of<Quota> == 2);
     const QuotaBounds bounds = take_bounds(from);
     check.that(bounds.any());
     return {.prefix = check.text(from.mutable_prefix(), name_bytes_max), .bounds = bounds};

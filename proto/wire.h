@@ -11,6 +11,7 @@
 #include <string_view>
 
 #include "base/bytes.h"
+#include "base/complete.h"
 #include "base/result.h"
 
 // What the codec's sources share. Not for other rooms.
@@ -71,10 +72,11 @@ public:
         return static_cast<std::uint16_t>(number);
     }
     // An enumeration of ours that has the numbers of the schema's, 0 to `last`.
-    template <class E>
-    E alternative(int number, E last) {
+    template <auto last>
+    auto alternative(int number) {
+        static_assert(is_last_enumerator<last>, "a new enumerator could not be decoded");
         that(number >= 0 && number <= static_cast<int>(last));
-        return static_cast<E>(number);
+        return static_cast<decltype(last)>(number);
     }
 
 private:

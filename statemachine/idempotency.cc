@@ -3,6 +3,7 @@
 #include <utility>
 #include <variant>
 
+#include "base/complete.h"
 #include "base/invariant.h"
 
 namespace gavel::statemachine {
@@ -21,7 +22,9 @@ struct Frees {
     bool operator()(const EndSession&) const { return true; }
     bool operator()(const SetQuota& command) const { return !command.bounds.any(); }
     bool operator()(const SetSchema& command) const { return command.text.empty(); }
-    template <class Other>
+    template <OneOf<LeaderStart, OpenSession, ExpireSession, ExpireSessions, AcquireLock,
+                    AcquireLocks, PutKey, Transact, RollBack, ChangeMembers, PinMembers>
+                  Other>
     bool operator()(const Other&) const {
         return false;
     }

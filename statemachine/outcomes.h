@@ -5,6 +5,7 @@
 #include <variant>
 #include <vector>
 
+#include "base/complete.h"
 #include "statemachine/types.h"
 
 namespace gavel::statemachine {
@@ -261,19 +262,26 @@ using Outcome =
                  StaleToken, PrefixDeleted, TooMuch, RolledBack, RollBackRefused, QuotaExceeded,
                  StorageFull, RuleNotFound, SchemaChanged, SessionEnding>;
 
-// It changed nothing because there was no room, or it was too much at once: the same may go well
-// another time.
-inline bool lacks_room(const Outcome& outcome) {
-    return std::holds_alternative<LimitReached>(outcome) ||
-           std::holds_alternative<TooMuch>(outcome) ||
-           std::holds_alternative<RollBackRefused>(outcome) ||
-           std::holds_alternative<QuotaExceeded>(outcome) ||
-           std::holds_alternative<StorageFull>(outcome);
-}
+// Every outcome has its place in one of these four lists; is_passing() does not compile otherwise.
+template <class T>
+concept Success = OneOf<T, Done, SessionOpened, SessionEnded, SessionEnding, LockGranted,
+                        LockQueued, LockReleased, LeftQueue, KeyPut, KeyDeleted, PrefixDeleted,
+                        Transacted, RolledBack, MembersChanged>;
+// A repeat under the same Idempotency-Key gets the same refusal.
+template <class T>
+concept KeptRefusal = OneOf<T, SessionNotFound, LockHeld, NotHolder, KeyNotFound,
+                            PreconditionFailed, IdempotencyKeyReused, RequestTooOld, EpochMismatch,
+                            MembersRefused, Deadlock, LockRefused, StaleToken, RuleNotFound>;
+// There was no room, or it was too much at once: the same command may go well another time.
+template <class T>
+concept LackOfRoom = OneOf<T, LimitReached, TooMuch, RollBackRefused, QuotaExceeded, StorageFull>;
+// The member that proposed the command prepares it anew.
+template <class T>
+concept Outdated = OneOf<T, SchemaChanged>;
+
+bool lacks_room(const Outcome& outcome);
 
 // Not kept for an Idempotency-Key: the same command has another outcome when its time has come.
-inline bool is_passing(const Outcome& outcome) {
-    return lacks_room(outcome) || std::holds_alternative<SchemaChanged>(outcome);
-}
+bool is_passing(const Outcome& outcome);
 
 }  // namespace gavel::statemachine

@@ -1,5 +1,6 @@
 #include "statemachine/row_hash.h"
 
+#include "base/complete.h"
 #include "statemachine/digest.h"
 
 namespace gavel::statemachine {
@@ -20,15 +21,20 @@ struct Fields {
     void add(std::monostate) {}
 
     void add(const Session& session) {
+        static_assert(fields_of<Session> == 8);
         digest.number(session.id).text(session.name).number(unsigned_of(session.ttl));
         digest.number(unsigned_of(session.lock_delay)).text(session.metadata);
         digest.number(unsigned_of(session.created_at)).number(session.ends_with_locks ? 1 : 0);
         digest.number(session.ending ? 1 + ordinal(*session.ending) : 0);
     }
 
-    void add(const LockDetails& details) { digest.text(details.metadata); }
+    void add(const LockDetails& details) {
+        static_assert(fields_of<LockDetails> == 1);
+        digest.text(details.metadata);
+    }
 
     void add(const Holder& holder) {
+        static_assert(fields_of<Holder> == 7);
         digest.text(holder.lock).number(holder.session).number(holder.token);
         digest.number(unsigned_of(holder.since));
         add(holder.details);
@@ -36,12 +42,14 @@ struct Fields {
     }
 
     void add(const LastRelease& release) {
+        static_assert(fields_of<LastRelease> == 7);
         digest.number(release.session).number(release.token).number(unsigned_of(release.at));
         digest.number(release.revision).number(ordinal(release.reason));
         digest.text(release.author).text(release.comment);
     }
 
     void add(const Lock& lock) {
+        static_assert(fields_of<Lock> == 5);
         digest.text(lock.name);
         add(lock.last_release);
         digest.number(unsigned_of(lock.delay)).number(lock.delayed_at);
@@ -49,6 +57,7 @@ struct Fields {
     }
 
     void add(const Waiter& waiter) {
+        static_assert(fields_of<Waiter> == 10);
         digest.text(waiter.lock).number(waiter.session).number(waiter.place);
         digest.number(waiter.attempt).number(unsigned_of(waiter.wait));
         digest.number(unsigned_of(waiter.since));
@@ -58,6 +67,7 @@ struct Fields {
     }
 
     void add(const KeyValue& value) {
+        static_assert(fields_of<KeyValue> == 12);
         digest.text(value.key).text(value.value.view()).text(value.content_type);
         digest.text(value.author).number(value.created).number(value.modified);
         digest.number(value.version).number(unsigned_of(value.modified_at));
@@ -67,30 +77,42 @@ struct Fields {
     }
 
     void add(const KeyDeletion& deletion) {
+        static_assert(fields_of<KeyDeletion> == 6);
         digest.text(deletion.key).number(deletion.revision).number(deletion.version);
         digest.number(unsigned_of(deletion.at)).text(deletion.author).text(deletion.reason);
     }
 
     void add(const PastVersion& version) {
+        static_assert(fields_of<PastVersion> == 3);
         add(version.change);
         digest.number(version.over).number(unsigned_of(version.over_at));
     }
 
-    void add(const KeyPutEvent& event) { add(*event.value); }
-    void add(const KeyDeletedEvent& event) { digest.text(event.key).number(event.version); }
+    void add(const KeyPutEvent& event) {
+        static_assert(fields_of<KeyPutEvent> == 1);
+        add(*event.value);
+    }
+    void add(const KeyDeletedEvent& event) {
+        static_assert(fields_of<KeyDeletedEvent> == 2);
+        digest.text(event.key).number(event.version);
+    }
     void add(const LockEvent& event) {
+        static_assert(fields_of<LockEvent> == 7);
         digest.text(event.lock).number(ordinal(event.change));
         digest.number(event.session).number(event.token).number(ordinal(event.mode));
         digest.text(event.author).text(event.comment);
     }
 
     void add(const MemberEvent& event) {
+        static_assert(fields_of<MemberEvent> == 7);
         digest.number(event.member).text(event.name).text(event.peer_address);
         digest.number(ordinal(event.change)).number(ordinal(event.role));
         digest.number(event.epoch).number(event.first_slot);
     }
 
     void add(const Change& change) {
+        static_assert(fields_of<Change> == 3);
+        static_assert(fields_of<Event> == 4);
         digest.number(change.revision).number(unsigned_of(change.at));
         digest.number(change.events.size());
         for (const Event& event : change.events) {
@@ -100,12 +122,15 @@ struct Fields {
     }
 
     void add(const RequestRecord& record) {
+        static_assert(fields_of<RequestRecord> == 3);
+        static_assert(fields_of<RequestId> == 3);
         digest.number(record.request.member).number(record.request.boot);
         digest.number(record.request.number).number(record.revision);
         add(record.outcome);
     }
 
     void add(const IdempotencyRecord& record) {
+        static_assert(fields_of<IdempotencyRecord> == 5);
         digest.text(record.key).number(record.fingerprint).number(record.revision);
         digest.number(unsigned_of(record.expires_at));
         add(record.outcome);
@@ -113,6 +138,8 @@ struct Fields {
 
     void add(const std::uint64_t& number) { digest.number(number); }
     void add(const Quota& quota) {
+        static_assert(fields_of<Quota> == 2);
+        static_assert(fields_of<QuotaBounds> == 3);
         digest.text(quota.prefix);
         add(quota.bounds.bytes);
         add(quota.bounds.keys);
@@ -120,74 +147,127 @@ struct Fields {
     }
 
     void add(const Schema& schema) {
+        static_assert(fields_of<Schema> == 5);
         digest.text(schema.prefix).text(schema.text).text(schema.author);
         digest.number(schema.revision).number(unsigned_of(schema.set_at));
     }
 
-    void add(const Done&) {}
-    void add(const SessionOpened& outcome) { digest.number(outcome.session); }
-    void add(const SessionEnded&) {}
-    void add(const SessionEnding& outcome) { digest.number(outcome.left); }
-    void add(const SessionNotFound& outcome) { digest.number(outcome.session); }
+    void add(const Done&) { static_assert(fields_of<Done> == 0); }
+    void add(const SessionOpened& outcome) {
+        static_assert(fields_of<SessionOpened> == 1);
+        digest.number(outcome.session);
+    }
+    void add(const SessionEnded&) { static_assert(fields_of<SessionEnded> == 0); }
+    void add(const SessionEnding& outcome) {
+        static_assert(fields_of<SessionEnding> == 1);
+        digest.number(outcome.left);
+    }
+    void add(const SessionNotFound& outcome) {
+        static_assert(fields_of<SessionNotFound> == 1);
+        digest.number(outcome.session);
+    }
     void add(const LockGranted& outcome) {
+        static_assert(fields_of<LockGranted> == 4);
         digest.number(outcome.token).number(unsigned_of(outcome.since));
         digest.number(outcome.fresh ? 1 : 0).number(outcome.session);
     }
     void add(const LockQueued& outcome) {
+        static_assert(fields_of<LockQueued> == 3);
         digest.number(outcome.attempt).number(outcome.position).number(outcome.session);
     }
     void add(const LockHeld& outcome) {
+        static_assert(fields_of<LockHeld> == 5);
         digest.number(outcome.holder).number(outcome.token).number(outcome.position);
         digest.number(outcome.others).text(outcome.lock);
     }
-    void add(const LockReleased& outcome) { digest.number(outcome.token); }
-    void add(const LeftQueue&) {}
-    void add(const NotHolder& outcome) { digest.number(outcome.holder).number(outcome.sharing); }
+    void add(const LockReleased& outcome) {
+        static_assert(fields_of<LockReleased> == 1);
+        digest.number(outcome.token);
+    }
+    void add(const LeftQueue&) { static_assert(fields_of<LeftQueue> == 0); }
+    void add(const NotHolder& outcome) {
+        static_assert(fields_of<NotHolder> == 2);
+        digest.number(outcome.holder).number(outcome.sharing);
+    }
     void add(const KeyPut& outcome) {
+        static_assert(fields_of<KeyPut> == 2);
         digest.number(outcome.version).number(outcome.created ? 1 : 0);
     }
-    void add(const KeyDeleted&) {}
-    void add(const KeyNotFound&) {}
-    void add(const PreconditionFailed& outcome) { digest.number(outcome.present); }
-    void add(const LimitReached& outcome) { digest.number(ordinal(outcome.what)); }
-    void add(const IdempotencyKeyReused&) {}
-    void add(const RequestTooOld&) {}
+    void add(const KeyDeleted&) { static_assert(fields_of<KeyDeleted> == 0); }
+    void add(const KeyNotFound&) { static_assert(fields_of<KeyNotFound> == 0); }
+    void add(const PreconditionFailed& outcome) {
+        static_assert(fields_of<PreconditionFailed> == 1);
+        digest.number(outcome.present);
+    }
+    void add(const LimitReached& outcome) {
+        static_assert(fields_of<LimitReached> == 1);
+        digest.number(ordinal(outcome.what));
+    }
+    void add(const IdempotencyKeyReused&) { static_assert(fields_of<IdempotencyKeyReused> == 0); }
+    void add(const RequestTooOld&) { static_assert(fields_of<RequestTooOld> == 0); }
     void add(const MembersChanged& outcome) {
+        static_assert(fields_of<MembersChanged> == 3);
         digest.number(outcome.epoch).number(outcome.first_slot).number(outcome.added.size());
         for (const MemberNumber member : outcome.added) digest.number(member);
     }
-    void add(const EpochMismatch& outcome) { digest.number(outcome.present); }
+    void add(const EpochMismatch& outcome) {
+        static_assert(fields_of<EpochMismatch> == 1);
+        digest.number(outcome.present);
+    }
     void add(const MembersRefused& outcome) {
+        static_assert(fields_of<MembersRefused> == 2);
         digest.number(ordinal(outcome.reason)).number(outcome.member);
     }
-    void add(const RolledBack& outcome) { digest.number(outcome.restored).number(outcome.deleted); }
+    void add(const RolledBack& outcome) {
+        static_assert(fields_of<RolledBack> == 2);
+        digest.number(outcome.restored).number(outcome.deleted);
+    }
     void add(const RollBackRefused& outcome) {
+        static_assert(fields_of<RollBackRefused> == 3);
         digest.number(ordinal(outcome.reason)).text(outcome.key).number(outcome.oldest);
     }
 
     void add(const Transacted& outcome) {
+        static_assert(fields_of<Transacted> == 3);
+        static_assert(fields_of<Transacted::Result> == 2);
         digest.number(outcome.succeeded ? 1 : 0).number(outcome.failed);
         digest.number(outcome.results.size());
         for (const auto& result : outcome.results) {
             digest.number(ordinal(result.kind)).number(result.number);
         }
     }
-    void add(const StaleToken& outcome) { digest.number(outcome.live); }
-    void add(const PrefixDeleted& outcome) { digest.number(outcome.count); }
-    void add(const TooMuch& outcome) { digest.number(ordinal(outcome.what)); }
+    void add(const StaleToken& outcome) {
+        static_assert(fields_of<StaleToken> == 1);
+        digest.number(outcome.live);
+    }
+    void add(const PrefixDeleted& outcome) {
+        static_assert(fields_of<PrefixDeleted> == 1);
+        digest.number(outcome.count);
+    }
+    void add(const TooMuch& outcome) {
+        static_assert(fields_of<TooMuch> == 1);
+        digest.number(ordinal(outcome.what));
+    }
     void add(const QuotaExceeded& outcome) {
+        static_assert(fields_of<QuotaExceeded> == 5);
         digest.number(ordinal(outcome.what)).text(outcome.prefix).number(outcome.limit);
         digest.number(outcome.used).number(outcome.more);
     }
-    void add(const StorageFull&) {}
-    void add(const RuleNotFound&) {}
-    void add(const SchemaChanged& outcome) { digest.number(outcome.present); }
+    void add(const StorageFull&) { static_assert(fields_of<StorageFull> == 0); }
+    void add(const RuleNotFound&) { static_assert(fields_of<RuleNotFound> == 0); }
+    void add(const SchemaChanged& outcome) {
+        static_assert(fields_of<SchemaChanged> == 1);
+        digest.number(outcome.present);
+    }
 
     void add(const Deadlock& outcome) {
+        static_assert(fields_of<Deadlock> == 2);
+        static_assert(fields_of<Deadlock::Wait> == 2);
         digest.number(outcome.length).number(outcome.cycle.size());
         for (const auto& wait : outcome.cycle) digest.number(wait.session).text(wait.lock);
     }
     void add(const LockRefused& outcome) {
+        static_assert(fields_of<LockRefused> == 3);
         digest.number(ordinal(outcome.reason)).text(outcome.lock).number(outcome.limit);
     }
 
@@ -212,6 +292,7 @@ struct Fields {
 }  // namespace
 
 std::uint64_t row_hash(const RowKey& key, const RowValue& value) {
+    static_assert(fields_of<RowKey> == 2);
     Digest digest;
     digest.number(ordinal(key.table)).text(key.key);
     Fields{digest}.add(value);
@@ -219,6 +300,10 @@ std::uint64_t row_hash(const RowKey& key, const RowValue& value) {
 }
 
 std::uint64_t state_hash(const Globals& globals) {
+    static_assert(fields_of<Globals> == 11);
+    static_assert(fields_of<RemovedMember> == 3);
+    static_assert(fields_of<Epoch> == 3);
+    static_assert(fields_of<Member> == 6);
     Digest digest;
     digest.number(globals.applied).number(unsigned_of(globals.time));
     digest.number(globals.leader_start).number(unsigned_of(globals.founded_at));

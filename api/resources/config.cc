@@ -8,6 +8,7 @@
 #include "api/resources/key_response.h"
 #include "api/resources/resources.h"
 #include "api/watch/event_text.h"
+#include "base/complete.h"
 #include "statemachine/limits.h"
 
 namespace gavel::api {
@@ -64,6 +65,7 @@ Result<statemachine::PutKey, Problem> parse_put(Call& call) {
 }
 
 Response was_put(const Call& call, const Executed& executed) {
+    static_assert(fields_of<statemachine::KeyPut> == 2);
     const auto* put = std::get_if<statemachine::KeyPut>(&executed.outcome);
     if (put == nullptr) return problem_response(call, refusal(call, executed));
     JsonWriter json;
@@ -75,6 +77,8 @@ Response was_put(const Call& call, const Executed& executed) {
 }
 
 Response was_deleted(const Call& call, const Executed& executed) {
+    static_assert(fields_of<statemachine::KeyDeleted> == 0);
+    static_assert(fields_of<statemachine::PrefixDeleted> == 1);
     const auto* all = std::get_if<statemachine::PrefixDeleted>(&executed.outcome);
     if (all == nullptr && !std::holds_alternative<statemachine::KeyDeleted>(executed.outcome)) {
         return problem_response(call, refusal(call, executed));
@@ -94,6 +98,7 @@ void write_item(JsonWriter& json, const KeyValue& value, bool with_value) {
 }
 
 void write_item_members(JsonWriter& json, const KeyValue& value, bool with_value) {
+    static_assert(fields_of<KeyValue> == 12);
     json.text("key", value.key);
     if (with_value) write_value(json, value);
     json.text("content_type", value.content_type).number("create_revision", value.created);

@@ -8,6 +8,7 @@
 #include "api/resources/key_response.h"
 #include "api/resources/resources.h"
 #include "api/watch/event_text.h"
+#include "base/complete.h"
 
 namespace gavel::api {
 namespace {
@@ -41,6 +42,7 @@ Changes take_changes(const Machine& state, const std::string& key, std::optional
 }
 
 void write_change(JsonWriter& json, const KeyValue& put) {
+    static_assert(fields_of<KeyValue> == 12);
     json.open('{').text("kind", "put").number("revision", put.modified);
     json.number("version", put.version).text("time", format_time(put.modified_at));
     json.text("author", put.author).text("reason", put.reason);
@@ -50,6 +52,7 @@ void write_change(JsonWriter& json, const KeyValue& put) {
 }
 
 void write_change(JsonWriter& json, const KeyDeletion& deletion) {
+    static_assert(fields_of<KeyDeletion> == 6);
     json.open('{').text("kind", "delete").number("revision", deletion.revision);
     json.number("version", deletion.version).text("time", format_time(deletion.at));
     json.text("author", deletion.author).text("reason", deletion.reason).close('}');

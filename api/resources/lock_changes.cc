@@ -12,6 +12,7 @@
 #include "api/numbers.h"
 #include "api/resources/lock_details.h"
 #include "api/resources/resources.h"
+#include "base/complete.h"
 #include "statemachine/limits.h"
 
 namespace gavel::api {
@@ -86,6 +87,7 @@ Result<std::optional<milliseconds>, Problem> ttl_of(const Call& call) {
 }
 
 Result<statemachine::AcquireLock, Problem> parse_acquire(const Call& call) {
+    static_assert(fields_of<statemachine::AcquireLock> == 7);
     const auto wait = wait_of(call);
     if (!wait) return wait.error();
     const auto ttl = ttl_of(call);
@@ -168,6 +170,8 @@ Result<std::vector<Wanted>, Problem> parse_locks(const JsonField& field) {
 }
 
 Result<statemachine::AcquireLocks, Problem> parse_acquire_several(const Call& call) {
+    static_assert(fields_of<statemachine::AcquireLocks> == 5);
+    static_assert(fields_of<statemachine::AcquireLocks::Wanted> == 3);
     const auto& options = call.services.options;
     statemachine::AcquireLocks command;
     const auto fields = parse_json_object(call.request.body);
@@ -207,6 +211,7 @@ Result<statemachine::AcquireLocks, Problem> parse_acquire_several(const Call& ca
 // Answers an acquire, which may have to wait for as long as a place among those who wait is kept.
 template <class Command, class WriteWhat>
 void answer_acquire(const CallPtr& call, Command command, WriteWhat write_what) {
+    static_assert(fields_of<statemachine::LockGranted> == 4);
     if (command.wait > 0) {
         call->waiting = call->services.waits.take();
         if (call->waiting == nullptr) {
@@ -231,6 +236,8 @@ void answer_acquire(const CallPtr& call, Command command, WriteWhat write_what) 
 }
 
 Response released(const Call& call, const Executed& executed) {
+    static_assert(fields_of<statemachine::LockReleased> == 1);
+    static_assert(fields_of<statemachine::LeftQueue> == 0);
     const bool released = std::holds_alternative<statemachine::LockReleased>(executed.outcome);
     if (!released && !std::holds_alternative<statemachine::LeftQueue>(executed.outcome)) {
         return problem_response(call, refusal(call, executed));
@@ -262,6 +269,7 @@ std::optional<Problem> read_force(const Call& call, statemachine::ReleaseLock& i
 }
 
 Result<statemachine::ReleaseLock, Problem> parse_release(const Call& call) {
+    static_assert(fields_of<statemachine::ReleaseLock> == 6);
     statemachine::ReleaseLock command{.name = call.name};
     if (const auto* session = call.parameters.find("session")) {
         command.session = parse_session_id(*session);

@@ -4,11 +4,13 @@
 #include <utility>
 
 #include "api/resources/resources.h"
+#include "base/complete.h"
 
 namespace gavel::api {
 
 std::optional<Problem> read_lock_detail(const JsonField& field, std::string_view own_fields,
                                         statemachine::LockDetails& into) {
+    static_assert(fields_of<statemachine::LockDetails> == 1);
     if (field.name == "metadata") {
         auto metadata = metadata_field(field);
         if (!metadata) return metadata.error();
@@ -20,6 +22,7 @@ std::optional<Problem> read_lock_detail(const JsonField& field, std::string_view
 }
 
 void write_lock_details(JsonWriter& json, const statemachine::LockDetails& details) {
+    static_assert(fields_of<statemachine::LockDetails> == 1);
     json.raw("metadata", details.metadata.empty() ? "{}" : details.metadata);
 }
 

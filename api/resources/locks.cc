@@ -9,6 +9,7 @@
 #include "api/numbers.h"
 #include "api/resources/lock_details.h"
 #include "api/resources/resources.h"
+#include "base/complete.h"
 
 namespace gavel::api {
 namespace {
@@ -77,6 +78,7 @@ std::vector<SessionId> holders_of(std::span<const LockView> views) {
 
 // Name, whether it is held, under which limit, and by whom.
 void write_head(JsonWriter& json, const LockView& view, const Leases& leases) {
+    static_assert(fields_of<Holder> == 7);
     json.open('{').text("name", view.lock.name).flag("held", is_held(view));
     if (view.lock.limit > 0) json.number("limit", view.lock.limit);
     json.key("holders").open('[');
@@ -109,6 +111,7 @@ std::string_view word_for(statemachine::ReleaseReason reason) {
 }
 
 void write_last_release(JsonWriter& json, const statemachine::LastRelease& last) {
+    static_assert(fields_of<statemachine::LastRelease> == 7);
     json.key("last_release").open('{').text("session", session_id(last.session));
     json.number("token", last.token).text("at", format_time(last.at));
     json.text("reason", word_for(last.reason));
@@ -128,6 +131,8 @@ void write_delay(JsonWriter& json, const statemachine::Lock& lock, statemachine:
 }
 
 Response explained(const LockView& view, const Leases& leases) {
+    static_assert(fields_of<statemachine::Lock> == 5);
+    static_assert(fields_of<statemachine::Waiter> == 10);
     JsonWriter json;
     write_head(json, view, leases);
     json.key("queue").open('[');

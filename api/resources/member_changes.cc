@@ -6,6 +6,7 @@
 #include "api/names.h"
 #include "api/numbers.h"
 #include "api/resources/resources.h"
+#include "base/complete.h"
 #include "base/hex.h"
 #include "statemachine/limits.h"
 
@@ -55,6 +56,7 @@ std::optional<Unfit> check_client_address(std::string_view address) {
 }
 
 std::optional<Problem> read_newcomer_field(const JsonField& field, statemachine::AddMember& into) {
+    static_assert(fields_of<statemachine::AddMember> == 4);
     const auto is = [&](std::string_view name) { return field.name == name; };
     if (!is("name") && !is("peer_address") && !is("client_address") && !is("role") &&
         !is("incarnation")) {
@@ -262,6 +264,7 @@ void answer_when_it_governs(const CallPtr& call, const MembersChanged& changed) 
 // All that a newcomer needs in order to come.
 Response added(const Call& call, const Status& status, const MembersChanged& changed,
                const MemberList& members) {
+    static_assert(fields_of<MembersChanged> == 3);
     const MemberNumber id = changed.added.at(0);
     const auto member = std::ranges::find(members, id, &Member::id);
     if (member == members.end()) {

@@ -4,6 +4,7 @@
 #include "api/json/json.h"
 #include "api/numbers.h"
 #include "api/resources/resources.h"
+#include "base/complete.h"
 
 namespace gavel::api {
 namespace {
@@ -33,6 +34,7 @@ void write_text_or_null(JsonWriter& json, std::string_view name, const std::stri
 }
 
 void write_member_view(JsonWriter& json, const MemberView& view, const Status& status) {
+    static_assert(fields_of<Member> == 6);
     // What it is now, and what it will be.
     const auto& epochs = status.epochs;
     const auto* now = find_in_epochs(epochs.begin(), epochs.end(), view.member.id);
@@ -64,6 +66,7 @@ void write_ids(JsonWriter& json, std::string_view name, const Epoch& epoch, Role
 }
 
 void write_pending(JsonWriter& json, const std::vector<Epoch>& epochs) {
+    static_assert(fields_of<Epoch> == 3);
     json.key("pending").open('[');
     for (std::size_t i = 1; i < epochs.size(); ++i) {
         json.open('{').number("epoch", epochs[i].number).number("from_slot", epochs[i].first_slot);

@@ -4,6 +4,7 @@
 
 #include "api/numbers.h"
 #include "api/resources/resources.h"
+#include "base/complete.h"
 #include "statemachine/limits.h"
 
 namespace gavel::api {
@@ -27,6 +28,8 @@ void write_use(JsonWriter& json, std::string_view what, std::uint64_t used,
 }
 
 void write_quota(JsonWriter& json, const Machine::QuotaView& view, const QuotaList& list) {
+    static_assert(fields_of<statemachine::Quota> == 2);
+    static_assert(fields_of<QuotaBounds> == 3);
     const bool of_everything = view.quota == nullptr || view.quota->prefix.empty();
     QuotaBounds bounds = view.quota != nullptr ? view.quota->bounds : QuotaBounds{};
     json.open('{').text("prefix", of_everything ? std::string_view() : view.quota->prefix);

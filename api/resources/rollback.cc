@@ -9,6 +9,7 @@
 #include "api/resources/judged.h"
 #include "api/resources/key_response.h"
 #include "api/resources/resources.h"
+#include "base/complete.h"
 
 namespace gavel::api {
 namespace {
@@ -30,6 +31,7 @@ struct RollBackWish {
 };
 
 std::optional<Problem> read_roll_back_field(const JsonField& field, RollBackWish& wish) {
+    static_assert(fields_of<RollBack> == 7);
     const bool is_text = field.kind == JsonField::Kind::text;
     const auto unfit = [&](std::string_view why) { return bad_field(field.name, why); };
     if (field.name == "to_revision") {
@@ -87,6 +89,7 @@ Problem problem_of(const statemachine::Outcome& outcome, Revision to, Revision n
 }
 
 void write_counts(JsonWriter& json, Revision to, const RolledBack& counts) {
+    static_assert(fields_of<RolledBack> == 2);
     json.number("to_revision", to).number("restored", counts.restored);
     json.number("deleted", counts.deleted);
 }

@@ -8,6 +8,7 @@
 #include "api/json/schema_book.h"
 #include "api/resources/judged.h"
 #include "api/resources/resources.h"
+#include "base/complete.h"
 #include "statemachine/limits.h"
 
 namespace gavel::api {
@@ -28,6 +29,7 @@ struct SchemaList {
 };
 
 Response schemas_listed(const Call&, const SchemaList& list) {
+    static_assert(fields_of<Schema> == 5);
     JsonWriter json;
     json.open('{').number("revision", list.revision).key("schemas").open('[');
     for (const auto& schema : list.schemas) {

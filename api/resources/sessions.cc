@@ -5,6 +5,7 @@
 #include "api/names.h"
 #include "api/numbers.h"
 #include "api/resources/resources.h"
+#include "base/complete.h"
 #include "statemachine/limits.h"
 
 namespace gavel::api {
@@ -52,6 +53,7 @@ void write_names(JsonWriter& json, std::string_view field, const std::vector<std
 
 void write_session(JsonWriter& json, const SessionView& view, const Leases& leases,
                    bool listed = false) {
+    static_assert(fields_of<Session> == 8);
     const auto& session = *view.session;
     json.open('{').text("id", session_id(session.id)).text("name", session.name);
     json.text("ttl", format_duration(milliseconds(session.ttl)));
@@ -87,6 +89,7 @@ std::optional<SessionId> session_of(const CallPtr& call) {
 
 std::optional<Problem> read_session_field(const JsonField& field, const ServerOptions& options,
                                           statemachine::OpenSession& into) {
+    static_assert(fields_of<statemachine::OpenSession> == 5);
     if (field.name == "name") {
         if (field.kind != JsonField::Kind::text) return bad_field("name", "is not a text");
         if (const auto unfit = check_label(field.text)) return bad_field("name", unfit->why);

@@ -9,6 +9,7 @@
 #include "api/names.h"
 #include "api/numbers.h"
 #include "api/resources/resources.h"
+#include "base/complete.h"
 #include "statemachine/limits.h"
 
 namespace gavel::api {
@@ -138,6 +139,7 @@ Result<Value, Problem> read_value(const Object& object) {
 class Parser {
 public:
     Fault parse(std::string_view body) {
+        static_assert(fields_of<statemachine::Transact> == 6);
         const auto fields = parse_json_object(body);
         if (!fields) return Problem{ProblemCode::malformed_body, "the body " + fields.error().why};
         for (const auto& field : *fields) {
@@ -198,6 +200,7 @@ private:
     }
 
     Fault read_condition(const Object& object, std::size_t at) {
+        static_assert(fields_of<Compare> == 5);
         if (object.find("lock") != nullptr) {
             if (auto fault = object.only({"lock", "token", "session"})) return fault;
             Compare compare{.kind = Compare::Kind::token};
@@ -283,6 +286,7 @@ private:
     }
 
     static Fault read_put(const Object& object, const std::string& key, Operation& into) {
+        static_assert(fields_of<statemachine::PutOperation> == 5);
         if (auto fault = object.only({"key", "value", "content_type", "encoding", "session"})) {
             return fault;
         }
@@ -297,6 +301,7 @@ private:
     }
 
     static Fault read_delete(const Object& object, const std::string& key, Operation& into) {
+        static_assert(fields_of<statemachine::DeleteOperation> == 2);
         if (auto fault = object.only({"key", "recursive"})) return fault;
         statemachine::DeleteOperation remove{.key = key};
         if (const auto* recursive = object.find("recursive")) {
@@ -307,6 +312,7 @@ private:
     }
 
     static Fault read_get(const Object& object, const std::string& key, Operation& into) {
+        static_assert(fields_of<statemachine::GetOperation> == 1);
         if (auto fault = object.only({"key"})) return fault;
         into = statemachine::GetOperation{key};
         return std::nullopt;

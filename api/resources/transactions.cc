@@ -5,6 +5,7 @@
 #include "api/resources/key_response.h"
 #include "api/resources/resources.h"
 #include "api/resources/transaction_request.h"
+#include "base/complete.h"
 
 namespace gavel::api {
 namespace {
@@ -34,6 +35,8 @@ void write_got(JsonWriter& json, const std::string& key, std::uint64_t revision,
 }
 
 Response transacted(const Call& call, const TransactionAsked& asked, const Executed& executed) {
+    static_assert(fields_of<Transacted> == 3);
+    static_assert(fields_of<Transacted::Result> == 2);
     const auto* outcome = std::get_if<Transacted>(&executed.outcome);
     if (outcome == nullptr) return problem_response(call, refusal(call, executed));
     const auto& keys = outcome->succeeded ? asked.then_keys : asked.else_keys;

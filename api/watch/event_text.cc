@@ -3,6 +3,7 @@
 #include "api/base64.h"
 #include "api/numbers.h"
 #include "api/resources/resources.h"
+#include "base/complete.h"
 #include "base/utf8.h"
 
 namespace gavel::api {
@@ -42,15 +43,21 @@ std::string_view change_name(const MemberEvent& event) {
 }
 
 void write_body(JsonWriter& json, const KeyPutEvent& put) {
+    static_assert(fields_of<KeyPutEvent> == 1);
+    static_assert(fields_of<statemachine::KeyValue> == 12);
     json.text("key", put.value->key);
     write_value(json, *put.value);
     json.text("content_type", put.value->content_type).number("version", put.value->version);
     if (put.value->session != 0) json.text("session", session_id(put.value->session));
 }
 
-void write_body(JsonWriter& json, const KeyDeletedEvent& deleted) { json.text("key", deleted.key); }
+void write_body(JsonWriter& json, const KeyDeletedEvent& deleted) {
+    static_assert(fields_of<KeyDeletedEvent> == 2);
+    json.text("key", deleted.key);
+}
 
 void write_body(JsonWriter& json, const LockEvent& lock) {
+    static_assert(fields_of<LockEvent> == 7);
     json.text("lock", lock.lock).text("change", change_name(lock.change));
     json.text("session", session_id(lock.session)).number("token", lock.token);
     json.text("mode", lock.mode == statemachine::LockMode::shared ? "shared" : "exclusive");
@@ -58,6 +65,7 @@ void write_body(JsonWriter& json, const LockEvent& lock) {
 }
 
 void write_body(JsonWriter& json, const MemberEvent& member) {
+    static_assert(fields_of<MemberEvent> == 7);
     json.number("member_id", member.member).text("name", member.name);
     json.text("change", change_name(member)).text("role", api::to_string(member.role));
     json.text("peer_address", member.peer_address);
@@ -66,6 +74,7 @@ void write_body(JsonWriter& json, const MemberEvent& member) {
 
 // One line, to its end.
 void write_rest(JsonWriter& json, const statemachine::Event& event, bool of_snapshot = false) {
+    static_assert(fields_of<statemachine::Event> == 4);
     json.number("revision", event.revision);
     if (of_snapshot) json.flag("snapshot", true);
     std::visit([&](const auto& body) { write_body(json, body); }, event.body);
@@ -87,6 +96,7 @@ void write_value(JsonWriter& json, const statemachine::KeyValue& value) {
 }
 
 std::string_view event_name(const statemachine::EventBody& body) {
+    static_assert(std::variant_size_v<statemachine::EventBody> == 4);
     if (std::holds_alternative<KeyPutEvent>(body)) return "put";
     if (std::holds_alternative<KeyDeletedEvent>(body)) return "delete";
     return std::holds_alternative<LockEvent>(body) ? "lock" : "member";
