@@ -349,6 +349,8 @@ void see_several_locks(Rounds& rounds) {
     rounds.see(desk, Method::post, "/v1/locks", other, {{"content-encoding", "gzip"}});
     rounds.see_failures(desk, Method::post, "/v1/locks", other);
     rounds.see_keys(Method::post, "/v1/locks", other);
+    rounds.see(desk, Method::put, "/v1/quotas", R"({"sessions":0})");
+    rounds.see(desk, Method::post, "/v1/locks", R"({"ttl":"5s","locks":[{"name":"c"}]})");
 }
 
 void see_keys_and_watches(Rounds& rounds) {
