@@ -22,11 +22,7 @@ using testing::HasSubstr;
 
 class ClusterBackup : public testing::Test {
 protected:
-    void SetUp() override {
-        cluster.start_all();
-        cluster.leader();
-        file = (cluster.folder() / "gavel.backup").string();
-    }
+    void SetUp() override { file = (cluster.folder() / "gavel.backup").string(); }
 
     // What a program prints goes to `out` and `err`.
     int run(const std::vector<std::string>& arguments) {
@@ -74,7 +70,7 @@ protected:
             .json();
     }
 
-    Cluster cluster{3};
+    RunningCluster cluster{3};
     std::string file;
     std::string out;
     std::string err;
@@ -190,8 +186,7 @@ TEST_F(ClusterBackup, IsHadFromOneMemberWithoutALeader) {
 // which ends a member.
 TEST(ClusterBackupTakenSlowly, DoesNotFillTheMapOfTheState) {
     constexpr int values = 16;
-    Cluster cluster(1, {"--state-map-size=128MiB"});
-    cluster.start_all();
+    RunningCluster cluster(1, {"--state-map-size=128MiB"});
     auto client = cluster.client(cluster.leader());
     const auto write_all = [&](char fill) {
         for (int i = 0; i < values; ++i) {

@@ -3,10 +3,10 @@
 #include <poll.h>
 
 #include <atomic>
-#include <thread>
-#include <vector>
 
 #include <gtest/gtest.h>
+
+#include "tests/cluster/workload.h"
 
 namespace gavel::test {
 
@@ -29,22 +29,17 @@ void write_beyond_the_log(const Cluster& cluster, std::size_t leader, std::size_
                           std::uint64_t slot) {
     const std::string value(500, 'v');
     std::atomic<int> written{0};
-    std::atomic<bool> done{false};
-    std::vector<std::thread> writers;
-    for (int writer = 0; writer < 8; ++writer) {
-        writers.emplace_back([&, writer] {
-            auto client = cluster.client(leader);
-            while (!done) {
-                const std::string key = std::to_string(writer) + "." + std::to_string(written % 50);
-                if (client.call("PUT", "/v1/config/bulk/" + key, value).ok()) ++written;
-                if (written > 12'000) ::poll(nullptr, 0, 50);
-            }
-        });
-    }
+    Workload writers;
+    writers.start(8, [&](std::size_t writer) {
+        auto client = cluster.client(leader);
+        while (!writers.stopping()) {
+            const std::string key = std::to_string(writer) + "." + std::to_string(written % 50);
+            if (client.call("PUT", "/v1/config/bulk/" + key, value).ok()) ++written;
+            if (written > 12'000) ::poll(nullptr, 0, 50);
+        }
+    });
     EXPECT_TRUE(eventually([&] { return written > 9'000 && is_cut(cluster, away, slot); }, 60s))
         << written;
-    done = true;
-    for (auto& writer : writers) writer.join();
 }
 
 }  // namespace gavel::test

@@ -102,6 +102,16 @@ private:
     std::vector<std::string> further_options_;
 };
 
+// A cluster whose members run and follow one leader: where most tests begin.
+class RunningCluster : public Cluster {
+public:
+    explicit RunningCluster(std::size_t members = 3, std::vector<std::string> further_options = {})
+        : Cluster(members, std::move(further_options)) {
+        start_all();
+        leader();
+    }
+};
+
 // A session made through the client; empty when that failed.
 std::string open_session(Client& client, const std::string& ttl = "60s");
 std::string acquire_body(const std::string& session);

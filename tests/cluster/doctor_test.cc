@@ -33,8 +33,7 @@ std::vector<std::string> codes(const json& document) {
 }
 
 TEST(ClusterDoctor, FindsTheMemberThatIsStoppedAndIsContentOnceItIsBack) {
-    Cluster cluster;
-    cluster.start_all();
+    RunningCluster cluster;
     const std::size_t gone = cluster.follower();
     const std::size_t through = (gone + 1) % 3;
     int look = 0;

@@ -48,8 +48,7 @@ private:
 };
 
 TEST(ExactlyOnce, HoldsWhenTheMemberThatAnsweredIsKilled) {
-    Cluster cluster;
-    cluster.start_all();
+    RunningCluster cluster;
     const std::size_t leader = cluster.leader();
     for (const std::size_t dying : {(leader + 1) % 3, leader}) {
         SCOPED_TRACE(dying == leader ? "the leader" : "a follower");
@@ -75,8 +74,7 @@ TEST(ExactlyOnce, HoldsWhenTheMemberThatAnsweredIsKilled) {
 }
 
 TEST(ExactlyOnce, HoldsOverARestartOfAllMembers) {
-    Cluster cluster;
-    cluster.start_all();
+    RunningCluster cluster;
     const KeyedWrite write(cluster.client(cluster.leader()));
 
     for (std::size_t member = 0; member < 3; ++member) cluster.kill(member);
@@ -89,8 +87,7 @@ TEST(ExactlyOnce, HoldsOverARestartOfAllMembers) {
 }
 
 TEST(ExactlyOnce, HoldsThroughALeaderThatWasFrozenMeanwhile) {
-    Cluster cluster;
-    cluster.start_all();
+    RunningCluster cluster;
     const std::size_t leader = cluster.leader();
     const std::size_t other = (leader + 1) % 3;
     cluster.freeze(leader);
@@ -104,8 +101,7 @@ TEST(ExactlyOnce, HoldsThroughALeaderThatWasFrozenMeanwhile) {
 
 // It never executed the first write: its answer is of the state that it fetched.
 TEST(ExactlyOnce, HoldsThroughAMemberThatJoinedWithASnapshot) {
-    Cluster cluster(3, {"--log-retention=1000"});
-    cluster.start_all();
+    RunningCluster cluster(3, {"--log-retention=1000"});
     const std::size_t leader = cluster.leader();
     const KeyedWrite write(cluster.client(leader));
     const auto slot =
@@ -123,8 +119,7 @@ TEST(ExactlyOnce, HoldsThroughAMemberThatJoinedWithASnapshot) {
 
 // Who was cut off for longer than his TTL must not go on beside the next holder.
 TEST(ExactlyOnce, TellsNobodyThatHeHoldsALockThatHeHasLost) {
-    Cluster cluster;
-    cluster.start_all();
+    RunningCluster cluster;
     auto client = cluster.client(cluster.leader());
     const std::string target = "/v1/locks/deploy?ttl=3s";
     ASSERT_EQ(client.call("PUT", target, "", once).status, 201);
@@ -146,8 +141,7 @@ TEST(ExactlyOnce, TellsNobodyThatHeHoldsALockThatHeHasLost) {
 }
 
 TEST(ExactlyOnce, TellsOfAWaitHowItEndedThoughItsMemberDied) {
-    Cluster cluster;
-    cluster.start_all();
+    RunningCluster cluster;
     const std::size_t leader = cluster.leader();
     const std::size_t dying = (leader + 1) % 3;
     auto steady = cluster.client(leader);

@@ -14,8 +14,7 @@ namespace gavel::test {
 namespace {
 
 TEST(Failover, LosesNothingWhenTheLeaderIsKilledUnderLoad) {
-    Cluster cluster;
-    cluster.start_all();
+    RunningCluster cluster;
     const std::size_t leader = cluster.leader();
     Load load(cluster, 6);
     ASSERT_TRUE(eventually([&] { return load.answered() > 300; }));
@@ -32,8 +31,7 @@ TEST(Failover, LosesNothingWhenTheLeaderIsKilledUnderLoad) {
 }
 
 TEST(Failover, DoesNotNoticeTheLossOfAFollower) {
-    Cluster cluster;
-    cluster.start_all();
+    RunningCluster cluster;
     const std::size_t leader = cluster.leader();
     Load load(cluster, 6);
     ASSERT_TRUE(eventually([&] { return load.answered() > 300; }));
@@ -47,8 +45,7 @@ TEST(Failover, DoesNotNoticeTheLossOfAFollower) {
 }
 
 TEST(Failover, ServesNothingWithoutAMajorityAndGoesOnWithOne) {
-    Cluster cluster;
-    cluster.start_all();
+    RunningCluster cluster;
     const std::size_t leader = cluster.leader();
     auto client = cluster.client(leader);
     ASSERT_EQ(client.call("PUT", "/v1/config/a", "1").status, 201);
@@ -65,9 +62,7 @@ TEST(Failover, ServesNothingWithoutAMajorityAndGoesOnWithOne) {
 
 // Protects against a time limit that is counted from before the pause: 504, though all was done.
 TEST(Failover, AMemberThatWasStoppedTakesItsTimeForWhatCameMeanwhile) {
-    Cluster cluster(1, {"--request-timeout=1s"});
-    cluster.start_all();
-    cluster.leader();
+    RunningCluster cluster(1, {"--request-timeout=1s"});
     for (int times = 0; times < 6; ++times) {
         cluster.freeze(0);
         auto asked = std::async(std::launch::async, [&] {
@@ -81,8 +76,7 @@ TEST(Failover, AMemberThatWasStoppedTakesItsTimeForWhatCameMeanwhile) {
 }
 
 TEST(Failover, KeepsEverythingOverARestartOfAllMembers) {
-    Cluster cluster;
-    cluster.start_all();
+    RunningCluster cluster;
     auto client = cluster.client(cluster.leader());
     for (int i = 0; i < 50; ++i) {
         const std::string number = std::to_string(i);
@@ -110,8 +104,7 @@ TEST(Failover, KeepsEverythingOverARestartOfAllMembers) {
 // Values of a megabyte leave the leader's memory at once, and nothing else is written that would
 // make its log tell sooner what of it is chosen.
 TEST(Failover, CatchesUpOnAQuietCluster) {
-    Cluster cluster;
-    cluster.start_all();
+    RunningCluster cluster;
     const std::size_t leader = cluster.leader();
     const std::size_t late = (leader + 1) % 3;
     cluster.kill(late);
@@ -142,8 +135,7 @@ TEST(Failover, CatchesUpOnAQuietCluster) {
 }
 
 TEST(Failover, AnswersARepeatedWriteByItsFirstOutcomeWhenTheMemberDiedInBetween) {
-    Cluster cluster;
-    cluster.start_all();
+    RunningCluster cluster;
     const std::size_t leader = cluster.leader();
     const std::vector<std::pair<std::string, std::string>> headers{{"Idempotency-Key", "\"once\""}};
     const Answer first = cluster.client(leader).call("PUT", "/v1/config/a", "1", headers);
@@ -162,8 +154,7 @@ TEST(Failover, AnswersARepeatedWriteByItsFirstOutcomeWhenTheMemberDiedInBetween)
 }
 
 TEST(Failover, EndsCleanlyUnderLoadAndLosesNothing) {
-    Cluster cluster;
-    cluster.start_all();
+    RunningCluster cluster;
     const std::size_t leader = cluster.leader();
     Load load(cluster, 12);
     for (const std::size_t member : {(leader + 1) % 3, leader}) {
@@ -182,8 +173,7 @@ TEST(Failover, EndsCleanlyUnderLoadAndLosesNothing) {
 }
 
 TEST(Failover, EndsCleanlyWhenItIsAskedTo) {
-    Cluster cluster;
-    cluster.start_all();
+    RunningCluster cluster;
     const std::size_t leader = cluster.leader();
 
     cluster.signal(leader, SIGTERM);
@@ -195,8 +185,7 @@ TEST(Failover, EndsCleanlyWhenItIsAskedTo) {
 
 // Both others are frozen, so that no connection breaks.
 TEST(Failover, AMemberThatHearsNobodyIsNotReadyAndSaysThatNothingWasDone) {
-    Cluster cluster;
-    cluster.start_all();
+    RunningCluster cluster;
     const std::size_t leader = cluster.leader();
     const std::size_t alone = (leader + 1) % 3;
     auto client = cluster.client(alone);
@@ -216,8 +205,7 @@ TEST(Failover, AMemberThatHearsNobodyIsNotReadyAndSaysThatNothingWasDone) {
 }
 
 TEST(Failover, TellsProbesThatAMemberEndsWhileItFinishesWhatIsUnderWay) {
-    Cluster cluster;
-    cluster.start_all();
+    RunningCluster cluster;
     for (const std::size_t member : {cluster.follower(), cluster.leader()}) {
         api::testing::RawClient under_way(static_cast<std::uint16_t>(cluster.port(member)));
         under_way.send(

@@ -19,7 +19,6 @@ double metric(const Cluster& cluster, std::size_t member, const std::string& nam
 class ClusterHistory : public testing::Test {
 protected:
     void SetUp() override {
-        cluster_.start_all();
         auto client = cluster_.client(cluster_.leader());
         const auto revision = [](const Answer& answer) {
             EXPECT_TRUE(answer.ok()) << answer.body;
@@ -70,7 +69,7 @@ protected:
         EXPECT_EQ(client.call("GET", list_target()).json(), list_);
     }
 
-    Cluster cluster_{3, {"--log-map-size=64MiB"}};
+    RunningCluster cluster_{3, {"--log-map-size=64MiB"}};
     std::map<std::uint64_t, std::string> was_{};  // What app/a was, by revision.
     std::uint64_t last_ = 0;
     json history_{};

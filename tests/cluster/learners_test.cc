@@ -24,8 +24,6 @@ std::uint64_t sent(Cluster& cluster, const std::string& kind) {
 
 // How many votes a command costs the network, when each is written by itself at the follower.
 double votes_of_a_command(Cluster& cluster) {
-    cluster.start_all();
-    cluster.leader();
     auto client = cluster.client(cluster.follower());
     EXPECT_TRUE(client.call("PUT", "/v1/config/first", "x").ok());
     const auto before = sent(cluster, "accepted");
@@ -39,19 +37,19 @@ double votes_of_a_command(Cluster& cluster) {
 }
 
 TEST(ClusterLearners, AreToldByTheLeader) {
-    Cluster cluster(3);
+    RunningCluster cluster(3);
     EXPECT_NEAR(votes_of_a_command(cluster), 2.0, 0.1);
     EXPECT_EQ(sent(cluster, "notice"), 0U);
 }
 
 TEST(ClusterLearners, AreAllToldByEveryAcceptor) {
-    Cluster cluster(3, {"--learner-mode", "broadcast"});
+    RunningCluster cluster(3, {"--learner-mode", "broadcast"});
     EXPECT_NEAR(votes_of_a_command(cluster), 6.0, 0.3);
     EXPECT_EQ(sent(cluster, "notice"), 0U);
 }
 
 TEST(ClusterLearners, AreToldByASetOfThem) {
-    Cluster cluster(3, {"--learner-mode", "set:2"});
+    RunningCluster cluster(3, {"--learner-mode", "set:2"});
     EXPECT_NEAR(votes_of_a_command(cluster), 4.0, 0.2);
     EXPECT_GT(sent(cluster, "notice"), 0U);
 }

@@ -28,9 +28,7 @@ Load::Load(const Cluster& cluster, std::size_t clients) : cluster_(cluster) {
     std::vector<std::size_t> all;
     for (std::size_t i = 0; i < cluster.size(); ++i) all.push_back(i);
     use(all);
-    for (std::size_t i = 0; i < clients; ++i) {
-        threads_.emplace_back([this, i] { run(i); });
-    }
+    workload_.start(clients, [this](std::size_t number) { run(number); });
 }
 
 void Load::use(const std::vector<std::size_t>& members) {
@@ -40,10 +38,7 @@ void Load::use(const std::vector<std::size_t>& members) {
 }
 
 linearizability::History<Register> Load::stop() {
-    stopping_ = true;
-    for (auto& thread : threads_) {
-        if (thread.joinable()) thread.join();
-    }
+    workload_.stop();
     return history_;
 }
 
@@ -61,7 +56,7 @@ void Load::run(std::size_t number) {
     Prng prng(number + 1);
     std::map<int, Client> clients;
     std::size_t turn = number;
-    for (std::uint64_t round = 0; !stopping_; ++round) {
+    for (std::uint64_t round = 0; !workload_.stopping(); ++round) {
         const int port = port_of(turn);
         Client& client = clients.try_emplace(port, port).first->second;
         const std::string key = "load/" + std::to_string(prng.below(4));

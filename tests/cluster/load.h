@@ -3,10 +3,10 @@
 #include <atomic>
 #include <cstdint>
 #include <mutex>
-#include <thread>
 #include <vector>
 
 #include "tests/cluster/cluster.h"
+#include "tests/cluster/workload.h"
 #include "tests/simulation/linearizability.h"
 
 namespace gavel::test {
@@ -19,9 +19,6 @@ class Load {
 public:
     // Through all members that there are now.
     Load(const Cluster& cluster, std::size_t clients);
-    ~Load() { stop(); }
-    Load(const Load&) = delete;
-    Load& operator=(const Load&) = delete;
 
     // From now on through these members, by index.
     void use(const std::vector<std::size_t>& members);
@@ -37,14 +34,13 @@ private:
     void note_answer(std::int64_t at);
 
     const Cluster& cluster_;
-    std::atomic<bool> stopping_{false};
     std::atomic<std::size_t> answered_{0};
     mutable std::mutex mutex_;
     std::vector<int> ports_;
     linearizability::History<Register> history_;
     std::int64_t last_answer_us_ = 0;
     std::atomic<std::int64_t> longest_gap_us_{0};
-    std::vector<std::thread> threads_;
+    Workload workload_{};
 };
 
 void expect_linearizable(const linearizability::History<Register>& history);

@@ -24,7 +24,6 @@ struct Line {
 class LockRuns : public testing::Test {
 protected:
     void SetUp() override {
-        cluster_.start_all();
         leader_ = cluster_.leader();
         // In bash, which knows the time without a process.
         std::ofstream(script()) << R"(
@@ -94,7 +93,7 @@ while test -e "$diary"; do note runs; sleep 0.01; done
         return 0;
     }
 
-    Cluster cluster_{};
+    RunningCluster cluster_{};
     std::size_t leader_ = 0;
 
 private:

@@ -46,8 +46,7 @@ private:
 };
 
 TEST(ClusterLock, MovesOnWhenItsHolderFreezesWithTheLeaderAndRefusesTheOldToken) {
-    Cluster cluster;
-    cluster.start_all();
+    RunningCluster cluster;
     const std::size_t leader = cluster.leader();
     const std::size_t other = (leader + 1) % 3;
     auto at_leader = cluster.client(leader);
@@ -73,8 +72,7 @@ TEST(ClusterLock, MovesOnWhenItsHolderFreezesWithTheLeaderAndRefusesTheOldToken)
 }
 
 TEST(ClusterLock, KeepsAWaitersPlaceWhenItsMemberDies) {
-    Cluster cluster;
-    cluster.start_all();
+    RunningCluster cluster;
     const std::size_t leader = cluster.leader();
     const std::size_t dying = (leader + 1) % 3;
     const std::size_t refuge = (leader + 2) % 3;
@@ -124,8 +122,7 @@ TEST(ClusterLock, KeepsAWaitersPlaceWhenItsMemberDies) {
 }
 
 TEST(ClusterLock, TellsAtEveryMemberHowMuchTimeItsHolderHasLeft) {
-    Cluster cluster;
-    cluster.start_all();
+    RunningCluster cluster;
     auto at_leader = cluster.client(cluster.leader());
     const std::string session = open_session(at_leader, "60s");
     ASSERT_EQ(acquire(at_leader, session).status, 201);
@@ -152,9 +149,7 @@ TEST(ClusterLock, TellsAtEveryMemberHowMuchTimeItsHolderHasLeft) {
 }
 
 TEST(ClusterLock, IsHeldByOneAtATimeUnderContentionThroughAllMembers) {
-    Cluster cluster;
-    cluster.start_all();
-    cluster.leader();
+    RunningCluster cluster;
     std::mutex mutex;
     std::vector<std::uint64_t> tokens;
     std::atomic<int> inside{0};

@@ -19,8 +19,6 @@ using testing::HasSubstr;
 class ClusterMembers : public testing::Test {
 protected:
     void SetUp() override {
-        cluster.start_all();
-        cluster.leader();
         ASSERT_TRUE(eventually([&] { return all_have_met(); }));
     }
 
@@ -72,7 +70,7 @@ protected:
         });
     }
 
-    Cluster cluster{3};
+    RunningCluster cluster{3};
 };
 
 TEST_F(ClusterMembers, LetAnotherLeadWhenAsked) {

@@ -13,6 +13,7 @@
 #include "base/prng.h"
 #include "tests/cluster/bulk.h"
 #include "tests/cluster/cluster.h"
+#include "tests/cluster/workload.h"
 
 namespace gavel::test {
 namespace {
@@ -87,9 +88,7 @@ private:
 
 // Room that was freed is used again, without anybody's help.
 TEST(ClusterQuota, IsFilledEmptiedAndFilledAgain) {
-    Cluster cluster(1, {"--state-map-size=64MiB"});
-    cluster.start_all();
-    cluster.leader();
+    RunningCluster cluster(1, {"--state-map-size=64MiB"});
     auto client = cluster.client(0);
     ASSERT_TRUE(client.call("PUT", "/v1/quotas/fill/", R"({"bytes":8388608})").ok());
     Filler filler(cluster, 1);
@@ -122,9 +121,7 @@ TEST(ClusterQuota, IsFilledEmptiedAndFilledAgain) {
 // No quota, and maps that are too small: what would add to the state is refused everywhere before
 // any member's map is full, deletes go on, and afterwards there is room.
 TEST(ClusterQuota, OfTheDisksIsKeptBeforeAnyMemberEnds) {
-    Cluster cluster(3, {"--state-map-size=64MiB"});
-    cluster.start_all();
-    cluster.leader();
+    RunningCluster cluster(3, {"--state-map-size=64MiB"});
     Filler filler(cluster, 2);
     for (int round = 1; round <= 3; ++round) {
         SCOPED_TRACE("round " + std::to_string(round));
@@ -150,7 +147,6 @@ TEST(ClusterQuota, OfTheDisksIsKeptBeforeAnyMemberEnds) {
 class FullCluster {
 public:
     FullCluster() {
-        cluster_.start_all();
         leader_ = cluster_.leader();
         auto client = cluster_.client(leader_);
         for (const auto& key : small_keys) EXPECT_TRUE(client.call("PUT", key, "v").ok());
@@ -232,7 +228,7 @@ private:
         return metric(cluster_.client(member), "gavel_applied_slot");
     }
 
-    Cluster cluster_{3, {"--state-map-size=64MiB", "--log-map-size=64MiB"}};
+    RunningCluster cluster_{3, {"--state-map-size=64MiB", "--log-map-size=64MiB"}};
     std::size_t leader_ = 0;
     int keys_ = 0;
 };
@@ -267,9 +263,7 @@ TEST(ClusterQuota, OfTheDiskLeavesRoomForTheKeysOfRequests) {
 // With long values whole in LMDB the room between small ones was of no use to large ones: the file
 // grew until the map was full, and each start after that ended the same way.
 TEST(ClusterQuota, OfTheDiskIsKeptHoweverTheSizesOfValuesChange) {
-    Cluster cluster(1, {"--state-map-size=64MiB"});
-    cluster.start_all();
-    cluster.leader();
+    RunningCluster cluster(1, {"--state-map-size=64MiB"});
     Filler filler(cluster, 3);
     constexpr Filler::Sizes mixes[] = {
         [](Prng& prng) -> std::size_t { return prng.between(1'500, 4'000); },
@@ -299,20 +293,10 @@ public:
     static constexpr std::uint64_t bytes = 20'000, keys = 25;
 
     explicit Crowding(const Cluster& cluster) : cluster_(cluster) {
-        for (std::size_t number = 0; number < 5; ++number) {
-            threads_.emplace_back([this, number] { run(number); });
-        }
+        workload_.start(5, [this](std::size_t number) { run(number); });
     }
-    ~Crowding() { stop(); }
-    Crowding(const Crowding&) = delete;
-    Crowding& operator=(const Crowding&) = delete;
 
-    void stop() {
-        stopping_ = true;
-        for (auto& thread : threads_) {
-            if (thread.joinable()) thread.join();
-        }
-    }
+    void stop() { workload_.stop(); }
     // What is put is taken now and then, what is too much is refused, and deletes go on.
     [[nodiscard]] bool goes_on(int each = 40) const {
         const int put = put_, refused = refused_, deleted = deleted_;
@@ -327,7 +311,7 @@ private:
     void run(std::size_t number) {
         Prng prng(number + 1);
         std::size_t through = number;
-        while (!stopping_) {
+        while (!workload_.stopping()) {
             auto client = cluster_.client(through % cluster_.size());
             const std::string target = "/v1/config/q/" + std::to_string(prng.below(40));
             Answer answer;
@@ -357,11 +341,10 @@ private:
     }
 
     const Cluster& cluster_;
-    std::atomic<bool> stopping_{false};
     std::atomic<int> put_{0};
     std::atomic<int> refused_{0};
     std::atomic<int> deleted_{0};
-    std::vector<std::thread> threads_{};
+    Workload workload_{};
 };
 
 // What was in use after each change, by the changes, as the most there ever was, and at the end.
@@ -394,8 +377,7 @@ std::pair<Use, Use> use_by_changes(Client client) {
 }
 
 TEST(ClusterQuota, IsNeverPassedAndStopsNoDeleteWhileLeadersDieAndFreeze) {
-    Cluster cluster;
-    cluster.start_all();
+    RunningCluster cluster;
     auto client = cluster.client(cluster.leader());
     ASSERT_TRUE(client.call("PUT", "/v1/quotas/q/", R"({"bytes":20000,"keys":25})").ok());
     Crowding crowding(cluster);

@@ -17,11 +17,6 @@ using Indices = std::vector<std::size_t>;
 
 class Reconfiguration : public testing::Test {
 protected:
-    void SetUp() override {
-        cluster.start_all();
-        cluster.leader();
-    }
-
     // The ids of those who vote, as this member sees it.
     std::vector<int> voters(std::size_t at) {
         std::vector<int> ids;
@@ -50,7 +45,7 @@ protected:
         return eventually([&] { return remove(through, member).status == 200; });
     }
 
-    Cluster cluster{3};
+    RunningCluster cluster{3};
 };
 
 TEST_F(Reconfiguration, GrowsToFiveAndShrinksToThreeUnderLoad) {

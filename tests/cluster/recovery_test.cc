@@ -37,11 +37,6 @@ struct Gaveld {
 
 class ClusterRecovery : public testing::Test {
 protected:
-    void SetUp() override {
-        cluster.start_all();
-        cluster.leader();
-    }
-
     fs::path folder(const std::string& name) const { return cluster.folder() / name; }
     // gaveld recover; what it says goes to `out` and `err`.
     int recover(std::vector<std::string> arguments) {
@@ -72,7 +67,7 @@ protected:
         cluster.kill(2);
     }
 
-    Cluster cluster{3};
+    RunningCluster cluster{3};
     std::string out;
     std::string err;
 };

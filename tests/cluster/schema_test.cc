@@ -14,9 +14,7 @@ const std::vector<std::pair<std::string, std::string>> as_json{
     {"Content-Type", "application/json"}};
 
 TEST(ClusterSchema, IsKeptThroughEveryMemberAndOverARestart) {
-    Cluster cluster(3);
-    cluster.start_all();
-    cluster.leader();
+    RunningCluster cluster(3);
     auto first = cluster.client(0);
     const std::string schema =
         R"({"type":"object","properties":{"port":{"type":"integer"}},"required":["port"]})";
@@ -45,9 +43,7 @@ TEST(ClusterSchema, IsKeptThroughEveryMemberAndOverARestart) {
 // The schema changes from one moment to the next, while everybody writes what fits one or the
 // other: whatever is there in the end fits the one that governed at its revision.
 TEST(ClusterSchema, ThatChangesWhileValuesAreWrittenLetsNoneSlipIn) {
-    Cluster cluster(3);
-    cluster.start_all();
-    cluster.leader();
+    RunningCluster cluster(3);
     std::atomic<bool> done{false};
     std::atomic<int> put{0}, refused{0};
     std::vector<std::thread> writers;

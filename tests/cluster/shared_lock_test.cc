@@ -12,6 +12,7 @@
 
 #include "base/prng.h"
 #include "tests/cluster/cluster.h"
+#include "tests/cluster/workload.h"
 #include "tests/simulation/linearizability.h"
 #include "tests/simulation/shared_lock.h"
 #include "tests/support/paths.h"
@@ -67,8 +68,7 @@ std::size_t most_holders(const std::vector<json>& events) {
 }
 
 TEST(ClusterSharedLock, GoesFromItsReadersToTheWriterThoughTheLeaderDies) {
-    Cluster cluster;
-    cluster.start_all();
+    RunningCluster cluster;
     const std::size_t leader = cluster.leader();
     const std::size_t steady = (leader + 1) % 3;
     auto client = cluster.client(steady);
@@ -105,9 +105,7 @@ TEST(ClusterSharedLock, GoesFromItsReadersToTheWriterThoughTheLeaderDies) {
 }
 
 TEST(ClusterSharedLock, HasNeverMoreHoldersThanItsLimitThoughLeadersDie) {
-    Cluster cluster;
-    cluster.start_all();
-    cluster.leader();
+    RunningCluster cluster;
     constexpr int limit = 3, clients = 8, rounds = 12;
     std::atomic<int> inside{0}, most{0}, done{0};
     std::vector<std::thread> threads;
@@ -164,19 +162,11 @@ public:
                 persist(cluster, number, "POST", "/v1/sessions", {{"ttl", "120s"}});
             sessions_.push_back(opened.json().value("id", ""));
         }
-        for (std::size_t number = 0; number < clients; ++number) {
-            threads_.emplace_back([this, number] { run(number); });
-        }
+        workload_.start(clients, [this](std::size_t number) { run(number); });
     }
-    ~LockLoad() { stop(); }
-    LockLoad(const LockLoad&) = delete;
-    LockLoad& operator=(const LockLoad&) = delete;
 
     linearizability::History<SharedLock> stop() {
-        stopping_ = true;
-        for (auto& thread : threads_) {
-            if (thread.joinable()) thread.join();
-        }
+        workload_.stop();
         return history_;
     }
     [[nodiscard]] bool goes_on(int grants = 60) const {
@@ -202,7 +192,7 @@ private:
         Prng prng(number + 1);
         std::map<std::string, bool> may_hold;
         std::size_t through = number;
-        while (!stopping_) {
+        while (!workload_.stopping()) {
             const bool semaphore = prng.chance(50);
             const std::string lock = semaphore ? "slots" : "data";
             auto client = cluster_.client(through % cluster_.size());
@@ -294,18 +284,15 @@ private:
 
     const Cluster& cluster_;
     std::vector<std::string> sessions_{};
-    std::atomic<bool> stopping_{false};
     std::atomic<int> granted_{0};
     std::atomic<int> unknown_{0};
     std::mutex mutex_{};
     linearizability::History<SharedLock> history_{};
-    std::vector<std::thread> threads_{};
+    Workload workload_{};
 };
 
 TEST(ClusterSharedLock, IsLinearizableWhileLeadersDieAndFreeze) {
-    Cluster cluster;
-    cluster.start_all();
-    cluster.leader();
+    RunningCluster cluster;
     LockLoad load(cluster);
     EXPECT_TRUE(load.goes_on());
 
@@ -330,8 +317,7 @@ TEST(ClusterSharedLock, IsLinearizableWhileLeadersDieAndFreeze) {
 }
 
 TEST(ClusterSharedLock, IsSharedByCommandsUnderGavelLockAndBrokenByAnOperator) {
-    Cluster cluster;
-    cluster.start_all();
+    RunningCluster cluster;
     auto client = cluster.client(cluster.leader());
     const auto folder = cluster.folder();
     const auto gavel = [&](std::vector<std::string> arguments, const std::string& output) {
@@ -362,8 +348,7 @@ TEST(ClusterSharedLock, IsSharedByCommandsUnderGavelLockAndBrokenByAnOperator) {
 }
 
 TEST(ClusterSharedLock, IsAcquiredTogetherWithOthersAndWithoutASessionOverAFailover) {
-    Cluster cluster;
-    cluster.start_all();
+    RunningCluster cluster;
     const std::size_t leader = cluster.leader();
     const std::size_t steady = (leader + 1) % 3;
     auto client = cluster.client(steady);

@@ -8,6 +8,7 @@
 
 #include "tests/cluster/bulk.h"
 #include "tests/cluster/cluster.h"
+#include "tests/cluster/workload.h"
 
 namespace gavel::test {
 namespace {
@@ -16,24 +17,22 @@ namespace {
 class Watcher {
 public:
     Watcher(const Cluster& cluster, std::size_t member, std::string since,
-            std::chrono::milliseconds quiet_limit = 2s)
-        : thread_([this, &cluster, member, since = std::move(since), quiet_limit] {
-              while (!stopping_) {
-                  auto client = cluster.client(member);
-                  std::vector<std::pair<std::string, std::string>> headers;
-                  if (!last_id_.empty()) headers.emplace_back("Last-Event-ID", last_id_);
-                  client.watch(
-                      "/v1/watch?prefix=app/&since=" + since, headers,
-                      [this](const auto& event) { return note(event); }, quiet_limit);
-                  ::poll(nullptr, 0, 20);
-              }
-          }) {}
-    ~Watcher() { stop(); }
-
-    void stop() {
-        stopping_ = true;
-        if (thread_.joinable()) thread_.join();
+            std::chrono::milliseconds quiet_limit = 2s) {
+        workload_.start(
+            1, [this, &cluster, member, since = std::move(since), quiet_limit](std::size_t) {
+                while (!workload_.stopping()) {
+                    auto client = cluster.client(member);
+                    std::vector<std::pair<std::string, std::string>> headers;
+                    if (!last_id_.empty()) headers.emplace_back("Last-Event-ID", last_id_);
+                    client.watch(
+                        "/v1/watch?prefix=app/&since=" + since, headers,
+                        [this](const auto& event) { return note(event); }, quiet_limit);
+                    ::poll(nullptr, 0, 20);
+                }
+            });
     }
+
+    void stop() { workload_.stop(); }
     std::vector<std::string> seen() const {
         const std::lock_guard lock(mutex_);
         return seen_;
@@ -47,14 +46,13 @@ private:
             seen_.push_back(nlohmann::json::parse(event.at("data")).value("value", ""));
         }
         if (event.contains("event") && event.at("event") == "reset") seen_.push_back("(reset)");
-        return !stopping_;
+        return !workload_.stopping();
     }
 
     mutable std::mutex mutex_{};
     std::vector<std::string> seen_{};
     std::string last_id_{};
-    std::atomic<bool> stopping_{false};
-    std::thread thread_;
+    Workload workload_{};
 };
 
 // As large as values may be, each another one.
@@ -80,8 +78,7 @@ void write_large_values(const Cluster& cluster, std::size_t member, int values, 
 }
 
 TEST(ClusterSnapshot, BringsBackAMemberWhoseMissingEntriesAreGone) {
-    Cluster cluster(3, {"--log-retention=1000"});
-    cluster.start_all();
+    RunningCluster cluster(3, {"--log-retention=1000"});
     const std::size_t leader = cluster.leader();
     const std::size_t away = (leader + 1) % 3;
     auto writer = cluster.client(leader);
@@ -136,8 +133,7 @@ TEST(ClusterSnapshot, BringsBackAMemberWhoseMissingEntriesAreGone) {
 // any more, on a stream that stayed open (etcd #8411). Nothing but an event or an end is waited for
 // here.
 TEST(ClusterSnapshot, IsNoSilenceOnAStreamThatIsOpen) {
-    Cluster cluster(3, {"--log-retention=1000", "--peer-queue=8MiB"});
-    cluster.start_all();
+    RunningCluster cluster(3, {"--log-retention=1000", "--peer-queue=8MiB"});
     const std::size_t leader = cluster.leader();
     const std::size_t away = (leader + 1) % 3;
     auto writer = cluster.client(leader);
@@ -168,8 +164,7 @@ TEST(ClusterSnapshot, IsNoSilenceOnAStreamThatIsOpen) {
 
 // Elsewhere it told them of the past again (etcd #15271).
 TEST(ClusterSnapshot, IsNoGapAndNoWayBackForAWatchThatResumesAtAJoiner) {
-    Cluster cluster(3, {"--log-retention=1000"});
-    cluster.start_all();
+    RunningCluster cluster(3, {"--log-retention=1000"});
     const std::size_t leader = cluster.leader();
     auto writer = cluster.client(leader);
     const auto put = [&](const std::string& value) {
@@ -205,8 +200,7 @@ TEST(ClusterSnapshot, IsNoGapAndNoWayBackForAWatchThatResumesAtAJoiner) {
 
 // The log cannot be cut before the state is on the disk, and that is written more slowly.
 TEST(ClusterLog, DoesNotOutrunTheStateUntilItsMapIsFull) {
-    Cluster cluster(1, {"--log-map-size=64MiB"});
-    cluster.start_all();
+    RunningCluster cluster(1, {"--log-map-size=64MiB"});
 
     write_large_values(cluster, cluster.leader(), 300, 6);
 
@@ -223,7 +217,6 @@ protected:
     static constexpr int values = 128;
 
     void SetUp() override {
-        cluster_.start_all();
         leader_ = cluster_.leader();
         away_ = (leader_ + 1) % cluster_.size();
         auto client = cluster_.client(leader_);
@@ -259,7 +252,7 @@ protected:
         EXPECT_TRUE(client.call("PUT", "/v1/config/start", "1").ok());
     }
 
-    Cluster cluster_{3, {"--log-map-size=64MiB"}};
+    RunningCluster cluster_{3, {"--log-map-size=64MiB"}};
     std::size_t leader_ = 0;
     std::size_t away_ = 0;
 };

@@ -46,9 +46,7 @@ std::vector<std::string> with_option(std::vector<std::string> arguments, const s
 }
 
 TEST(Startup, SaysThatAPortIsTaken) {
-    Cluster cluster(1);
-    cluster.start_all();
-    cluster.leader();
+    RunningCluster cluster(1);
 
     const auto arguments =
         with_option(with_option(cluster.arguments(0), "--data-dir", cluster.folder() / "other"),
@@ -98,9 +96,7 @@ TEST(Startup, IsFollowedByAnEndThoughNobodyReadsTheLog) {
 }
 
 TEST(Startup, SaysThatADirectoryIsInUse) {
-    Cluster cluster(1);
-    cluster.start_all();
-    cluster.leader();
+    RunningCluster cluster(1);
 
     const auto free_address = [] { return "127.0.0.1:" + std::to_string(free_port()); };
     const auto arguments =
@@ -111,9 +107,7 @@ TEST(Startup, SaysThatADirectoryIsInUse) {
 }
 
 TEST(Startup, RefusesADirectoryOfAnotherCluster) {
-    Cluster cluster(1);
-    cluster.start_all();
-    cluster.leader();
+    RunningCluster cluster(1);
     cluster.signal(0, SIGTERM);
     ASSERT_EQ(cluster.wait(0, 10s), 0);
 
@@ -160,9 +154,7 @@ TEST(Startup, SaysInOneLineWhatIsWrongWhateverItWasGiven) {
 }
 
 TEST(Startup, EndsInOneLineWhenPagesAreDamaged) {
-    Cluster cluster(1);
-    cluster.start_all();
-    cluster.leader();
+    RunningCluster cluster(1);
     ASSERT_TRUE(cluster.client(0).call("PUT", "/v1/config/a", "1").ok());
     cluster.signal(0, SIGTERM);
     ASSERT_EQ(cluster.wait(0, 10s), 0);
@@ -177,9 +169,7 @@ TEST(Startup, EndsInOneLineWhenPagesAreDamaged) {
 }
 
 TEST(Startup, EndsInOneLineWhereADamagedPageLeadsAstray) {
-    Cluster cluster(1);
-    cluster.start_all();
-    cluster.leader();
+    RunningCluster cluster(1);
     ASSERT_TRUE(cluster.client(0).call("PUT", "/v1/config/marked-key", "1").ok());
     cluster.signal(0, SIGTERM);
     ASSERT_EQ(cluster.wait(0, 10s), 0);
@@ -201,8 +191,7 @@ TEST(Startup, EndsInOneLineWhereADamagedPageLeadsAstray) {
 }
 
 TEST(Startup, RefusesAMemberWhoseDirectoryWasWiped) {
-    Cluster cluster;
-    cluster.start_all();
+    RunningCluster cluster;
     const std::size_t wiped = cluster.follower();
     auto client = cluster.client(cluster.leader());
     ASSERT_EQ(client.call("PUT", "/v1/config/a", "1").status, 201);
@@ -220,8 +209,7 @@ TEST(Startup, RefusesAMemberWhoseDirectoryWasWiped) {
 }
 
 TEST(Startup, DoesNotBeginAnewWhenAMajorityLostTheirDirectories) {
-    Cluster cluster;
-    cluster.start_all();
+    RunningCluster cluster;
     auto client = cluster.client(cluster.leader());
     ASSERT_EQ(client.call("PUT", "/v1/config/a", "1").status, 201);
     std::array<std::size_t, 3> said{};
@@ -255,9 +243,7 @@ TEST(Startup, DoesNotBeginAnewWhenAMajorityLostTheirDirectories) {
 }
 
 TEST(Startup, NeedsOnlyItsDirectoryTheNextTime) {
-    Cluster cluster(1);
-    cluster.start_all();
-    cluster.leader();
+    RunningCluster cluster(1);
     ASSERT_EQ(cluster.client(0).call("PUT", "/v1/config/a", "1").status, 201);
     cluster.signal(0, SIGTERM);
     ASSERT_EQ(cluster.wait(0, 10s), 0);

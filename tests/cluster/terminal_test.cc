@@ -39,9 +39,7 @@ std::string on_a_terminal(const std::string& script) {
 }
 
 TEST(ClusterTerminal, ShowsColoursAndNothingElseDoes) {
-    Cluster cluster;
-    cluster.start_all();
-    cluster.leader();
+    RunningCluster cluster;
     const std::string gavel =
         program("gavel") + " --endpoint=http://127.0.0.1:" + std::to_string(cluster.port(0)) + " ";
     const std::string members = gavel + "member ls", unknown = gavel + "get no/such/key";

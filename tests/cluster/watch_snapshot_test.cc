@@ -6,6 +6,7 @@
 #include <thread>
 
 #include "tests/cluster/cluster.h"
+#include "tests/cluster/workload.h"
 #include "tests/support/paths.h"
 #include "tests/support/process.h"
 
@@ -18,32 +19,27 @@ protected:
     static constexpr std::size_t keys_ = 20;
 
     void SetUp() override {
-        cluster_.start_all();
         leader_ = cluster_.leader();
         auto client = cluster_.client(leader_);
         for (std::size_t i = 0; i < keys_; ++i) {
             ASSERT_TRUE(client.call("PUT", key(i), value_).ok()) << i;
         }
-        writer_ = std::thread([this] {
+        writer_.start(1, [this](std::size_t) {
             auto writing = cluster_.client(leader_);
-            while (!stopping_) written_ += writing.call("PUT", key(0), value_).ok() ? 1 : 0;
+            while (!writer_.stopping())
+                written_ += writing.call("PUT", key(0), value_).ok() ? 1 : 0;
         });
         ASSERT_TRUE(eventually([this] { return written_ > 0; }));
-    }
-    void TearDown() override {
-        stopping_ = true;
-        if (writer_.joinable()) writer_.join();
     }
     static std::string key(std::size_t number) {
         return "/v1/config/snap/" + std::to_string(number);
     }
 
-    Cluster cluster_{};
+    RunningCluster cluster_{};
     std::size_t leader_ = 0;
     const std::string value_ = std::string(1 << 20, 'v');
-    std::thread writer_{};
-    std::atomic<bool> stopping_{false};
     std::atomic<int> written_{0};
+    Workload writer_{};
 };
 
 TEST_F(ClusterWatchSnapshot, EndsWhileALargeValueIsWrittenAgainAndAgain) {

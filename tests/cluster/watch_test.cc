@@ -16,8 +16,7 @@ namespace gavel::test {
 namespace {
 
 TEST(ClusterWatch, ResumesOverTheDeathOfItsMemberWithoutGapOrRepeat) {
-    Cluster cluster;
-    cluster.start_all();
+    RunningCluster cluster;
     const std::size_t leader = cluster.leader();
     const std::size_t dying = (leader + 1) % 3;
     auto writer = cluster.client(leader);
@@ -66,8 +65,7 @@ TEST(ClusterWatch, ResumesOverTheDeathOfItsMemberWithoutGapOrRepeat) {
 }
 
 TEST(ClusterWatch, ResumesAfterARestartOfAllMembers) {
-    Cluster cluster;
-    cluster.start_all();
+    RunningCluster cluster;
     auto writer = cluster.client(cluster.leader());
     const auto first = writer.call("PUT", "/v1/config/app/a", "1").json();
     writer.call("PUT", "/v1/config/app/a", "2");
@@ -91,8 +89,7 @@ TEST(ClusterWatch, ResumesAfterARestartOfAllMembers) {
 // The same list of members gives the same cluster id; what was seen of the first one is no place in
 // the second, be it further or not.
 TEST(ClusterWatch, KnowsAClusterThatWasMadeAnewFromTheSameList) {
-    Cluster cluster;
-    cluster.start_all();
+    RunningCluster cluster;
     auto writer = cluster.client(cluster.leader());
     for (int i = 0; i < 20; ++i) ASSERT_TRUE(writer.call("PUT", "/v1/config/a", "old").ok());
     const std::string poll = "/v1/watch?prefix=&wait=1s&since=";
@@ -193,8 +190,7 @@ private:
 // Elsewhere it was told of older changes, or of progress before them (etcd #20221); here of nothing
 // up to its revision, and then of all there is.
 TEST(ClusterWatch, OnAFutureRevisionIsToldOfNothingOlderAndOfAllThatFollows) {
-    Cluster cluster;
-    cluster.start_all();
+    RunningCluster cluster;
     Writer writer(cluster.client(cluster.leader()));
     for (std::size_t member = 0; member < 3; ++member) {
         const std::uint64_t future = writer.put("app/a") + 20;
@@ -219,8 +215,7 @@ TEST(ClusterWatch, OnAFutureRevisionIsToldOfNothingOlderAndOfAllThatFollows) {
 // so that it begins with what it was asked and then hears of the rest, or is asked for it by a
 // client that comes when it has just begun to catch up.
 TEST(ClusterWatch, OnARevisionThatItsMemberHasYetToReachIsToldOfAllThatFollows) {
-    Cluster cluster;
-    cluster.start_all();
+    RunningCluster cluster;
     const std::size_t leader = cluster.leader();
     const std::size_t lagging = (leader + 1) % 3;
     Writer writer(cluster.client(leader));
@@ -248,7 +243,6 @@ TEST(ClusterWatch, OnARevisionThatItsMemberHasYetToReachIsToldOfAllThatFollows) 
 class ClusterWatchHistory : public testing::Test {
 protected:
     void SetUp() override {
-        cluster_.start_all();
         writer_.emplace(cluster_.client(cluster_.leader()));
         // 16 MiB are kept (docs/operating.md).
         const std::string large(900'000, '.');
@@ -299,7 +293,7 @@ protected:
         }
     }
 
-    Cluster cluster_{};
+    RunningCluster cluster_{};
     std::optional<Writer> writer_{};
     std::uint64_t floor_ = 0;
 };
@@ -411,8 +405,7 @@ private:
 // Elsewhere watchers that were behind kept others from their events for minutes, and went on behind
 // a gap without a word once what they had missed was forgotten (etcd #17529).
 TEST(ClusterWatch, ThatReadsIsNotKeptBackByThoseThatDoNotAndThoseMissNothingUnsaid) {
-    Cluster cluster;
-    cluster.start_all();
+    RunningCluster cluster;
     const std::size_t member = cluster.follower();
     Writer writer(cluster.client(member));
     const std::uint64_t since = writer.put("app/start");
@@ -462,8 +455,7 @@ TEST(ClusterWatch, ThatReadsIsNotKeptBackByThoseThatDoNotAndThoseMissNothingUnsa
 }
 
 TEST(ClusterWatch, TellsOfANewMember) {
-    Cluster cluster;
-    cluster.start_all();
+    RunningCluster cluster;
     auto client = cluster.client(cluster.leader());
     const auto since = client.call("GET", "/v1/watch?members=true&wait=0s").json();
     cluster.join(0, "learner");
@@ -478,8 +470,7 @@ TEST(ClusterWatch, TellsOfANewMember) {
 }
 
 TEST(ClusterWatch, RunsACommandThatReadsTheEventOrDoesNot) {
-    Cluster cluster;
-    cluster.start_all();
+    RunningCluster cluster;
     auto client = cluster.client(cluster.leader());
     const auto start = client.call("PUT", "/v1/config/app/start", "0").json();
     const std::string output = (cluster.folder() / "watch").string();
@@ -510,8 +501,7 @@ TEST(ClusterWatch, RunsACommandThatReadsTheEventOrDoesNot) {
 }
 
 TEST(ClusterWatch, AnswersALongPollAtAFollowerWhenTheKeyChanges) {
-    Cluster cluster;
-    cluster.start_all();
+    RunningCluster cluster;
     const std::size_t leader = cluster.leader();
     auto writer = cluster.client(leader);
     const Answer put = writer.call("PUT", "/v1/config/flag", "off");

@@ -11,6 +11,7 @@
 
 #include "base/prng.h"
 #include "tests/cluster/cluster.h"
+#include "tests/cluster/workload.h"
 #include "tests/support/paths.h"
 
 namespace gavel::test {
@@ -31,8 +32,7 @@ Process lock_and_run(const Cluster& cluster, const std::string& lock, const std:
 }
 
 TEST(ClusterWrites, OfAHolderThatWasFrozenAreRefusedOnceItHasLostTheLock) {
-    Cluster cluster;
-    cluster.start_all();
+    RunningCluster cluster;
     auto client = cluster.client(cluster.leader());
     Process holder = lock_and_run(cluster, "deploy",
                                   "gavel put --guard app/version first && touch ready\n"
@@ -58,8 +58,7 @@ TEST(ClusterWrites, OfAHolderThatWasFrozenAreRefusedOnceItHasLostTheLock) {
 }
 
 TEST(ClusterWrites, OfASessionGoWithItWhenItsClientIsKilled) {
-    Cluster cluster;
-    cluster.start_all();
+    RunningCluster cluster;
     auto client = cluster.client(cluster.follower());
     Process holder =
         lock_and_run(cluster, "nodes/web-1",
@@ -89,8 +88,7 @@ TEST(ClusterWrites, OfASessionGoWithItWhenItsClientIsKilled) {
 }
 
 TEST(ClusterWrites, AreDoneOnceWhenTheLeaderDiesUnderTransactions) {
-    Cluster cluster;
-    cluster.start_all();
+    RunningCluster cluster;
     const std::size_t leader = cluster.leader();
     constexpr int each = 60;
     std::atomic<int> done{0};
@@ -141,20 +139,10 @@ TEST(ClusterWrites, AreDoneOnceWhenTheLeaderDiesUnderTransactions) {
 class GuardedPairs {
 public:
     explicit GuardedPairs(const Cluster& cluster) : cluster_(cluster) {
-        for (std::size_t number = 0; number < 4; ++number) {
-            threads_.emplace_back([this, number] { run(number); });
-        }
+        workload_.start(4, [this](std::size_t number) { run(number); });
     }
-    ~GuardedPairs() { stop(); }
-    GuardedPairs(const GuardedPairs&) = delete;
-    GuardedPairs& operator=(const GuardedPairs&) = delete;
 
-    void stop() {
-        stopping_ = true;
-        for (auto& thread : threads_) {
-            if (thread.joinable()) thread.join();
-        }
-    }
+    void stop() { workload_.stop(); }
     [[nodiscard]] bool goes_on(std::size_t writes = 40) const {
         const std::size_t before = count_;
         return eventually([&] { return count_ > before + writes; }, 30s);
@@ -167,7 +155,7 @@ private:
         Prng prng(number + 1);
         std::string session;
         std::size_t through = number;
-        for (int round = 0; !stopping_; ++round) {
+        for (int round = 0; !workload_.stopping(); ++round) {
             auto client = cluster_.client(through % cluster_.size());
             const auto ask = [&](const std::string& method, const std::string& target,
                                  const nlohmann::json& body) {
@@ -208,12 +196,11 @@ private:
     }
 
     const Cluster& cluster_;
-    std::atomic<bool> stopping_{false};
     std::atomic<std::size_t> count_{0};
     std::mutex mutex_{};
     std::set<std::string> done_{};
     std::set<std::string> refused_{};
-    std::vector<std::thread> threads_{};
+    Workload workload_{};
 };
 
 // All changes of keys and locks with the prefix, oldest first.
@@ -232,9 +219,7 @@ std::vector<nlohmann::json> all_changes(Client client, const std::string& prefix
 }
 
 TEST(ClusterWrites, OfATransactionAreWholeAndOfTheHolderAloneWhileLeadersDieAndFreeze) {
-    Cluster cluster;
-    cluster.start_all();
-    cluster.leader();
+    RunningCluster cluster;
     GuardedPairs pairs(cluster);
     EXPECT_TRUE(pairs.goes_on());
 

@@ -1,0 +1,35 @@
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <functional>
+#include <thread>
+#include <vector>
+
+namespace gavel::test {
+
+// Clients that work beside a test, each on a thread of its own. The destructor stops them, so a
+// class declares its Workload after everything that the clients use.
+class Workload {
+public:
+    ~Workload() { stop(); }
+
+    // Calls `client` with the numbers from 0 on. A client returns when it is done, or when
+    // stopping().
+    void start(std::size_t clients, const std::function<void(std::size_t)>& client) {
+        for (std::size_t number = 0; number < clients; ++number)
+            threads_.emplace_back(client, number);
+    }
+    bool stopping() const { return stopping_; }
+    // Returns when all clients have.
+    void stop() {
+        stopping_ = true;
+        threads_.clear();
+    }
+
+private:
+    std::atomic<bool> stopping_{false};
+    std::vector<std::jthread> threads_{};
+};
+
+}  // namespace gavel::test
