@@ -50,4 +50,4 @@ add_test(NAME models COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/models/run
 add_test(NAME models-notice-lies COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/models/run
   --gaveld $<TARGET_FILE:gaveld> --seed 1 --lies)
 set_tests_properties(quickstart models models-notice-lies PROPERTIES
-  TIMEOUT 240 RUN_SERIAL TRUE LABELS cluster)
+  TIMEOUT 240 LABELS cluster)

@@ -1,6 +1,6 @@
-# Real processes on loopback. They share the machine's disk and cores: one at a time.
+# Real processes on loopback. They mostly wait, so they run side by side.
 gavel_test_binary(cluster *.cc gavel-cli gavel-persistence gavel-simulation ${json}
-  PROPERTIES RUN_SERIAL TRUE LABELS cluster)
+  PROPERTIES LABELS cluster)
 gavel_precompile(cluster <nlohmann/json.hpp>)
 add_dependencies(cluster gaveld gavel)
 # Each section of a page is a test: found anew, at the link, when a page has changed.

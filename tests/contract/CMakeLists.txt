@@ -5,6 +5,5 @@ add_test(NAME http-reference COMMAND ${CMAKE_SOURCE_DIR}/api/http_reference.py -
 if(TARGET gavel AND TARGET gaveld)
   add_test(NAME openapi-requests
     COMMAND node ${CMAKE_CURRENT_SOURCE_DIR}/drive.mjs $<TARGET_FILE:gavel>)
-  # Three members beside what else is tested: see tests/cluster.
-  set_tests_properties(openapi-requests PROPERTIES TIMEOUT 240 RUN_SERIAL TRUE LABELS cluster)
+  set_tests_properties(openapi-requests PROPERTIES TIMEOUT 240 LABELS cluster)
 endif()

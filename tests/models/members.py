@@ -16,14 +16,26 @@ class MemberEnded(Exception):
     """It did not serve, though nobody ended it."""
 
 
+RESERVED: list[socket.socket] = []
+
+
 def free_ports(count: int) -> list[int]:
-    sockets = [socket.socket() for _ in range(count)]
-    for each in sockets:
-        each.bind(('127.0.0.1', 0))
-    ports = [each.getsockname()[1] for each in sockets]
-    for each in sockets:
-        each.close()
-    return ports
+    """No other test gets these ports while their member is down (tests/support/process.cc)."""
+    ports: list[int] = []
+    for port in random.SystemRandom().sample(range(12_000, 32_000), 1_000):
+        claim = socket.socket(socket.AF_UNIX)
+        try:
+            claim.bind(f'\0gavel-test-port-{port}')
+            with socket.socket() as probe:
+                probe.bind(('127.0.0.1', port))
+        except OSError:
+            claim.close()
+            continue
+        RESERVED.append(claim)
+        ports.append(port)
+        if len(ports) == count:
+            return ports
+    raise OSError('no free ports on loopback')
 
 
 class Members:

@@ -7,13 +7,14 @@
 #include <signal.h>
 #include <spawn.h>
 #include <sys/socket.h>
+#include <sys/un.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <cstddef>
 #include <cstdint>
 #include <fstream>
 #include <random>
-#include <set>
 #include <sstream>
 #include <stdexcept>
 #include <utility>
@@ -92,18 +93,31 @@ bool can_listen_on(int port) {
     return bound;
 }
 
+// Tests run side by side. An abstract socket (unix(7)) named after the port tells all of them that
+// the port is taken until this process ends. tests/models/members.py uses the same names.
+bool reserve(int port) {
+    const std::string name = "gavel-test-port-" + std::to_string(port);
+    sockaddr_un address{};
+    address.sun_family = AF_UNIX;
+    name.copy(address.sun_path + 1, name.size());
+    const auto length = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + 1 + name.size());
+    const int claim = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    if (::bind(claim, reinterpret_cast<sockaddr*>(&address), length) == 0) return true;
+    ::close(claim);
+    return false;
+}
+
 }  // namespace
 
 // Below those that the kernel gives to connections and to whoever asks for any port: one of a
 // member that is down could be anybody's.
 int free_port() {
-    constexpr int first = 10'000, last = 32'000;
-    static std::set<int> given;
+    constexpr int first = 12'000, last = 32'000;
     static std::mt19937 random(std::random_device{}());
     std::uniform_int_distribution<int> any(first, last);
     for (int tries = 0; tries < last; ++tries) {
         const int port = any(random);
-        if (can_listen_on(port) && given.insert(port).second) return port;
+        if (reserve(port) && can_listen_on(port)) return port;
     }
     throw std::runtime_error("no free port on loopback");
 }

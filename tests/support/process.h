@@ -31,7 +31,7 @@ private:
     pid_t pid_ = 0;
 };
 
-// A port of loopback that was free a moment ago, each time another one.
+// A port of loopback that is free, and that no other test is given while this process lives.
 int free_port();
 
 std::string contents(const std::string& file);

@@ -10,6 +10,7 @@
 #include <optional>
 
 #include "base/invariant.h"
+#include "tests/support/process.h"
 
 namespace gavel::cli::test {
 
@@ -159,10 +160,6 @@ bool FakeServer::answer(int connection, const FakeRequest& request, const FakeRe
            !reply.stream;
 }
 
-Endpoint closed_endpoint() {
-    int port = 0;
-    ::close(listen_on_loopback(port));
-    return {"127.0.0.1", std::to_string(port)};
-}
+Endpoint closed_endpoint() { return {"127.0.0.1", std::to_string(gavel::test::free_port())}; }
 
 }  // namespace gavel::cli::test

@@ -10,6 +10,7 @@
 
 #include "daemon/peers/frame.h"
 #include "proto/codec.h"
+#include "tests/support/process.h"
 
 namespace gavel::daemon {
 namespace {
@@ -86,11 +87,7 @@ struct Peer {
 
 class PeersTest : public testing::Test {
 protected:
-    // A port that nobody listens on now, and that the kernel will not give to others soon.
-    std::uint16_t free_port() {
-        tcp::acceptor probe(io, tcp::endpoint(boost::asio::ip::address_v4::loopback(), 0));
-        return probe.local_endpoint().port();
-    }
+    static std::uint16_t free_port() { return static_cast<std::uint16_t>(test::free_port()); }
     Address at(std::uint16_t port) { return {"127.0.0.1", port}; }
 
     template <class Condition>
