@@ -9,7 +9,7 @@ namespace {
 
 using nlohmann::json;
 
-double metric(const Cluster& cluster, std::size_t member, const std::string& name) {
+double metric_at(const Cluster& cluster, std::size_t member, const std::string& name) {
     const std::string body = cluster.client(member).call("GET", "/metrics").body;
     const auto at = body.find("\n" + name + " ");
     return at == std::string::npos ? -1 : std::stod(body.substr(at + name.size() + 2));
@@ -107,7 +107,7 @@ TEST_F(ClusterHistory, ComesWithASnapshot) {
     ASSERT_TRUE(eventually(
         [&] {
             for (std::size_t member = 0; member < 3; ++member) {
-                const auto oldest = metric(cluster_, member, "gavel_log_oldest_slot");
+                const auto oldest = metric_at(cluster_, member, "gavel_log_oldest_slot");
                 if (oldest <= static_cast<double>(last_)) return false;
             }
             return true;
@@ -117,8 +117,9 @@ TEST_F(ClusterHistory, ComesWithASnapshot) {
     const std::size_t newcomer = cluster_.join(0, "learner");
 
     expect_the_same_past(newcomer);
-    EXPECT_GE(metric(cluster_, newcomer, "gavel_snapshots_installed_total"), 1);
-    EXPECT_EQ(metric(cluster_, newcomer, "gavel_versions"), metric(cluster_, 0, "gavel_versions"));
+    EXPECT_GE(metric_at(cluster_, newcomer, "gavel_snapshots_installed_total"), 1);
+    EXPECT_EQ(metric_at(cluster_, newcomer, "gavel_versions"),
+              metric_at(cluster_, 0, "gavel_versions"));
 }
 
 }  // namespace

@@ -8,6 +8,7 @@
 #include <ostream>
 #include <thread>
 
+#include "tests/cluster/bulk.h"
 #include "tests/cluster/cluster.h"
 #include "tests/support/paths.h"
 #include "tests/support/process.h"
@@ -513,6 +514,11 @@ TEST(ClusterWatch, AnswersALongPollAtAFollowerWhenTheKeyChanges) {
         auto client = cluster.client((leader + 1) % 3);
         polled = client.call("GET", "/v1/config/flag?wait=30s", "", {{"If-None-Match", etag}}, 40s);
     });
+    EXPECT_TRUE(eventually([&] {
+        return metric(cluster.client((leader + 1) % 3), "gavel_http_waiting") +
+                   metric(cluster.client((leader + 1) % 3), "gavel_http_watches") >
+               0;
+    })) << "the poll waits before the write comes";
     EXPECT_TRUE(writer.call("PUT", "/v1/config/flag", "on").ok());
     waiting.join();
 

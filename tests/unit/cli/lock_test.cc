@@ -450,8 +450,10 @@ TEST_F(Lock, LeavesTheQueueWhenASignalComesWhileItWaits) {
 TEST_F(Lock, PassesSignalsOnToTheCommandsGroup) {
     FakeMember member;
 
+    // The leader of the group does nothing about the signal; the exit code is that of its child.
     const auto ran = lock({member.endpoint()},
-                          "trap 'exit 9' USR1; kill -USR1 $PPID; while :; do sleep 0.02; done");
+                          "trap : USR1; (trap 'exit 9' USR1; kill -USR1 $PPID; "
+                          "for i in $(seq 500); do sleep 0.02; done); exit $?");
 
     EXPECT_EQ(ran.code, 9);
     expect_left(member);

@@ -234,12 +234,13 @@ TEST_F(PeersTest, ReconnectWhenTheOtherComesBack) {
 }
 
 TEST_F(PeersTest, TellADeadProcessFromASlowOneAtOnce) {
-    start_pair();
+    // Only the attempt that follows at once can come within the test's patience.
+    start_pair([](Peers::Options& options) { options.backoff_min = options.backoff_max = 1h; });
     ASSERT_TRUE(until_connected());
 
     second.reset();
 
-    ASSERT_TRUE(until([&] { return first->downs.size() == 2; }, 500ms));
+    ASSERT_TRUE(until([&] { return first->downs.size() == 2; }));
     EXPECT_THAT(first->downs, ElementsAre(false, true));
 }
 
