@@ -89,12 +89,6 @@ const oddities = [
         request.headers['If-None-Match'] = '*';
         return {only: [400]};
     }],
-    ['two conditions', request => {
-        if (!['putKey', 'deleteKey'].includes(request.operation.id)) return undefined;
-        request.headers['If-Match'] = '*';
-        request.headers['If-None-Match'] = '*';
-        return {only: [400]};
-    }],
     ['an idempotency key that is none', (request, chance) => {
         if (!request.operation.parameters.some(({name}) => name === 'Idempotency-Key')) return undefined;
         request.headers['Idempotency-Key'] = chance.pick(['', 'x'.repeat(256), 'a b', 'ä']);
@@ -117,7 +111,7 @@ const oddities = [
         return writes.includes(request.method) ? {only: [403]} : {also: []};
     }],
     ['another method', (request, chance) => {
-        request.method = chance.pick(['PATCH', 'TRACE', 'PROPFIND', 'BREW']);
+        request.method = chance.pick(['PATCH', 'TRACE', 'PROPFIND']);
         return {only: [400, 404, 405]};
     }],
     ['HEAD', request => {

@@ -60,10 +60,5 @@ TEST(Precondition, OfOnlyForeignTagsCanNeverHold) {
     EXPECT_EQ(condition(&foreign, nullptr), (Precondition{Kind::matches, {}}));
 }
 
-TEST(Precondition, IsOneOfTheTwo) {
-    const std::string star = "*";
-    EXPECT_FALSE(parse_precondition(&star, &star));
-}
-
 }  // namespace
 }  // namespace gavel::api

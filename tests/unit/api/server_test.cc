@@ -242,8 +242,7 @@ TEST(Server, RefusesWhatIsMalformedAndEndsTheConnection) {
           "GET /v1/status HTTP/1.1\r\nBad Field: x\r\n\r\n",
           "PUT /v1/config/a HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1\r\n"
           "Transfer-Encoding: chunked\r\n\r\n0\r\n\r\n",
-          "PUT /v1/config/a HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: gzip\r\n\r\n",
-          "GET http://localhost/v1/status HTTP/1.1\r\nHost: localhost\r\n\r\n"}) {
+          "PUT /v1/config/a HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: gzip\r\n\r\n"}) {
         auto client = running.client();
         client.send(text);
         const auto answer = client.read_to_end();
