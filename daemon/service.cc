@@ -38,7 +38,10 @@ constexpr std::size_t own_descriptors = 128;  // Peers, the two environments, th
 // old one. That is the values under way when it became full (alpha of the largest, 512 MiB), the
 // keys of requests, which go on being kept (a page each, 400 MiB), and what changed lately, which
 // grows while values are replaced by others as large (32 MiB). The file has it only when needed.
-constexpr std::uint64_t bytes_beyond_state_map = 2ULL << 30;
+// Two states of half a map each also need the eighth that a commit writes anew.
+std::uint64_t bytes_beyond_state_map(std::uint64_t map_bytes) {
+    return (2ULL << 30) + map_bytes / 8;
+}
 
 int refuse(const std::string& what) {
     complain(what);
@@ -161,10 +164,11 @@ NodeResult open_node(const Options& options) {
     auto log = open_log(options);
     if (!log) return log.error();
     const persistence::Identity identity = log->identity();
-    auto state = persistence::StateStore::open({.folder = options.data_dir,
-                                                .owner = identity,
-                                                .map_bytes = options.state_map_bytes,
-                                                .beyond_bytes = bytes_beyond_state_map});
+    auto state = persistence::StateStore::open(
+        {.folder = options.data_dir,
+         .owner = identity,
+         .map_bytes = options.state_map_bytes,
+         .beyond_bytes = bytes_beyond_state_map(options.state_map_bytes)});
     if (!state) return state.error();
     return Node::open(node_options(options, identity), std::move(*log), std::move(*state));
 }

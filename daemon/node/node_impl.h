@@ -86,7 +86,7 @@ private:
     void hand_state_over(bool now);
     bool lacks_room() const;
     std::uint64_t state_bytes_to_be() const;
-    std::uint64_t state_bytes_allowed() const { return disk_.state().map_bytes() / 16 * 7; }
+    std::uint64_t state_bytes_allowed() const { return disk_.state().map_bytes() / 2; }
 
     // The other members.
     proto::Hello hello() const;

@@ -233,6 +233,18 @@ private:
     int keys_ = 0;
 };
 
+// One member that allowed less than the released ones would make a whole cluster refuse writes and
+// forget what its keys were, in the middle of an upgrade.
+TEST(ClusterQuota, OfTheDiskIsHalfOfTheMap) {
+    RunningCluster cluster(1, {"--state-map-size=64MiB"});
+    Filler filler(cluster, 4);
+    filler.take_sizes([](Prng&) -> std::size_t { return 100'000; });
+
+    ASSERT_EQ(filler.fill(), "storage-full");
+
+    EXPECT_GT(metric(cluster.client(0), "gavel_state_bytes"), 31 << 20);
+}
+
 // While a member takes over the state of another one it has both, and both may be full.
 TEST(ClusterQuota, OfTheDiskLeavesRoomForTheStateOfAnotherMember) {
     FullCluster cluster;
