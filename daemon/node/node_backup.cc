@@ -75,22 +75,25 @@ void Node::Impl::serve_backups() {
 
 // What an open snapshot holds is not used again, and a full map ends the process: before that a
 // backup is had another time, and a member that fetches the state begins anew. The state may fill
-// nearly half of the map, and a commit writes an eighth of it.
+// half of the map, and a commit writes an eighth of it.
 void Node::Impl::bound_snapshots() {
-    // For those there is room beyond the map, or nobody could fetch a state that has outgrown it.
+    // A fetch may always hold so much, beyond the map if need be, or it would never end in a small
+    // one. A backup may only when the state has outgrown its half and leaves it no room.
     constexpr std::uint64_t held_bytes_least = 64ULL << 20;
     const std::uint64_t map_bytes = disk_.state().map_bytes();
     const std::uint64_t held = disk_.state().bytes_held();
     const std::uint64_t left = map_bytes - std::min(map_bytes, disk_.state_bytes());
-    if (held <= std::max(left / 2, held_bytes_least)) return;
+    if (held <= left / 2) return;
+    const bool is_much = held > held_bytes_least;
+    const bool has_outgrown = left < map_bytes / 4;
     std::erase_if(open_backups_, [](const auto& each) { return each.expired(); });
-    if (!open_backups_.empty()) {
+    if ((is_much || !has_outgrown) && !open_backups_.empty()) {
         log::warning(
             "backups are cut short: the state's map is filling while they hold pages of it",
             {{"map_bytes", map_bytes}, {"held_bytes", held}});
         end_backups();
     }
-    if (source_.let_go()) {
+    if (is_much && source_.let_go()) {
         log::warning(
             "members that fetch the state begin anew: its map is filling while they hold pages "
             "of it",

@@ -185,8 +185,8 @@ TEST_F(ClusterBackup, IsHadFromOneMemberWithoutALeader) {
 // Pages that a backup holds are not used again: who takes it slowly must not fill the state's map,
 // which ends a member.
 TEST(ClusterBackupTakenSlowly, DoesNotFillTheMapOfTheState) {
-    constexpr int values = 16;
-    RunningCluster cluster(1, {"--state-map-size=128MiB"});
+    constexpr int values = 6;
+    RunningCluster cluster(1, {"--state-map-size=64MiB"});
     auto client = cluster.client(cluster.leader());
     const auto write_all = [&](char fill) {
         for (int i = 0; i < values; ++i) {
@@ -214,16 +214,15 @@ TEST(ClusterBackupTakenSlowly, DoesNotFillTheMapOfTheState) {
     std::array<char, 1'000> begun{};
     ASSERT_GT(::recv(socket, begun.data(), begun.size(), 0), 0);
 
-    // Each round is a state of its own on the disk, and they are more than the map has room for.
-    // The disk follows the log within two seconds.
-    for (int round = 0; round < 12; ++round) {
-        write_all(static_cast<char>('b' + round % 20));
-        const auto now = client.call("GET", "/v1/status").json().at("applied");
-        ASSERT_TRUE(eventually([&] { return durable() >= now; })) << round;
-    }
+    // The member commits its state whenever a sixteenth of the map has changed. All rounds together
+    // are more than the map has room for.
+    for (int round = 0; round < 12; ++round) write_all(static_cast<char>('b' + round));
+    const auto last = client.call("GET", "/v1/status").json().at("applied");
+    ASSERT_TRUE(eventually([&] { return durable() >= last; }));
 
     EXPECT_EQ(client.call("GET", "/readyz").status, 200U);
     EXPECT_THAT(cluster.log(0), HasSubstr("backups are cut short"));
+    EXPECT_LE(std::filesystem::file_size(cluster.folder() / "n1/state/data.mdb"), 64U << 20);
     ::close(socket);
 
     // The file stays as large as it has become, which is no reason to cut the next one.
