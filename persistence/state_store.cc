@@ -119,6 +119,7 @@ struct StateStore::Impl {
     std::vector<RecordTable> rows{};  // As row_tables.
     CommitsRead snapshots{};
     std::uint64_t beyond_bytes = 0;
+    bool has_committed = false;  // In this run.
 };
 
 namespace {
@@ -184,7 +185,6 @@ Result<StateStore, StorageError> StateStore::open(Options options) {
         if (auto error = sync_folder(place)) return *error;
         auto impl = std::make_unique<Impl>(std::move(environment), tables, options.owner);
         impl->beyond_bytes = options.beyond_bytes;
-        impl->pass_a_commit();  // The last run may have ended right after replace() had written.
         return StateStore(std::move(impl));
     } catch (const DiskError& error) {
         return state_refusal(place, error);
@@ -203,6 +203,9 @@ std::uint64_t StateStore::map_bytes() const {
 
 void StateStore::commit(std::span<const Row> rows, const Globals& globals) {
     try {
+        // The last run may have ended right after replace() had written. open() cannot see to that:
+        // a state that is refused afterwards must stay as it was.
+        if (!std::exchange(impl_->has_committed, true)) impl_->pass_a_commit();
         Transaction transaction(impl_->environment, Transaction::Kind::write);
         impl_->write(transaction, rows);
         impl_->meta.put(transaction, globals_key, proto::encode(globals));

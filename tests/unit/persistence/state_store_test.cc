@@ -408,5 +408,14 @@ TEST_F(State, WithDamagedGlobalsSaysSo) {
     EXPECT_THAT(store().load([](const Row&) {}).error().what, HasSubstr("globals are damaged"));
 }
 
+TEST_F(State, IsNotChangedByBeingOpenedAndRead) {
+    store().commit(std::vector<Row>{key_row("k", "v")}, {.applied = 1});
+    const std::string before = file_bytes(folder.path() / "state/data.mdb");
+
+    EXPECT_EQ(rows_of(store()).size(), 1U);
+
+    EXPECT_TRUE(file_bytes(folder.path() / "state/data.mdb") == before);
+}
+
 }  // namespace
 }  // namespace gavel::persistence
