@@ -1,5 +1,5 @@
 # Real processes on loopback. They mostly wait, so they run side by side.
-gavel_test_binary(cluster *.cc gavel-cli gavel-persistence gavel-simulation ${json}
+gavel_test_binary(cluster *.cc gavel-cli gavel-persistence gavel-simulation ${json} PkgConfig::LMDB
   PROPERTIES LABELS cluster)
 gavel_precompile(cluster <nlohmann/json.hpp>)
 add_dependencies(cluster gaveld gavel)
