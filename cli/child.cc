@@ -73,14 +73,25 @@ int file_with(const std::string& text) {
     return file;
 }
 
-// The state of a process of that group as proc_pid_stat(5) has it; 'X' when it has ended, or is
-// none.
-char state_in(pid_t process, pid_t group) {
+// The fields of proc_pid_stat(5) behind the name, which may hold anything.
+std::istringstream status_of(pid_t process) {
     std::ifstream file("/proc/" + std::to_string(process) + "/stat");
     std::string text;
     std::getline(file, text, '\0');
-    // What follows the name, which may hold anything.
-    std::istringstream fields(text.substr(text.rfind(')') + 1));
+    return std::istringstream(text.substr(text.rfind(')') + 1));
+}
+
+bool is_or_descends_from(pid_t process, pid_t ancestor) {
+    char state = 0;
+    while (process > 1 && process != ancestor && status_of(process) >> state >> process) {
+    }
+    return process == ancestor;
+}
+
+// The state of a process of that group as proc_pid_stat(5) has it; 'X' when it has ended, or is
+// none.
+char state_in(pid_t process, pid_t group) {
+    auto fields = status_of(process);
     char state = 'X';
     pid_t parent = 0;
     pid_t found = 0;
@@ -279,9 +290,13 @@ void Child::take_terminal_back() {
     has_terminal_ = false;
 }
 
-void Child::give_up_terminal() {
-    take_terminal_back();
-    wants_terminal_ = false;
+bool Child::give_up_terminal() {
+    // A `gavel lock` within this one has handed it on to its own command.
+    const bool had_it = is_or_descends_from(::tcgetpgrp(our_terminal()), pid_);
+    if (had_it) ::tcsetpgrp(our_terminal(), ::getpgrp());
+    if (!had_it && !has_terminal_) return false;
+    has_terminal_ = wants_terminal_ = false;
+    return true;
 }
 
 }  // namespace gavel::cli

@@ -62,8 +62,8 @@ public:
     void wake_others() const;
     // Gives the terminal back to ourselves, if the child had it.
     void take_terminal_back();
-    // The same for good: it has to ask for it again.
-    void give_up_terminal();
+    // The same for good: it has to ask for it again. False: there was nothing to take.
+    bool give_up_terminal();
     bool has_terminal() const { return has_terminal_; }
     // Whether it is to have the terminal whenever we are in its foreground.
     bool wants_terminal() const;

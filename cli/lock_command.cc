@@ -58,9 +58,12 @@ bool takes_a_message(int descriptor) {
 // itself in the background is stopped, and we with it. Where nothing is stopped by that, as in
 // bash's $(…), the command could not ask for it later.
 bool others_may_need_the_terminal() {
-    struct stat output {};
+    const auto is_pipe = [](int descriptor) {
+        struct stat output {};
+        return ::fstat(descriptor, &output) == 0 && S_ISFIFO(output.st_mode);
+    };
     struct sigaction asking {};
-    return ::fstat(STDOUT_FILENO, &output) == 0 && S_ISFIFO(output.st_mode) &&
+    return (is_pipe(STDOUT_FILENO) || is_pipe(STDERR_FILENO)) &&
            ::sigaction(SIGTTIN, nullptr, &asking) == 0 && asking.sa_handler != SIG_IGN;
 }
 

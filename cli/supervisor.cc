@@ -77,7 +77,7 @@ public:
                 wait();
             } else if (child_.give_terminal()) {
                 given_ = BootClock::now();
-            } else if (child_.take_stopped() && (child_.has_terminal() || stops_with_us_)) {
+            } else if (child_.take_stopped() && is_stopped_by_user()) {
                 stop_with_child();
             } else {
                 wait_for_terminal();
@@ -87,6 +87,12 @@ public:
     }
 
 private:
+    bool is_stopped_by_user() const {
+        // The `gavel lock` around us takes the terminal for a pager without telling us.
+        const bool lost_terminal = within_another_ && child_.asks_for_terminal();
+        return stops_with_us_ || (child_.has_terminal() && !lost_terminal);
+    }
+
     void pass_signals_on() {
         while (const auto signal = signals_.take()) {
             if (*signal == SIGCONT) {
@@ -104,9 +110,7 @@ private:
     // a password, or that came later than the command. Who had to ask once can do so again.
     void let_others_have_the_terminal() {
         const bool had_to_ask = given_ != BootClock::time_point{};
-        if (!(had_to_ask || shares_terminal_) || !child_.has_terminal()) return;
-        child_.give_up_terminal();
-        ::kill(0, SIGCONT);
+        if ((had_to_ask || shares_terminal_) && child_.give_up_terminal()) ::kill(0, SIGCONT);
     }
 
     void judge() {

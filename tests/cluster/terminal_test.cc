@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <array>
+#include <fstream>
 
 #include "tests/cluster/cluster.h"
 #include "tests/support/paths.h"
@@ -16,7 +17,7 @@ using testing::HasSubstr;
 using testing::Not;
 
 // What `gavel` prints on a terminal of its own, under /bin/sh.
-std::string on_a_terminal(const std::string& script) {
+std::string on_a_terminal(const std::string& script, const std::string& typed = "") {
     int terminal = -1;
     const pid_t pid = ::forkpty(&terminal, nullptr, nullptr, nullptr);
     if (pid == 0) {
@@ -25,6 +26,7 @@ std::string on_a_terminal(const std::string& script) {
         ::execl("/bin/sh", "sh", "-c", script.c_str(), nullptr);
         ::_exit(127);
     }
+    EXPECT_EQ(::write(terminal, typed.data(), typed.size()), std::ssize(typed));
     std::string shown;
     std::array<char, 4096> piece{};
     // Once the other side is closed the terminal has an error, not an end.
@@ -56,6 +58,39 @@ TEST(ClusterTerminal, ShowsColoursAndNothingElseDoes) {
     EXPECT_THAT(on_a_terminal(unknown + " 2>&1 | cat"), Not(HasSubstr("\x1b")));
     EXPECT_THAT(on_a_terminal(unknown + " | cat"), HasSubstr("\x1b[1;31mgavel:"))
         << "messages have a stream of their own";
+}
+
+// Scripts of bash with job control, as somebody types them.
+class ClusterJob : public testing::Test {
+protected:
+    std::string shown_by(const std::string& script, const std::string& typed = "") {
+        std::ofstream(cluster_.folder() / "job") << R"(set -m
+await() { for i in $(seq 500); do eval "$1" && return; sleep 0.02; done; return 1; }
+export -f await
+pager() { read -r line; read -r key </dev/tty; touch paged; cat; }
+)" << script;
+        return on_a_terminal(
+            "cd '" + cluster_.folder().string() + "'; PATH='" + program("") +
+                "':$PATH GAVEL_ENDPOINTS=127.0.0.1:" + std::to_string(cluster_.port(0)) +
+                " exec env --default-signal bash job",
+            typed);
+    }
+
+    RunningCluster cluster_{1};
+};
+
+TEST_F(ClusterJob, UnderTwoLocksTakesTurnsWithAPager) {
+    EXPECT_THAT(shown_by(R"(gavel lock a -- gavel lock b -- bash -c '
+        echo page; await "test -e paged" && read -r word && echo "got $word"' | pager)",
+                         "q\nhello\n"),
+                HasSubstr("got hello"));
+}
+
+TEST_F(ClusterJob, LetsAPagerOfItsStandardErrorHaveTheTerminal) {
+    EXPECT_THAT(shown_by(R"(gavel lock a -- bash -c '
+        echo page >&2; await "test -e paged" && echo went $((1)) on >&2' 2>&1 >/dev/null | pager)",
+                         "q\n"),
+                HasSubstr("went 1 on"));
 }
 
 }  // namespace
