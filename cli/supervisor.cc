@@ -12,6 +12,7 @@
 #include "base/invariant.h"
 #include "cli/duration.h"
 #include "cli/exit_code.h"
+#include "cli/stop_sentry.h"
 
 namespace gavel::cli {
 
@@ -178,6 +179,13 @@ private:
     // ^Z: give the terminal back and stop as well, so that the shell sees its job stopped. When the
     // shell continues us, the lease may have lapsed meanwhile.
     void stop_with_child() {
+        stop_until_woken();
+        judge();
+        if (stage_ != LossStage::lost || on_lost_ == OnLost::none) child_.resume();
+    }
+
+    void stop_until_woken() {
+        const StopSentry sentry(child_.pid());
         stops_with_us_ = false;
         const bool by_key = child_.stopped_by() == SIGTSTP;
         const bool came_to_child_alone = child_.has_terminal();
@@ -192,8 +200,6 @@ private:
         } else {
             ::kill(::getpid(), SIGSTOP);
         }
-        judge();
-        if (stage_ != LossStage::lost || on_lost_ == OnLost::none) child_.resume();
     }
 
     Child& child_;

@@ -93,5 +93,14 @@ TEST_F(ClusterJob, LetsAPagerOfItsStandardErrorHaveTheTerminal) {
                 HasSubstr("went 1 on"));
 }
 
+TEST_F(ClusterJob, ThatIsWokenAloneKeepsItsLock) {
+    EXPECT_THAT(shown_by(R"(
+        gavel lock a --ttl 2s -- bash -c 'echo $$ >pid; kill -STOP $$; await "test -e over"'
+        kill -CONT $(<pid)
+        gavel lock a --timeout 3s -- true; echo "rival: $?"
+        touch over; kill -CONT %1; wait)"),
+                HasSubstr("rival: 124"));
+}
+
 }  // namespace
 }  // namespace gavel::test
