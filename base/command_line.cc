@@ -26,6 +26,10 @@ void parse_command_line(CLI::App& app, std::span<const std::string> words) {
     std::vector<std::string> split;
     auto at = words.begin();
     for (; at != words.end() && *at != "--"; ++at) {
+        // CLI11 would take it for the end of the command, and drop it without a word.
+        if (*at == "++" && (split.empty() || !takes_value(commands, split.back()))) {
+            throw CLI::ValidationError("'++' is taken as an argument only behind --");
+        }
         const auto found = commands.back()->get_subcommands(
             [&](const CLI::App* command) { return command->check_name(*at); });
         if (!found.empty()) commands.push_back(found.front());

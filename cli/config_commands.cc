@@ -257,7 +257,7 @@ void add_put(CLI::App& app, Action& action) {
     command->add_option("KEY", options->key, "The key")->required();
     auto* value = command->add_option("VALUE", options->value,
                                       "The value; without it, or as '-', from standard input");
-    command->add_option("--file", options->file, "Take the value from this file")->excludes(value);
+    add_name(*command, "--file", options->file, "Take the value from this file")->excludes(value);
     command
         ->add_option("--content-type", options->content_type,
                      "Default: found from the value (JSON, text or bytes)")
@@ -268,8 +268,8 @@ void add_put(CLI::App& app, Action& action) {
                                 "Only if the key was last changed at this revision");
     command->add_flag("--if-absent", options->if_absent, "Only if there is no such key")
         ->excludes(revision);
-    command->add_option("--session", options->session,
-                        "Make the key ephemeral: it is deleted when this session ends");
+    add_name(*command, "--session", options->session,
+             "Make the key ephemeral: it is deleted when this session ends");
     add_guard_options(*command, options->guard);
     add_note_options(*command, options->note);
     command->callback([&action, options] {

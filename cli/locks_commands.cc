@@ -188,7 +188,7 @@ void add_break(CLI::App& group, Action& action) {
     command->add_option("NAME", options->name, "The lock")->required();
     command->add_option("--reason", options->reason, "Why; shown with the lock")->required();
     command->add_option("--author", options->author, "Who does it (the login name)");
-    command->add_option("--session", options->session, "Only from this session");
+    add_name(*command, "--session", options->session, "Only from this session");
     add_number(*command, "--token", options->token, "Only from those with this fencing token");
     command->callback([&action, options] {
         action = [options](Context& context) { return release(context, *options); };

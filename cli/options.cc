@@ -47,6 +47,13 @@ CLI::Option* add_number(CLI::App& app, const std::string& flags,
     return app.add_option_function<std::string>(flags, read, help)->type_name("NUMBER");
 }
 
+CLI::Option* add_name(CLI::App& app, const std::string& flags, std::string& name,
+                      const std::string& help) {
+    return app.add_option(flags, name, help)->check([](const std::string& text) {
+        return std::string(text.empty() ? "is empty" : "");
+    });
+}
+
 CLI::Option* add_choice(CLI::App& app, const std::string& flags,
                         const std::vector<std::string>& names,
                         const std::function<void(std::size_t)>& chosen, const std::string& help) {

@@ -27,6 +27,11 @@ CLI::Option* add_number(CLI::App& app, const std::string& flags,
                         std::optional<std::uint64_t>& number, const std::string& help,
                         std::uint64_t at_least = 0);
 
+// An option that names something. An empty value, as of a variable that is not set, is refused: it
+// would pass for no option at all.
+CLI::Option* add_name(CLI::App& app, const std::string& flags, std::string& name,
+                      const std::string& help);
+
 // An option whose value is one of `names`; `chosen` gets its position.
 CLI::Option* add_choice(CLI::App& app, const std::string& flags,
                         const std::vector<std::string>& names,
