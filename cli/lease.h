@@ -9,8 +9,7 @@ namespace gavel::cli {
 enum class OnLost { term, kill, none };
 
 // How long a session surely lives. The cluster counts the TTL from when it received a keep-alive,
-// which is after it was sent: counted from there, the lease ends here first (design.md, section 3;
-// reliability.md, rule 23).
+// which is after it was sent: counted from there, the lease ends here first.
 struct Lease {
     std::chrono::milliseconds ttl{};
     BootClock::time_point confirmed{};  // When the last confirmed keep-alive was sent.

@@ -65,7 +65,7 @@ Core::Core(Config config, statemachine::Machine machine, const paxos::Durable& d
       durable_applied_(machine_.applied()),
       hashes_(config_.self),
       sink_(machine_.limits(), machine_.globals().alpha) {
-    // "An origin never has numbers outstanding W or more apart" (docs/paxos.md, exactly once).
+    // Outstanding numbers stay less than a request window apart, or a repeat could not be told.
     config_.limits.submissions =
         std::min(config_.limits.submissions, machine_.limits().request_window - 1);
     note_named_slots();
@@ -229,7 +229,7 @@ void Core::check_for_divergence() {
 }
 
 // Everybody reports each second. One that was added and never came may be one that cannot come, and
-// counts all the same once it has a vote (pitfall 16).
+// counts all the same once it has a vote.
 std::vector<std::string> Core::alarms_of_silence() const {
     std::vector<std::string> alarms;
     for (const auto& member : machine_.globals().epochs.back().members) {

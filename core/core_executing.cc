@@ -14,7 +14,7 @@ using statemachine::Revision;
 void Core::execute(const paxos::Chosen& chosen) {
     const Revision slot = chosen.slot.number;
     const auto entry = command_in(chosen);
-    // Skipping it unasked would let this member's state drift from the others' (pitfall 34).
+    // Skipping it unasked would let this member's state drift from the others'.
     if (!undecodable_.empty()) return;
     if (!entry) {
         machine_.apply_noop(slot);

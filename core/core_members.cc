@@ -56,7 +56,7 @@ bool Core::in_touch(MemberId member) const {
 }
 
 // A newcomer that is to vote does so once it has nearly everything: then a set with it has a live
-// majority whenever the one without it has (pitfall 16).
+// majority whenever the one without it has.
 void Core::promote_who_caught_up() {
     const bool lately = promoted_at_ && now_ - *promoted_at_ < tend_again_ms;
     if (lately && promoted_from_epoch_ == newest(machine_).number) return;
@@ -77,7 +77,7 @@ void Core::promote_who_caught_up() {
 }
 
 // What was chosen before the new set governs stands with the old one's quorum: a member of that
-// goes when a majority of the new set has it all on its disks (pitfall 12).
+// goes when a majority of the new set has it all on its disks.
 bool Core::is_dismissed(statemachine::MemberNumber member) const {
     const auto& globals = machine_.globals();
     if (!is_gone(globals, member)) return false;

@@ -23,7 +23,7 @@ Result<persistence::Identity, ConfigError> join_cluster(const Options& options);
 // A start that was to join and was cut short left its mark: this directory must found no cluster.
 bool is_joining(const std::filesystem::path& folder);
 // To be called before the member serves. Who had a log once must not get its number back without
-// it: an acceptor that lost its memory joins under a new one (pitfall 15). Durable when it returns.
+// it: an acceptor that lost its memory joins under a new one. Durable when it returns.
 Result<void, ConfigError> forget_registration(const std::filesystem::path& folder);
 
 }  // namespace gavel::daemon

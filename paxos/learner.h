@@ -27,7 +27,7 @@ public:
     // As above, and recorded, unless that very value was accepted here.
     Effects on_learned(Slot slot, Value value, const Acceptor& acceptor);
     // Everything up to `notice` is chosen, says the leader at `ballot`. Believed of a slot only
-    // when the value accepted here is of that very ballot (pitfall: an older value).
+    // when the value accepted here is of that very ballot: an older one may be another value.
     Effects on_notice(Ballot ballot, Slot notice, const Acceptor& acceptor);
 
     // The answer to Learn, from memory or from the log.

@@ -267,7 +267,7 @@ void Replica::follow(MemberId leader, Ballot ballot) {
 }
 
 // Who may not stand asks all the same: so it finds out what it missed, its own removal perhaps, and
-// tells a set of newcomers that they are one (pitfalls 12 and 14).
+// tells a set of newcomers that they are one.
 Effects Replica::canvass() {
     elector_.on_defeat(now_);  // Unless a majority says yes before this runs out.
     ++canvass_number_;

@@ -45,7 +45,7 @@ Effects Replica::heartbeat(std::uint64_t round) {
 }
 
 // An epoch that is decided governs once the slots before it are chosen. In a quiet cluster nothing
-// else would fill them; one no-op in its first slot shows that it works (pitfall 11).
+// else would fill them; one no-op in its first slot shows that it works.
 Effects Replica::fill_window() {
     Effects effects;
     while (proposer_.can_propose() && proposer_.next() <= membership_.newest_from() &&
@@ -56,7 +56,7 @@ Effects Replica::fill_window() {
 }
 
 // A leader that is removed leads up to the last slot that it may; then those who follow are asked
-// to stand, the best informed first, so that nobody has to wait for a timeout (pitfall 13).
+// to stand, the best informed first, so that nobody has to wait for a timeout.
 Effects Replica::leave_to_successors() {
     if (!proposer_.is_done()) {
         asked_to_stand_.clear();

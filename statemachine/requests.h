@@ -10,7 +10,7 @@
 
 namespace gavel::statemachine {
 
-// What has been seen of each member's requests (docs/paxos.md, "Exactly once"): its newest boot,
+// What has been seen of each member's requests, so that each is executed once: its newest boot,
 // and of that run the latest W numbers with their first outcomes, in whatever order they came.
 //
 // A number has its place, number modulo W, and a newer one takes the place of an older. So a new

@@ -75,7 +75,7 @@ struct QuotaBounds {
     bool operator==(const QuotaBounds&) const = default;
 };
 
-// A membership and the first slot it governs (design: what slot i leaves governs slot i+alpha).
+// A membership and the first slot it governs (what slot i leaves governs slot i+alpha).
 struct Epoch {
     std::uint64_t number{};
     Revision first_slot{};
