@@ -32,7 +32,7 @@ std::vector<RfcCase> rfc_cases() {
         {"9110 13.2.2: both conditions", writing + "If-Match: *\r\nIf-None-Match: *\r\n", 412, 400},
         {"9110 14.5: a partial PUT", writing + "Content-Range: bytes 0-0/2\r\n", 400},
         {"9110 15.6.6: another major version", "GET /livez HTTP/3.0\r\n", 505},
-        {"9112 2.2: an empty line first", "\r\n" + reading, 200, 400},
+        {"9112 2.2: an empty line first", "\r\n" + reading, 200},
         {"9112 3: a long target", "GET /" + std::string(20'000, 'a') + " HTTP/1.1\r\n", 414, 431},
         {"9112 3.2: two hosts", reading + "Host: localhost\r\n", 400},
         {"9112 3.2.2: an absolute target", "GET http://localhost/livez HTTP/1.1\r\n", 200, 400},
