@@ -143,6 +143,7 @@ std::size_t Cluster::leader(std::vector<std::size_t> without) {
     std::size_t found = 0;
     const bool agreed = eventually([&] {
         int leader_id = 0;
+        bool leads = false;
         for (std::size_t i = 0; i < size(); ++i) {
             if (!running(i) || std::count(without.begin(), without.end(), i) > 0) continue;
             const auto status = client(i).call("GET", "/v1/status", "", {}, 2s).json();
@@ -150,12 +151,13 @@ std::size_t Cluster::leader(std::vector<std::size_t> without) {
             const int believed = status.value("leader_id", 0);
             if (believed == 0 || (leader_id != 0 && believed != leader_id)) return false;
             leader_id = believed;
+            // Members that join at the same time get their numbers in any order.
+            if (status.value("role", "") == "leader") {
+                found = i;
+                leads = true;
+            }
         }
-        if (leader_id == 0) return false;
-        found = static_cast<std::size_t>(leader_id) - 1;
-        if (!running(found) || std::count(without.begin(), without.end(), found) > 0) return false;
-        const auto status = client(found).call("GET", "/v1/status", "", {}, 2s).json();
-        return status.is_object() && status.value("role", "") == "leader";
+        return leads;
     });
     EXPECT_TRUE(agreed) << "no leader";
     return found;
