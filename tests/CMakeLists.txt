@@ -1,16 +1,16 @@
 find_package(GTest 1.12 REQUIRED)
 include(GoogleTest)
 
-# gavel_test_binary(NAME GLOB LINKS... [WITH SOURCES...] [PROPERTIES ...]): a program of tests.
+# gavel_test_binary(NAME GLOB LINKS... [OPTIMISED] [WITH SOURCES...] [PROPERTIES ...])
 function(gavel_test_binary name glob)
-  cmake_parse_arguments(PARSE_ARGV 2 given "" "" "WITH;PROPERTIES")
+  cmake_parse_arguments(PARSE_ARGV 2 given OPTIMISED "" "WITH;PROPERTIES")
   file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${glob})
   add_executable(${name})
   gavel_sources(${name} ${sources} ${given_WITH})
   target_link_libraries(${name} PRIVATE ${given_UNPARSED_ARGUMENTS} gavel-test-support
     GTest::gmock_main)
-  # A test runs once: optimising it takes longer than it saves.
-  target_compile_options(${name} PRIVATE $<$<CONFIG:Release>:-O0 -g0>)
+  # Optimising a test takes longer than it saves, unless the test itself computes much.
+  target_compile_options(${name} PRIVATE $<$<CONFIG:Release>:-O$<BOOL:${given_OPTIMISED}> -g0>)
   gavel_precompile(${name} <gmock/gmock.h> <gtest/gtest.h>)
   gtest_discover_tests(${name} DISCOVERY_TIMEOUT 30 PROPERTIES TIMEOUT 120 ${given_PROPERTIES})
 endfunction()
@@ -29,7 +29,8 @@ gavel_test_binary(unit-paxos unit/paxos/*.cc gavel-paxos)
 gavel_test_binary(unit-persistence unit/persistence/*.cc gavel-persistence)
 gavel_test_binary(unit-proto unit/proto/*.cc gavel-proto)
 gavel_test_binary(unit-statemachine unit/statemachine/*.cc gavel-statemachine)
-gavel_test_binary(conformance conformance/*.cc gavel-proto WITH unit/statemachine/chance.cc)
+gavel_test_binary(conformance conformance/*.cc gavel-proto OPTIMISED
+  WITH unit/statemachine/chance.cc)
 gavel_test_binary(scenarios scenarios/*.cc gavel-core)
 gavel_test_binary(whole-way whole_way/*.cc gavel-daemon ${json}
   WITH unit/api/contract.cc unit/api/desk.cc unit/api/fake_gateway.cc unit/persistence/scratch.cc)

@@ -1,6 +1,6 @@
 # Real processes on loopback. They mostly wait, so they run side by side.
 gavel_test_binary(cluster *.cc gavel-cli gavel-persistence gavel-simulation ${json} PkgConfig::LMDB
-  PROPERTIES LABELS cluster)
+  OPTIMISED PROPERTIES LABELS cluster COST 5)
 gavel_precompile(cluster <nlohmann/json.hpp>)
 add_dependencies(cluster gaveld gavel)
 # Each section of a page is a test: found anew, at the link, when a page has changed.

@@ -38,27 +38,29 @@ void Client::watch(const std::string& target,
                    std::chrono::milliseconds quiet_limit) {
     headers.emplace_back("Accept", "text/event-stream");
     std::string buffer;
-    (void)http_.stream(
-        endpoint_, {.target = target, .headers = std::move(headers), .time_limit = quiet_limit},
-        [&](std::string_view piece) {
-            buffer += piece;
-            for (std::size_t end = 0; (end = buffer.find("\n\n")) != std::string::npos;) {
-                std::map<std::string, std::string> event;
-                std::size_t at = 0;
-                while (at < end) {
-                    const std::size_t eol = std::min(buffer.find('\n', at), end);
-                    const std::string line = buffer.substr(at, eol - at);
-                    const std::size_t colon = line.find(": ");
-                    if (colon != std::string::npos && colon > 0) {
-                        event[line.substr(0, colon)] = line.substr(colon + 2);
-                    }
-                    at = eol + 1;
-                }
-                buffer.erase(0, end + 2);
-                if (!event.empty() && !on_event(event)) return false;
-            }
-            return true;
-        });
+    (void)http_.stream(endpoint_,
+                       {.target = target, .headers = std::move(headers), .time_limit = quiet_limit},
+                       [&](std::string_view piece) {
+                           // What came before has been searched.
+                           std::size_t end = buffer.empty() ? 0 : buffer.size() - 1;
+                           buffer += piece;
+                           for (; (end = buffer.find("\n\n", end)) != std::string::npos; end = 0) {
+                               std::map<std::string, std::string> event;
+                               std::size_t at = 0;
+                               while (at < end) {
+                                   const std::size_t eol = std::min(buffer.find('\n', at), end);
+                                   const std::string line = buffer.substr(at, eol - at);
+                                   const std::size_t colon = line.find(": ");
+                                   if (colon != std::string::npos && colon > 0) {
+                                       event[line.substr(0, colon)] = line.substr(colon + 2);
+                                   }
+                                   at = eol + 1;
+                               }
+                               buffer.erase(0, end + 2);
+                               if (!event.empty() && !on_event(event)) return false;
+                           }
+                           return true;
+                       });
 }
 
 Cluster::Cluster(std::size_t members, std::vector<std::string> further_options)

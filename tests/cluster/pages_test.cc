@@ -148,7 +148,7 @@ void lose_a_majority(Cluster& cluster) {
         cluster.kill(lost);
         fs::remove_all(cluster.folder() / ("n" + std::to_string(lost + 1)));
     }
-    EXPECT_FALSE(client.call("PUT", "/v1/config/app/motd", "last words").ok());
+    EXPECT_FALSE(client.call("PUT", "/v1/config/app/motd", "last words", {}, 2s).ok());
     cluster.kill(2);
     fs::rename(cluster.folder() / "n3", cluster.folder() / "gavel-old");
 }

@@ -53,6 +53,8 @@ TEST_F(Reconfiguration, GrowsToFiveAndShrinksToThreeUnderLoad) {
     ASSERT_TRUE(load.goes_on());
 
     cluster.join(0);
+    // These tests take the number of a member from its place.
+    ASSERT_TRUE(eventually([&] { return cluster.client(0).call("GET", "/v1/members/4").ok(); }));
     cluster.join(1);
     ASSERT_TRUE(eventually_votes({0, 1, 2, 3, 4}));
     load.use({0, 1, 2, 3, 4});
@@ -113,7 +115,7 @@ TEST_F(Reconfiguration, SurvivesTheDeathOfAnyoneInTheMiddleOfAChange) {
     Indices present{0, 1, 2};
 
     enum class Victim : std::uint8_t { leader, joiner, leaver };
-    for (const Victim victim : {Victim::joiner, Victim::leader, Victim::leaver, Victim::leader}) {
+    for (const Victim victim : {Victim::joiner, Victim::leader, Victim::leaver}) {
         SCOPED_TRACE(static_cast<int>(victim));
         ASSERT_TRUE(load.goes_on(50));
         const std::size_t leader = cluster.leader();

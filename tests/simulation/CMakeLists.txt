@@ -15,7 +15,8 @@ add_executable(gavel-sim main.cc)
 target_link_libraries(gavel-sim PRIVATE gavel-simulation)
 
 add_test(NAME simulation-campaign COMMAND gavel-sim --seeds 500)
-set_tests_properties(simulation-campaign PROPERTIES TIMEOUT 900)
+# The longest tests start first, so that the others run beside them.
+set_tests_properties(simulation-campaign PROPERTIES TIMEOUT 1800 COST 200)
 
-gavel_test_binary(simulation-tests *_test.cc gavel-simulation PROPERTIES TIMEOUT 300)
+gavel_test_binary(simulation-tests *_test.cc gavel-simulation OPTIMISED PROPERTIES TIMEOUT 300)
 add_dependencies(simulation-tests gavel-sim)

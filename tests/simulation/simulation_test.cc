@@ -66,14 +66,20 @@ TEST(Simulation, PassesTheSeedsThatOnceFailed) {
 // Some seed among the first few hundred runs into what is broken on purpose. The simulator's own
 // checks of the order of disk and answers are off: the consequences must show. Where it is not the
 // point, nobody's directory is lost, which is a minority's trouble of its own.
-std::optional<std::string> what_shows(Sabotage sabotage) {
-    for (std::uint64_t seed = 1; seed <= 400; ++seed) {
+std::optional<std::string> what_shows(Sabotage sabotage, std::uint64_t likely) {
+    // A change of the core reshuffles the seeds, so the search only begins at the likely one.
+    for (std::uint64_t tried = 0; tried < 400; ++tried) {
+        const std::uint64_t seed = (likely - 1 + tried) % 400 + 1;
         Settings settings = Settings::of_seed(seed);
         const bool forgets = sabotage == Sabotage::forgetful_is_welcome;
         if ((settings.set_back_every != 0) != forgets) continue;
         settings.sabotage = sabotage;
         if (!forgets) settings.flaky_members = (settings.members - 1U) / 2U;
-        if (auto outcome = run(settings); outcome.failure) return outcome.failure;
+        if (auto outcome = run(settings); outcome.failure) {
+            std::printf("seed %s shows it\n", std::to_string(seed).c_str());
+            std::fflush(stdout);
+            return outcome.failure;
+        }
     }
     return std::nullopt;
 }
@@ -81,9 +87,9 @@ std::optional<std::string> what_shows(Sabotage sabotage) {
 bool did_not_pass(int status) { return status != 0; }
 
 // A core may itself find that something cannot be, and halts: then that is what shows.
-void expect_it_shows(Sabotage sabotage) {
-    const auto look = [sabotage] {
-        const auto shown = what_shows(sabotage);
+void expect_it_shows(Sabotage sabotage, std::uint64_t likely_seed = 1) {
+    const auto look = [sabotage, likely_seed] {
+        const auto shown = what_shows(sabotage, likely_seed);
         std::fprintf(stderr, "%s\n", shown ? shown->c_str() : "nothing shows");
         std::_Exit(shown ? 1 : 0);
     };
