@@ -45,6 +45,11 @@ add_test(NAME systemd-unit COMMAND ${CMAKE_SOURCE_DIR}/scripts/check-unit $<TARG
 # That the sources have not drifted away from the mutations; tests/mutations/run itself takes minutes.
 add_test(NAME mutations-apply COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/mutations/run --check)
 add_test(NAME pages-links COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/pages/check_links)
+add_test(NAME pages-metrics
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/pages/check_metrics $<TARGET_FILE:gaveld>)
+add_test(NAME structure COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/structure/check)
+add_test(NAME structure-forgetting
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/structure/forgetting ${CMAKE_CXX_COMPILER} ${CMAKE_BINARY_DIR})
 add_test(NAME quickstart COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/pages/tour $<TARGET_FILE_DIR:gaveld>)
 add_test(NAME models COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/models/run
   --gaveld $<TARGET_FILE:gaveld> --seed 1 --operations 1500)

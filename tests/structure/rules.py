@@ -1,0 +1,121 @@
+"""Rules of the tree that no compiler holds. Each takes the texts by path and yields what breaks it."""
+
+import os
+import re
+from collections.abc import Iterator
+
+Texts = dict[str, str]
+
+PURE = ('paxos', 'statemachine', 'core')
+IMPURE = re.compile(
+    r'#include <(thread|\w*mutex|condition_variable|future|iostream|fstream|filesystem|ctime|random'
+    r'|unordered_\w+|sys/\S+|unistd\.h|boost/(asio|beast)\S*|lmdb\.h)>|_clock::now'
+    r'|\b(clock_gettime|gettimeofday|random_device|mt19937|getrandom|getenv|fopen|printf|std::c(out|err))\b')
+
+
+def room_of(name: str) -> str:
+    return name.split('/')[0]
+
+
+def sources(texts: Texts) -> Iterator[tuple[str, str]]:
+    """The C++ of the product."""
+    for name, text in texts.items():
+        if name.endswith(('.cc', '.h')) and room_of(name) not in ('tests', 'cmake'):
+            yield name, text
+
+
+def includes(texts: Texts) -> Iterator[str]:
+    """A room includes only what its row in docs/architecture.md allows."""
+    rows = re.findall(r'^\| `(\w+)/` \|.*\|(.*)\|$', texts['docs/architecture.md'], re.M)
+    allowed = {room: {room, *re.findall(r'\w+', others)} for room, others in rows}
+    for name, text in sources(texts):
+        if f'| `{os.path.dirname(name)}/` |' not in texts['docs/architecture.md']:
+            yield f'{name}: docs/architecture.md does not show its folder'
+        for other in re.findall(r'^\s*#\s*include\s*["<]([^">]+)', text, re.M):
+            is_ours = other in texts or room_of(other) in allowed or '../' in other
+            if is_ours and room_of(other) not in allowed.get(room_of(name), ()):
+                yield f'{name}: may not include {other}'
+
+
+def purity(texts: Texts) -> Iterator[str]:
+    """What the simulator runs holds no clock, thread, I/O or entropy."""
+    for name, text in sources(texts):
+        if room_of(name) in PURE and (found := IMPURE.search(re.sub(r'//.*', '', text))):
+            yield f'{name}: is not pure: {found[0]}'
+
+
+NO_CITATIONS = {'sysexits.h', 'OUT.cc'}  # A header of the C library, and a word of a usage line.
+
+
+def prose_of(name: str, text: str) -> str:
+    if name.endswith(('.cc', '.h', '.proto', '.mjs')):
+        text = ' '.join(re.findall(r'(?:^|\s)// ?(.*)', text))
+    elif not name.endswith(('.md', '.yaml')):
+        text = ' '.join(re.findall(r'(?:^|\s)# (.*)', text) + re.findall(r'"""(.*?)"""', text, re.S))
+    return re.sub(r'https?://\S+', '', text)
+
+
+def citations(texts: Texts) -> Iterator[str]:
+    """Comments and pages cite only files, sections and rules that are in the repository."""
+    endings = {name.split('/', depth)[-1] for name in texts for depth in range(name.count('/') + 1)}
+    for name, text in texts.items():
+        prose = prose_of(name, text)
+        for cited in re.findall(r'(?<![\w*/.<-])(?:\.\./)*(\w[\w/-]*\.(?:md|cc|h|proto|py|mjs))\b', prose):
+            if cited not in endings and cited not in NO_CITATIONS:
+                yield f'{name}: cites {cited}, which is not there'
+        for page, section in re.findall(r'\((docs/[\w-]+\.md), "?([\w ]+)"?\)', prose):
+            if not re.search(rf'^#+ {section}$', texts.get(page, ''), re.M | re.I):
+                yield f'{name}: cites "{section}", which is no section of {page}'
+        for rule in re.findall(r'\bS\d\d\b', prose):
+            if rule not in texts['docs/paxos.md']:
+                yield f'{name}: cites {rule}, which is no rule of docs/paxos.md'
+        for cited in re.findall(r'\b(?:pitfall|finding|issue)s? #?\d+', prose, re.I):
+            yield f'{name}: cites {cited} of a list that is not there'
+
+
+def declared(code: str) -> set[str]:
+    """Names of the types, functions and constants that begin in the first column."""
+    names = set(re.findall(r'^(?:struct|class|enum class) (\w+)[^;\n]*\{', code, re.M))
+    for line in re.findall(r'^(?!using|template|namespace|struct|class|enum)[\w\[].*', code, re.M):
+        while (shorter := re.sub(r'<[^<>]*>', '', line)) != line:
+            line = shorter
+        names.update(re.findall(r'^[^({=]*?[ &*](\w+)(?:\[\w*\])? ?[({=;]', line))
+    return names
+
+
+def private_names(texts: Texts) -> Iterator[str]:
+    """A room is compiled as one unit. There a private name could silently hide or overload another."""
+    first: dict[tuple[str, ...], str] = {}
+    for name, text in sorted(sources(texts), key=lambda source: source[0].endswith('.cc')):
+        space = (room_of(name), *re.findall(r'^namespace (gavel\S*) \{', text, re.M)[-1:])
+        if name.endswith('.h'):
+            first.update({(*space, public): name for public in declared(text)})
+            continue
+        code = ''.join(re.findall(r'^namespace \{\n(.*?)^\}  // namespace$', text, re.M | re.S))
+        # The codecs overload these by the type of the message.
+        overloaded = {'put', 'put_into', 'take'} if room_of(name) == 'proto' else set()
+        for private in sorted(declared(code) - overloaded):
+            other = first.setdefault((*space, private), name)
+            # A file may overload a public function that it defines itself.
+            if other != name and private not in declared(text.rpartition('}  // namespace\n')[2]):
+                yield f'{name}: {private} is a name of {other}, too'
+
+
+ROWS = ['statemachine/types.h', 'statemachine/state.h', 'statemachine/outcomes.h']
+MESSAGES = ['statemachine/commands.h', 'paxos/messages.h', 'proto/peer_message.h']
+NEVER_ENCODED = {'Row', 'Envelope', 'Refusal'}
+
+
+def counted_fields(texts: Texts) -> Iterator[str]:
+    """Hash, encoder and decoder each count the fields of a struct (base/complete.h)."""
+    codecs = ''.join(text for name, text in texts.items() if room_of(name) == 'proto')
+    for header in ROWS + MESSAGES:
+        for struct in sorted(set(re.findall(r'^ *struct (\w+) \{', texts[header], re.M)) - NEVER_ENCODED):
+            count = re.compile(rf'static_assert\(fields_of<[\w:]*\b{struct}> ==')
+            if len(count.findall(codecs)) < 2:
+                yield f'{header}: encoder and decoder do not both count the fields of {struct}'
+            if header in ROWS and not count.search(texts['statemachine/row_hash.cc']):
+                yield f'{header}: the hash does not count the fields of {struct}'
+
+
+RULES = [includes, purity, citations, private_names, counted_fields]

@@ -1,0 +1,21 @@
+"""The files of a checkout, found without git: an unpacked archive has none."""
+
+import os
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+NOT_OURS = {'.git', '.cache', '.mypy_cache', '__pycache__', 'node_modules', 'build'}
+
+
+def read_texts(root: Path = ROOT) -> dict[str, str]:
+    """Every text file by its path from the root."""
+    texts = {}
+    for at, folders, names in os.walk(root):
+        folders[:] = [name for name in folders
+                      if name not in NOT_OURS and not Path(at, name, 'CMakeCache.txt').exists()]
+        for path in (Path(at, name) for name in names if name not in NOT_OURS):
+            try:
+                texts[str(path.relative_to(root))] = path.read_text(encoding='utf-8')
+            except (UnicodeDecodeError, FileNotFoundError):  # A picture, or an editor's dangling link.
+                continue
+    return dict(sorted(texts.items()))
