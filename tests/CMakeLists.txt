@@ -50,6 +50,8 @@ add_test(NAME pages-metrics
 add_test(NAME structure COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/structure/check)
 add_test(NAME structure-forgetting
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/structure/forgetting ${CMAKE_CXX_COMPILER} ${CMAKE_BINARY_DIR})
+add_test(NAME lint COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/lint/run ${CMAKE_BINARY_DIR})
+set_tests_properties(lint PROPERTIES TIMEOUT 2400 COST 300)
 add_test(NAME quickstart COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/pages/tour $<TARGET_FILE_DIR:gaveld>)
 add_test(NAME models COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/models/run
   --gaveld $<TARGET_FILE:gaveld> --seed 1 --operations 1500)

@@ -2,6 +2,12 @@
 // could not read there would end them all.
 import {partsMax, peerAddress} from './unsaid.mjs';
 
+/**
+ * @typedef {{id: string, what: string, status: number, body: object, path?: Record<string, string>,
+ *     query?: string[][], headers?: Record<string, string>}} Case
+ */
+
+/** @type {Case} */
 const schema = {
     id: 'setSchema', what: 'a schema', status: 200,
     path: {prefix: 'limits/'}, query: [['force', 'true']], body: {type: 'integer'},
@@ -11,10 +17,12 @@ const holds = {key: 'never/there', exists: false};
 const get = {get: {key: 'limits/a'}};
 
 // It may have been done before: so it is proposed all the same, in another form.
+/** @type {(body: object) => Case} */
 const transaction = body => ({
     id: 'transact', what: 'as many parts as there may be, and a value that does not fit', status: 422,
     headers: {'Idempotency-Key': `limits ${JSON.stringify(Object.keys(body))}`.replaceAll(/[^a-z]/g, '')}, body,
 });
+/** @type {(bytes: number) => Case} */
 const newcomer = bytes => ({
     id: 'addMember', what: `a peer address of ${bytes} bytes`, status: 400,
     body: {name: 'long', peer_address: peerAddress(bytes)},

@@ -64,13 +64,13 @@ bool Stage::elect(Id id) {
     return run_until([&] { return leads(id); }, 200);
 }
 
-void Stage::cut(std::vector<Id> some, std::vector<Id> from_others) {
+void Stage::cut(const std::vector<Id>& some, const std::vector<Id>& from_others) {
     for (const Id one : some) {
         for (const Id other : from_others) cuts_.insert({{one, other}, {other, one}});
     }
 }
 
-void Stage::join(std::vector<Id> some, std::vector<Id> to_others) {
+void Stage::join(const std::vector<Id>& some, const std::vector<Id>& to_others) {
     for (const Id one : some) {
         for (const Id other : to_others) {
             cuts_.erase({one, other});

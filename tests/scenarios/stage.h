@@ -47,8 +47,8 @@ public:
     // ... and leads. False: it does not.
     bool elect(Id id);
     // Nothing goes between them, or goes again.
-    void cut(std::vector<Id> some, std::vector<Id> from_others);
-    void join(std::vector<Id> some, std::vector<Id> to_others);
+    void cut(const std::vector<Id>& some, const std::vector<Id>& from_others);
+    void join(const std::vector<Id>& some, const std::vector<Id>& to_others);
     // Neither hears, speaks nor lives on for now: SIGSTOP.
     void stop(Id id) { members_.at(id).stopped = true; }
     void go_on(Id id) { members_.at(id).stopped = false; }

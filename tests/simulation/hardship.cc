@@ -40,7 +40,7 @@ void Hardship::run() {
     // is to have arrived, and what disks began while they stalled is to be done: not during a
     // trial. To install a state takes four times as long as the log.
     const Time started =
-        settings.chaos + std::max(2 * settings.down_for, 4 * 2 * settings.stall_lasts);
+        settings.chaos + std::max(2 * settings.down_for, 4UL * 2 * settings.stall_lasts);
     world_.run_until(
         std::max({world_.schedule().now(), started, world_.network().troubled_until()}));
     if (prng_.chance(30)) let_a_promise_come_late();
