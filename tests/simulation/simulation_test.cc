@@ -98,7 +98,9 @@ void expect_it_shows(Sabotage sabotage, std::uint64_t likely_seed = 1) {
 
 TEST(Sabotaged, AnswersBeforeDurableShow) { expect_it_shows(Sabotage::answers_before_durable); }
 TEST(Sabotaged, AnAcceptorThatForgetsShows) { expect_it_shows(Sabotage::acceptor_forgets); }
-TEST(Sabotaged, AnUnreadableEntryCalledNoneShows) { expect_it_shows(Sabotage::unreadable_is_none); }
+TEST(Sabotaged, AnUnreadableEntryCalledNoneShows) {
+    expect_it_shows(Sabotage::unreadable_is_none, 124);
+}
 TEST(Sabotaged, UnconfirmedReadsShow) { expect_it_shows(Sabotage::reads_are_not_confirmed); }
 TEST(Sabotaged, AMemberThatForgotAndIsWelcomeShows) {
     expect_it_shows(Sabotage::forgetful_is_welcome);
