@@ -73,6 +73,9 @@ def citations(texts: Texts) -> Iterator[str]:
             yield f'{name}: cites {cited} of a list that is not there'
 
 
+PRIVATE = re.compile(r'^namespace \{\n(.*?)^\}  // namespace$', re.M | re.S)
+
+
 def declared(code: str) -> set[str]:
     """Names of the types, functions and constants that begin in the first column."""
     names = set(re.findall(r'^(?:struct|class|enum class) (\w+)[^;\n]*\{', code, re.M))
@@ -91,13 +94,13 @@ def private_names(texts: Texts) -> Iterator[str]:
         if name.endswith('.h'):
             first.update({(*space, public): name for public in declared(text)})
             continue
-        code = ''.join(re.findall(r'^namespace \{\n(.*?)^\}  // namespace$', text, re.M | re.S))
+        code = ''.join(PRIVATE.findall(text))
         # The codecs overload these by the type of the message.
         overloaded = {'put', 'put_into', 'take'} if room_of(name) == 'proto' else set()
         for private in sorted(declared(code) - overloaded):
             other = first.setdefault((*space, private), name)
             # A file may overload a public function that it defines itself.
-            if other != name and private not in declared(text.rpartition('}  // namespace\n')[2]):
+            if other != name and private not in declared(PRIVATE.sub('', text)):
                 yield f'{name}: {private} is a name of {other}, too'
 
 
