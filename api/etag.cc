@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "api/numbers.h"
+#include "base/complete.h"
 
 namespace gavel::api {
 namespace {
@@ -72,6 +73,7 @@ Result<EntityTags, Unfit> parse_entity_tags(std::string_view text) {
 
 Result<Precondition, Unfit> parse_precondition(const std::string* if_match,
                                                const std::string* if_none_match) {
+    static_assert(fields_of<statemachine::Precondition> == 2);
     if (if_match == nullptr && if_none_match == nullptr) return Precondition{};
     if (if_match != nullptr && if_none_match != nullptr) {
         return Unfit{"If-Match and If-None-Match cannot be used together"};

@@ -29,6 +29,7 @@ Result<statemachine::Precondition, Problem> precondition_of(const Call& call) {
 }
 
 Result<statemachine::PutKey, Problem> parse_put(Call& call) {
+    static_assert(fields_of<statemachine::PutKey> == 9);
     statemachine::PutKey command;
     const auto* type = call.request.header("content-type");
     command.content_type = type != nullptr && !type->empty() ? *type : default_content_type;
@@ -130,6 +131,7 @@ Result<KeyConditions, Problem> key_conditions(const Call& call) {
 
 Response key_response(const Call& call, const Ptr<KeyValue>& value,
                       const KeyConditions& conditions) {
+    static_assert(fields_of<statemachine::KeyValue> == 12);
     if (value == nullptr) {
         using statemachine::Outcome;
         return problem_response(
@@ -235,6 +237,8 @@ void put_key(const CallPtr& call) {
 }
 
 void delete_key(const CallPtr& call) {
+    static_assert(fields_of<statemachine::DeleteKey> == 5);
+    static_assert(fields_of<statemachine::DeletePrefix> == 4);
     auto condition = precondition_of(*call);
     if (!condition) return respond(call, condition.error());
     auto guard = guard_of(*call);

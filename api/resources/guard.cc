@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "api/numbers.h"
+#include "base/complete.h"
 
 namespace gavel::api {
 namespace {
@@ -48,6 +49,7 @@ std::optional<Unfit> read_parameters(std::string_view text, statemachine::Guard&
 }  // namespace
 
 Result<statemachine::Guard, Unfit> parse_guard(std::string_view text) {
+    static_assert(fields_of<statemachine::Guard> == 3);
     const auto semicolon = text.find(';');
     if (semicolon == std::string_view::npos) {
         return Unfit{"is not NAME;token=N: there is no token"};

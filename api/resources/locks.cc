@@ -78,6 +78,7 @@ std::vector<SessionId> holders_of(std::span<const LockView> views) {
 
 // Name, whether it is held, under which limit, and by whom.
 void write_head(JsonWriter& json, const LockView& view, const Leases& leases) {
+    static_assert(fields_of<statemachine::Machine::LockView> == 8);
     static_assert(fields_of<Holder> == 7);
     json.open('{').text("name", view.lock.name).flag("held", is_held(view));
     if (view.lock.limit > 0) json.number("limit", view.lock.limit);
@@ -169,6 +170,7 @@ TokenView look_for(const Machine& state, std::string_view name, Token token, Ses
 
 // For services that guard a resource: does this token count now?
 Response checked(const Call& call, const TokenView& view, Token token, SessionId session) {
+    static_assert(fields_of<statemachine::Holder> == 7);
     if (view.holder != nullptr) {
         JsonWriter json;
         json.open('{').flag("held", true).text("name", call.name).number("token", token);

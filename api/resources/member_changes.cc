@@ -154,6 +154,7 @@ void write_planned(JsonWriter& json, std::string_view name, const Voters& voters
 }
 
 void write_planned(JsonWriter& json, const PlannedMember& planned) {
+    static_assert(fields_of<statemachine::Member> == 6);
     json.open('{').key("member_id");
     if (planned.member.id != 0) {
         json.number(planned.member.id);
@@ -208,6 +209,7 @@ Problem unsafe(const MemberPlan& plan, std::uint64_t newest) {
 }
 
 void write_members(JsonWriter& json, const MemberList& members) {
+    static_assert(fields_of<statemachine::Member> == 6);
     json.key("members").open('[');
     for (const auto& member : members) {
         json.open('{').number("member_id", member.id).text("name", member.name);
@@ -235,6 +237,7 @@ void answer_unseen(const CallPtr& call, Failure) {
 
 void answer_changed(const CallPtr& call, const MembersChanged& changed, bool governs,
                     const MemberList& members, std::uint64_t applied) {
+    static_assert(fields_of<statemachine::MembersChanged> == 3);
     JsonWriter json;
     json.open('{').number("epoch", changed.epoch).number("from_slot", changed.first_slot);
     json.flag("governs", governs);
@@ -364,6 +367,7 @@ void change(const CallPtr& call, const Result<MemberWish, Problem>& wish) {
 }
 
 void set_role(const CallPtr& call, Role role) {
+    static_assert(fields_of<statemachine::SetRole> == 2);
     const auto id = member_of(call);
     if (id) change(call, MemberWish(statemachine::SetRole{*id, role}));
 }
@@ -379,6 +383,7 @@ void promote_member(const CallPtr& call) { set_role(call, Role::voter); }
 void demote_member(const CallPtr& call) { set_role(call, Role::learner); }
 
 void remove_member(const CallPtr& call) {
+    static_assert(fields_of<statemachine::RemoveMember> == 1);
     const auto id = member_of(call);
     if (id) change(call, MemberWish(statemachine::RemoveMember{*id}));
 }

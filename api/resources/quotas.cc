@@ -28,6 +28,7 @@ void write_use(JsonWriter& json, std::string_view what, std::uint64_t used,
 }
 
 void write_quota(JsonWriter& json, const Machine::QuotaView& view, const QuotaList& list) {
+    static_assert(fields_of<statemachine::Machine::QuotaView> == 3);
     static_assert(fields_of<statemachine::Quota> == 2);
     static_assert(fields_of<QuotaBounds> == 3);
     const bool of_everything = view.quota == nullptr || view.quota->prefix.empty();
@@ -54,6 +55,7 @@ Response listed(const Call&, const QuotaList& list) {
 // One of the body's fields.
 std::optional<Problem> read_bound(const JsonField& field, bool of_everything,
                                   const statemachine::Limits& limits, QuotaBounds& bounds) {
+    static_assert(fields_of<statemachine::QuotaBounds> == 3);
     struct Bound {
         std::string_view name{};
         std::optional<std::uint64_t>& value;
@@ -115,6 +117,7 @@ void list_quotas(const CallPtr& call) {
 }
 
 void set_quota(const CallPtr& call) {
+    static_assert(fields_of<statemachine::SetQuota> == 2);
     auto bounds = parse_bounds(*call, call->name.empty());
     if (!bounds) return respond(call, bounds.error());
     execute(call, statemachine::SetQuota{call->name, *bounds}, was_set);

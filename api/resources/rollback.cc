@@ -101,6 +101,7 @@ struct Planned {
 };
 
 Response foreseen(const Planned& planned) {
+    static_assert(fields_of<statemachine::RollBackPlan> == 2);
     const auto& changes = planned.plan.changes;
     RolledBack counts;
     for (const auto& each : changes) ++(each.past ? counts.restored : counts.deleted);

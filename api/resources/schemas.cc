@@ -213,6 +213,7 @@ void get_schema(const CallPtr& call) {
 }
 
 void set_schema(const CallPtr& call) {
+    static_assert(fields_of<statemachine::SetSchema> == 3);
     if (const auto problem = bad_idempotency_key(*call)) return respond(call, *problem);
     const auto only_checks = call->parameters.flag("check");
     if (!only_checks) return respond(call, only_checks.error());

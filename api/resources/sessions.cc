@@ -183,6 +183,7 @@ Response kept(SessionId id, const KeptAlive& kept) {
 }  // namespace
 
 void open_session(const CallPtr& call) {
+    static_assert(fields_of<statemachine::SessionOpened> == 1);
     auto command = parse_open(*call);
     if (!command) return respond(call, command.error());
     execute(call, *std::move(command), [](const CallPtr& back, const Executed& executed) {
@@ -288,6 +289,7 @@ void free_the_rest(const CallPtr& call, SessionId id, std::uint64_t applied) {
 }  // namespace
 
 void end_session(const CallPtr& call) {
+    static_assert(fields_of<statemachine::EndSession> == 1);
     const auto id = session_of(call);
     if (!id) return;
     execute(call, statemachine::EndSession{*id},

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/complete.h"
+
 namespace gavel::api {
 namespace {
 
@@ -90,6 +92,7 @@ Snapshot::Piece Snapshot::read(const Machine& state, const Place& from) const {
 }
 
 void Snapshot::read_members(const Machine& state, Piece& piece) {
+    static_assert(fields_of<statemachine::MemberEvent> == 7);
     const auto& epoch = state.globals().epochs.back();
     for (const auto& member : epoch.members) {
         add(piece, state.applied(),
@@ -125,6 +128,7 @@ void Snapshot::read_keys(const Machine& state, const Range& range, Budget& budge
 }
 
 void Snapshot::read_locks(const Machine& state, const Range& range, Budget& budget, Piece& piece) {
+    static_assert(fields_of<statemachine::LockEvent> == 7);
     Place& next = piece.next;
     // One by one: a lock may have many holders, and is shown whole.
     const Machine::LockShown all_holders{.holders = SIZE_MAX, .waiters = 0};
