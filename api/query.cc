@@ -14,7 +14,9 @@ namespace {
 constexpr std::size_t parameters_max = 256;
 
 Problem unknown(std::string_view name, std::span<const std::string_view> known) {
-    std::string detail = "there is no parameter '" + std::string(name.substr(0, 64)) + "' here";
+    std::size_t shown = 64;
+    while (shown < name.size() && !starts_character(name[shown])) --shown;
+    std::string detail = "there is no parameter '" + std::string(name.substr(0, shown)) + "' here";
     if (!known.empty()) {
         detail += "; there are:";
         for (const auto& each : known) detail.append(" ").append(each);

@@ -61,6 +61,11 @@ std::string shortened(const std::string& text) {
 }
 
 std::string shown(long double number) {
+    // A double would round a whole number above 2^53.
+    if (number == std::floor(number) && std::fabs(number) < 0x1p64L) {
+        return (number < 0 ? "-" : "") +
+               std::to_string(static_cast<std::uint64_t>(std::fabs(number)));
+    }
     std::string text;
     write_canonical(json(static_cast<double>(number)), text);
     return text;

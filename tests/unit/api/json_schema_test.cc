@@ -399,5 +399,10 @@ TEST(JsonSchema, RefusesANumberOutOfRange) {
     EXPECT_EQ(schema_refusal(R"({"maximum":1e400})"), "the schema has a number out of range");
 }
 
+TEST(JsonSchemaReason, NamesALargeBoundExactly) {
+    EXPECT_THAT(judged(R"({"minimum":9007199254740993})", "1").at(0).text,
+                HasSubstr("9007199254740993"));
+}
+
 }  // namespace
 }  // namespace gavel::api

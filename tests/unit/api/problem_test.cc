@@ -124,5 +124,12 @@ TEST(Problem, NamesTheHolder) {
     EXPECT_EQ(body(to_problem(Outcome(PreconditionFailed{17})))["revision"], 17);
 }
 
+TEST(ReasonPhrase, IsKnownOfEveryStatusThatIsSent) {
+    for (const unsigned status : {200U, 201U, 202U, 204U, 304U})
+        EXPECT_NE(reason_phrase(status), "Unknown") << status;
+    for (const auto& kind : problem_kinds())
+        EXPECT_NE(reason_phrase(kind.status), "Unknown") << kind.status;
+}
+
 }  // namespace
 }  // namespace gavel::api

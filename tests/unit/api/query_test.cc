@@ -59,5 +59,11 @@ TEST(Parameters, GivePermissionOnlyInWords) {
     EXPECT_TRUE(*parse_parameters("a=")->flag("a"));
 }
 
+TEST(Parameters, ThatAreUnknownAreNamedInWholeCharacters) {
+    const std::string before(63, 'x');
+    EXPECT_THAT(parse_parameters(before + "%C3%A9").error().detail,
+                ::testing::HasSubstr(before + "'"));
+}
+
 }  // namespace
 }  // namespace gavel::api
