@@ -1,5 +1,7 @@
 #pragma once
 
+#include <filesystem>
+
 #include "base/result.h"
 #include "persistence/record.h"
 #include "persistence/storage_error.h"

@@ -112,7 +112,7 @@ std::string starts_text(const Witness& witness) {
     return line("can start", "no: " + why);
 }
 
-std::string epoch_text(const Witness& witness) {
+std::string witness_text(const Witness& witness) {
     std::string text = one_line(witness.folder.string()) + "\n";
     if (!witness.trouble.empty()) return text + line("unreadable", witness.trouble);
     const auto& identity = witness.identity;
@@ -344,7 +344,7 @@ Balance balance_of(const Recovery& recovery) {
 
 std::string text_of(const Report& report) {
     std::string text;
-    for (const Witness& witness : report.witnesses) text += epoch_text(witness) + "\n";
+    for (const Witness& witness : report.witnesses) text += witness_text(witness) + "\n";
     if (!report.recovery) return text;
     const Recovery& recovery = *report.recovery;
     const Balance balance = balance_of(recovery);
