@@ -22,11 +22,11 @@ bool brings_records(const proto::PeerMessage& message) {
                                 std::holds_alternative<paxos::LearnAnswer>(*inner));
 }
 
-// The member cannot execute such a value, nor cut it from its log, before it has caught up.
-bool is_far_ahead(const proto::PeerMessage& message, const paxos::Replica& replica) {
+// The member cannot execute such a value, nor cut it from its log, before it has caught up. The
+// value of the next slot is enough for progress, for the leader sends the others again.
+bool is_beyond_next(const proto::PeerMessage& message, const paxos::Replica& replica) {
     const auto* accept = std::get_if<paxos::Accept>(std::get_if<paxos::Message>(&message));
-    return accept != nullptr &&
-           accept->slot > replica.chosen_prefix() + replica.membership().alpha();
+    return accept != nullptr && accept->slot > replica.chosen_prefix() + 1;
 }
 
 }  // namespace
@@ -120,7 +120,7 @@ void Node::Impl::receive(paxos::MemberId from, proto::PeerMessage message) {
     if (!core_) return;
     // Any message may be lost, and these are sent again; what was taken could not be.
     const bool must_wait = (disk_.is_overloaded() || lacks_room()) && brings_records(message);
-    if (must_wait || (is_far_ahead(message, core_->replica()) && disk_.log_is_nearly_full())) {
+    if (must_wait || (is_beyond_next(message, core_->replica()) && disk_.log_is_nearly_full())) {
         ++messages_refused_;
         return;
     }

@@ -216,7 +216,7 @@ TEST(ClusterLog, DoesNotOutrunTheStateUntilItsMapIsFull) {
 // It cannot cut what it accepts meanwhile, and a full log would end it, and every later start.
 TEST(ClusterSnapshot, ThatComesSlowlyLeavesRoomInTheLog) {
     constexpr std::size_t away = 2;
-    Cluster cluster(3, {"--log-map-size=64MiB", "--alpha=8"});
+    Cluster cluster(3, {"--log-map-size=64MiB"});
     const int behind_the_line = free_port();
     SlowLine line(cluster.peer_port(away), behind_the_line);
     cluster.set_peer_port(away, behind_the_line);
