@@ -185,7 +185,7 @@ TEST(Answers, S18_LeaveOnlyWhenTheirRecordsAreDurable) {
         cluster.deliver_all();
         ASSERT_EQ(cluster.replica(m1).role(), Role::leader);
         for (const char* command : {"one", "two", "three"}) cluster.propose(m1, command);
-        cluster.deliver_all(to<Accept>(m2));
+        cluster.deliver_all(addressed_to<Accept>(m2));
         ASSERT_EQ(cluster.unsynced(m2), 4U);
 
         cluster.make_durable(m2, durable);

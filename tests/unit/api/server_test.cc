@@ -562,7 +562,7 @@ TEST(Server, SaysTheRevisionOfWhatItReadThoughMoreIsKnownWhenItAnswers) {
     }});
     auto& gateway = running.gateway;
     gateway.open_session();
-    gateway.run(statemachine::AcquireLock{"l", 1, "", 0});
+    gateway.run(statemachine::AcquireLock{"l", 1, {}, 0});
     gateway.put("a", "1");
     gateway.put("a", "2");
     writes = &gateway;
@@ -674,7 +674,7 @@ TEST(Server, CutsWatchersWithTheirPositionWhenItsThreadFallsBehind) {
 TEST(Server, AnswersAWaitWhenTheLockIsFree) {
     Running running({.threads = 2});
     const auto one = running.gateway.open_session(), two = running.gateway.open_session();
-    running.gateway.run(statemachine::AcquireLock{"l", one, "", 0});
+    running.gateway.run(statemachine::AcquireLock{"l", one, {}, 0});
     auto client = running.client();
     client.send(put("/v1/locks/l?wait=60s", "{\"session\":\"s" + std::to_string(two) + "\"}"));
     EXPECT_TRUE(eventually([&] { return metric(running, "gavel_http_waiting") == "1"; }));
@@ -723,7 +723,7 @@ TEST(Server, SaysWhyItCannotListen) {
 TEST(Server, FinishesWhatIsUnderWayWhenItStops) {
     Running running;
     const auto one = running.gateway.open_session(), two = running.gateway.open_session();
-    running.gateway.run(statemachine::AcquireLock{"l", one, "", 0});
+    running.gateway.run(statemachine::AcquireLock{"l", one, {}, 0});
     auto idle = running.client();
     idle.ask(get("/livez"));
     auto watcher = running.client();

@@ -106,9 +106,9 @@ TEST(SessionResource, TellsWhatItHoldsAndWaitsFor) {
     Desk desk;
     const auto other = desk.gateway.open_session();
     const auto session = desk.gateway.open_session("me");
-    desk.gateway.run(statemachine::AcquireLock{"theirs", other, "", 0});
-    desk.gateway.run(statemachine::AcquireLock{"mine", session, "", 0});
-    desk.gateway.run(statemachine::AcquireLock{"theirs", session, "", 60'000});
+    desk.gateway.run(statemachine::AcquireLock{"theirs", other, {}, 0});
+    desk.gateway.run(statemachine::AcquireLock{"mine", session, {}, 0});
+    desk.gateway.run(statemachine::AcquireLock{"theirs", session, {}, 60'000});
 
     const auto call = desk.get("/v1/sessions/s" + std::to_string(session));
 

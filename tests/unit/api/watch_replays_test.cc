@@ -58,7 +58,7 @@ std::vector<std::string> all_texts(Desk& desk, const std::string& filter) {
 void release_many(Desk& desk, int locks) {
     const auto session = desk.gateway.open_session();
     for (int i = 0; i < locks; ++i) {
-        desk.gateway.run(statemachine::AcquireLock{"l/" + std::to_string(i), session, "", 0});
+        desk.gateway.run(statemachine::AcquireLock{"l/" + std::to_string(i), session, {}, 0});
     }
     desk.gateway.run(statemachine::EndSession{session});
 }

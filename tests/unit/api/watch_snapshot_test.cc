@@ -101,8 +101,8 @@ TEST(WatchSnapshot, SendsWhatIsThereThenGoesOn) {
     desk.gateway.put("app/b", "2");
     desk.gateway.put("app/b", "3");
     desk.gateway.put("other", "4");
-    desk.gateway.run(statemachine::AcquireLock{"deploy/web", session, "", 0});
-    desk.gateway.run(statemachine::AcquireLock{"deploy/db", session, "", 0});
+    desk.gateway.run(statemachine::AcquireLock{"deploy/web", session, {}, 0});
+    desk.gateway.run(statemachine::AcquireLock{"deploy/db", session, {}, 0});
     desk.gateway.run(statemachine::ReleaseLock{"deploy/db", session, {}});
 
     const auto call = desk.get("/v1/watch?prefix=app/&locks=deploy/&members=true&snapshot=true");
@@ -367,7 +367,7 @@ protected:
         } else if (dice < 8) {
             run(statemachine::DeleteKey{name, {}, {}});
         } else if (dice == 8) {
-            run(statemachine::AcquireLock{name, session_, "", 0});
+            run(statemachine::AcquireLock{name, session_, {}, 0});
             if (prng_.chance(50)) run(statemachine::ReleaseLock{name, session_, {}});
         } else if (prng_.chance(20)) {
             const std::string member = "m" + std::to_string(++value_);

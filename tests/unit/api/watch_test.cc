@@ -79,8 +79,8 @@ TEST(Watch, ShowsOnlyWhatWasAskedFor) {
     call->stream.clear();
 
     for (const auto* key : {"a/1", "ab", "b/2", "c", "c/d", "d"}) desk.gateway.put(key, "v");
-    desk.gateway.run(statemachine::AcquireLock{"l/1", 1, "", 0});
-    desk.gateway.run(statemachine::AcquireLock{"m/1", 1, "", 0});
+    desk.gateway.run(statemachine::AcquireLock{"l/1", 1, {}, 0});
+    desk.gateway.run(statemachine::AcquireLock{"m/1", 1, {}, 0});
     desk.gateway.run(statemachine::DeleteKey{"c", {}, {}});
     desk.take_mail();
 
@@ -96,8 +96,8 @@ TEST(Watch, PutsTheIdOnTheLastEventOfARevision) {
     desk.gateway.open_session();
     desk.gateway.open_session();
     for (const auto* lock : {"l/1", "l/2"}) {
-        desk.gateway.run(statemachine::AcquireLock{lock, 1, "", 0});
-        desk.gateway.run(statemachine::AcquireLock{lock, 2, "", 60'000});
+        desk.gateway.run(statemachine::AcquireLock{lock, 1, {}, 0});
+        desk.gateway.run(statemachine::AcquireLock{lock, 2, {}, 60'000});
     }
     const auto call = desk.get("/v1/watch?locks=l/");
     call->stream.clear();

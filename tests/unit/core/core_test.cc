@@ -526,7 +526,7 @@ TEST(Core, HandsOverTheWholeStateOfASlotWithEachBatch) {
     const auto session = cluster.open_session(1, 60'000);
     for (int round = 0; round < 3; ++round) {
         for (const char* key : {"a", "b", "c", "d"}) cluster.submit(1, put(key, "v"));
-        cluster.submit(1, statemachine::AcquireLock{"l" + std::to_string(round), session, "", 0});
+        cluster.submit(1, statemachine::AcquireLock{"l" + std::to_string(round), session, {}, 0});
         cluster.submit(1, statemachine::DeleteKey{.key = "c"});
 
         const StateBatch batch = cluster.core(1).take_state_batch();

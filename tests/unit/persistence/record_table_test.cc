@@ -57,7 +57,8 @@ protected:
 
     static std::string text(std::size_t bytes, char first = 'a') {
         std::string made(bytes, first);
-        for (std::size_t i = 0; i < bytes; ++i) made[i] = static_cast<char>(first + i % 26);
+        for (std::size_t i = 0; i < bytes; ++i)
+            made[i] = static_cast<char>(first + static_cast<int>(i % 26));
         return made;
     }
 
@@ -69,8 +70,9 @@ protected:
 
 TEST_F(Records, ComeBackWhateverTheirLength) {
     std::map<std::string, std::string> all;
-    for (const std::size_t bytes : {0, 1, 16, 20, 24, 28, 2'000, 4'075, 4'076, 4'077, 4'080, 4'081,
-                                    8'160, 8'161, 100'000, 1'100'000}) {
+    for (const std::size_t bytes :
+         std::vector<std::size_t>{0, 1, 16, 20, 24, 28, 2'000, 4'075, 4'076, 4'077, 4'080, 4'081,
+                                  8'160, 8'161, 100'000, 1'100'000}) {
         all["k" + std::to_string(bytes)] = text(bytes);
     }
     for (const auto& [key, payload] : all) put(key, payload);

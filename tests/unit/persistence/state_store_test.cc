@@ -331,7 +331,7 @@ TEST_F(State, ThatIsFreshOrEmptyIsHandedOnLikewise) {
 }
 
 TEST_F(State, WithADamagedRowIsNotHandedOn) {
-    for (const std::size_t before : {0, 10'000}) {  // The second stands in pieces.
+    for (const std::size_t before : {0U, 10'000U}) {  // The second stands in pieces.
         StateStore state = store();
         const std::string value = std::string(before, 'v') + "marked value a";
         state.commit(std::vector<Row>{key_row("a", value)}, {.applied = 1});
@@ -372,7 +372,7 @@ TEST_F(State, ThatIsReplacedKeepsItsLongRowsWhereTheOldGlobalsWereLong) {
     StateStore state = store();
     state.commit({}, {.applied = 5, .removed = removed});
 
-    for (const Revision applied : {90, 91}) {
+    for (const Revision applied : {90U, 91U}) {
         state.replace(rows, {.applied = applied, .removed = removed});
 
         EXPECT_EQ(rows_of(state), (Rows{{rows[0].key, proto::encode(rows[0].value)}}));

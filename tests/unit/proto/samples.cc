@@ -181,12 +181,12 @@ Entry entry_sample(Command command) {
 std::vector<PeerMessage> peer_samples() {
     using namespace paxos;  // NOLINT(google-build-using-namespace)
     const std::vector<std::pair<Slot, Report>> reports{
-        {sample_slot, Proposal{gavel::proto::ballot, {"command"}}},
+        {sample_slot, Proposal{sample_ballot, {"command"}}},
         {sample_slot + 1, KnownChosen{{"command"}}},
         {sample_slot + 2, KnownChosen{}},
-        {sample_slot + 3, Proposal{gavel::proto::ballot, {}}},
+        {sample_slot + 3, Proposal{sample_ballot, {}}},
         {sample_slot + 4, Faulty{}}};
-    const Ballot claim = gavel::proto::ballot;
+    const Ballot claim = sample_ballot;
     return {Message{Canvass{.number = 5, .chosen_prefix = sample_slot}},
             Message{CanvassAnswer{
                 .number = 5, .would = true, .promised = claim, .chosen_prefix = sample_slot}},
@@ -458,16 +458,22 @@ Entry random_entry(Prng& prng) {
                     random_duration(prng), random_text(prng, metadata_bytes_max)},
         EndSession{random_number(prng)},
         ExpireSession{random_number(prng), random_number(prng)},
-        AcquireLock{random_text(prng, name_bytes_max), random_number(prng),
-                    random_text(prng, metadata_bytes_max), random_duration(prng)},
-        AcquireLock{random_text(prng, name_bytes_max), 0, random_text(prng, metadata_bytes_max),
-                    random_duration(prng), LockMode::shared, random_number(prng),
+        AcquireLock{random_text(prng, name_bytes_max),
+                    random_number(prng),
+                    {random_text(prng, metadata_bytes_max)},
+                    random_duration(prng)},
+        AcquireLock{random_text(prng, name_bytes_max),
+                    0,
+                    {random_text(prng, metadata_bytes_max)},
+                    random_duration(prng),
+                    LockMode::shared,
+                    random_number(prng),
                     random_duration(prng)},
         AcquireLocks{
             1 + prng.below(9),
             {{"a" + random_text(prng, name_bytes_max - 1), LockMode::shared, random_number(prng)},
              {"b", LockMode::exclusive, 0}},
-            random_text(prng, metadata_bytes_max),
+            {random_text(prng, metadata_bytes_max)},
             random_duration(prng),
             random_duration(prng)},
         ReleaseLock{random_text(prng, name_bytes_max),
