@@ -20,6 +20,9 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   # In a unit, plain -Wshadow would forbid a local name because another file has such a constant,
   # and g++ takes each source for a header whose private types others could see.
   add_compile_options(-Wshadow=local -Wno-subobject-linkage)
+else()
+  # With the time in a precompiled header, the cache would never know it again.
+  add_compile_options("SHELL:-Xclang -fno-pch-timestamp")
 endif()
 
 # No path of this machine gets into a program. The compiler cache hands over relative paths, so they
@@ -57,6 +60,7 @@ function(gavel_room name)
   list(FILTER sources EXCLUDE REGEX "(/main|_test)\\.cc$")
   add_library(gavel-${name} STATIC)
   gavel_sources(gavel-${name} ${sources})
+  gavel_precompile(gavel-${name})
   target_link_libraries(gavel-${name} PUBLIC ${ARGN})
 endfunction()
 
@@ -69,6 +73,7 @@ endfunction()
 # itself: compiled once for the target. Sources go on including what they use. A unit needs none.
 function(gavel_precompile target)
   if(NOT GAVEL_UNITS)
-    target_precompile_headers(${target} PRIVATE ${ARGN})
+    target_precompile_headers(${target} PRIVATE ${ARGN}
+      <algorithm> <boost/system/result.hpp> <chrono> <functional> <map> <memory>)
   endif()
 endfunction()

@@ -12,6 +12,9 @@ function(gavel_test_binary name glob)
   # Optimising a test takes longer than it saves, unless the test itself computes much.
   target_compile_options(${name} PRIVATE $<$<CONFIG:Release>:-O$<BOOL:${given_OPTIMISED}> -g0>)
   gavel_precompile(${name} <gmock/gmock.h> <gtest/gtest.h>)
+  if(${json} IN_LIST ARGN)
+    gavel_precompile(${name} <nlohmann/json.hpp>)
+  endif()
   gtest_discover_tests(${name} DISCOVERY_TIMEOUT 30 PROPERTIES TIMEOUT 120 ${given_PROPERTIES})
 endfunction()
 
