@@ -2231,7 +2231,11 @@ components:
                   reason: {type: string}
                   modified_at: {type: string, format: date-time}
                   session: {$ref: '#/components/schemas/SessionId'}
-    RulePrefix: {type: string, minLength: 1, maxLength: 400}
+    RulePrefix:
+      description: What a name can begin with. No segment before a slash is empty, `.` or `..`.
+      type: string
+      minLength: 1
+      maxLength: 400
     RuleSet:
       type: object
       required: [prefix, revision]

@@ -71,6 +71,7 @@ export class Values {
         if (pattern) return chance.sample(fc.stringMatching(new RegExp(pattern, 'u')));
         for (;;) {
             const made = chance.often(60) ? chance.sample(fc.stringMatching(/^[a-z0-9 -]{1,12}$/)) : chance.sample(unusual);
+            if (component === 'RulePrefix' && /(^|\/)\.{0,2}\//.test(made)) continue;
             if (chance.often(3) && maxLength <= 400) return 'x'.repeat(maxLength);
             if (Buffer.byteLength(made) <= maxLength && made.length >= minLength && printable(made)) return made;
         }
