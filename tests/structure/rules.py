@@ -8,8 +8,9 @@ Texts = dict[str, str]
 
 PURE = ('paxos', 'statemachine', 'core')
 IMPURE = re.compile(
-    r'#include <(thread|\w*mutex|condition_variable|future|iostream|fstream|filesystem|ctime|random'
+    r'#include <(thread|\w*mutex|condition_variable|future|iostream|fstream|filesystem|ctime|cstdio|random'
     r'|unordered_\w+|sys/\S+|unistd\.h|boost/(asio|beast)\S*|lmdb\.h)>|_clock::now'
+    r'|\brand\(\)|\btime\((nullptr|NULL|0)\)|#include "api/(?!gateway\.h|member_plan\.h)'
     r'|\b(clock_gettime|gettimeofday|random_device|mt19937|getrandom|getenv|fopen|printf|std::c(out|err))\b')
 
 
