@@ -3,34 +3,14 @@
 #include <algorithm>
 
 #include "base/invariant.h"
-#include "core/alarms.h"
 #include "core/roster.h"
 #include "core/row_room.h"
-#include "proto/codec.h"
-#include "statemachine/idempotency.h"
 
 namespace gavel::core {
 namespace {
 
 using paxos::MemberId;
-using paxos::Slot;
 using paxos::Tick;
-using statemachine::Revision;
-
-constexpr std::uint64_t report_every_ms = 1'000;
-constexpr std::uint64_t forget_after_ms = 60'000;
-constexpr std::uint64_t silence_ms = 10'000;
-
-// Each once, as the first epoch that has it says.
-std::vector<statemachine::Member> members_of_window(const statemachine::Globals& globals) {
-    std::map<statemachine::MemberNumber, statemachine::Member> members;
-    for (const auto& epoch : globals.epochs) {
-        for (const auto& member : epoch.members) members.emplace(member.id, member);
-    }
-    std::vector<statemachine::Member> ordered;
-    for (auto& [id, member] : members) ordered.push_back(std::move(member));
-    return ordered;
-}
 
 paxos::Replica::Restored restored_for(const statemachine::Machine& machine,
                                       const paxos::Durable& durable) {
@@ -146,7 +126,7 @@ Turn Core::end_turn() {
     return std::exchange(turn_, {});
 }
 
-// ---- State on its way to the disk, and what is told of this member ------------------------------
+// ---- State on its way to the disk ---------------------------------------------------------------
 
 void Core::mark_dirty(statemachine::Row row) {
     // These rows are written once. One that is dropped before it was ever handed over needs no
@@ -173,184 +153,6 @@ StateBatch Core::take_state_batch() {
     for (auto& [key, value] : dirty_) batch.rows.push_back({key, std::move(value)});
     dirty_.clear();
     return batch;
-}
-
-void Core::report_to_others() {
-    if (now_ - reported_at_ < report_every_ms) return;
-    reported_at_ = now_;
-    const auto everyone = replica_.membership().everyone();
-    // Whoever left, or was heard once, is not remembered for ever.
-    const auto left = [&](MemberId member, Tick at) {
-        return now_ - at > forget_after_ms && !std::ranges::binary_search(everyone, member);
-    };
-    std::erase_if(reports_, [&](const auto& one) { return left(one.first, one.second.at); });
-    std::erase_if(contact_, [&](const auto& one) { return left(one.first, one.second); });
-
-    std::erase_if(expected_since_, [&](const auto& one) {
-        return !std::ranges::binary_search(everyone, one.first);
-    });
-
-    const proto::MemberReport report = own_report();
-    for (const MemberId member : everyone) {
-        expected_since_.try_emplace(member, now_);
-        if (member != config_.self) turn_.at_once.push_back({member, report});
-    }
-}
-
-proto::MemberReport Core::own_report() const {
-    return {.applied = machine_.applied(),
-            .client_address = config_.client_address,
-            .version = config_.version,
-            .hashes = hashes_.latest(),
-            .durable = durable_applied_,
-            .lacks_room = held_back_since_.has_value() || overloaded_,
-            .spares_room = spares_room_};
-}
-
-void Core::on(MemberId from, proto::MemberReport report) {
-    hashes_.note(from, report.hashes);
-    check_for_divergence();
-    const auto before = reports_.find(from);
-    const bool lately = before != reports_.end() && now_ - before->second.at < report_every_ms / 2;
-    const std::uint64_t lag =
-        machine_.applied() - std::min<Revision>(machine_.applied(), report.applied);
-    reports_[from] = {std::move(report), now_, lag};
-    // One that was removed waits to hear that it is needed no more; nobody tells it by himself. Now
-    // and then, for two that both were removed would answer each other without end.
-    const auto everyone = replica_.membership().everyone();
-    if (!lately && !std::ranges::binary_search(everyone, from)) send(from, own_report());
-}
-
-void Core::check_for_divergence() {
-    const auto& membership = replica_.membership();
-    if (const auto slot = hashes_.odd_one_out(membership.epoch_of(membership.executed().next()))) {
-        turn_.diverged = slot;
-    }
-}
-
-// Everybody reports each second. One that was added and never came may be one that cannot come, and
-// counts all the same once it has a vote.
-std::vector<std::string> Core::alarms_of_silence() const {
-    std::vector<std::string> alarms;
-    for (const auto& member : machine_.globals().epochs.back().members) {
-        const auto expected = expected_since_.find({member.id});
-        if (member.id == config_.self.number || expected == expected_since_.end()) continue;
-        const auto heard = contact_.find({member.id});
-        const Tick since = heard != contact_.end() ? heard->second : expected->second;
-        if (now_ - since < silence_ms) continue;
-        alarms.push_back(
-            "member " + std::to_string(member.id) + " (" + member.name + ") was " +
-            (heard == contact_.end() ? "never heard from" : "not heard from for 10 s or longer"));
-    }
-    return alarms;
-}
-
-std::vector<std::string> Core::alarms() const {
-    std::vector<std::string> alarms = alarms_of_silence();
-    for (auto& alarm : alarms_of_bounds()) alarms.push_back(std::move(alarm));
-    for (const auto& [member, report] : reports_) {
-        if (report.report.spares_room && in_touch(member)) {
-            alarms.push_back("member " + std::to_string(member.number) +
-                             " has no room for a larger state");
-        }
-    }
-    if (const auto source = sink_.source()) {
-        alarms.push_back("fetching a snapshot from member " + std::to_string(source->number));
-    }
-    if (const auto source = sink_.refused_from()) {
-        alarms.push_back("refused a snapshot from member " + std::to_string(source->number) +
-                         ": it is damaged, or not what its hash says");
-    }
-    for (const auto& [member, slot] : hashes_.differing()) {
-        alarms.push_back("the state differs from that of member " + std::to_string(member.number) +
-                         " at slot " + std::to_string(slot.number));
-    }
-    return alarms;
-}
-
-std::vector<std::string> Core::alarms_of_bounds() const {
-    std::vector<std::string> alarms;
-    const auto check = [&](const std::string& prefix, std::string_view what, std::uint64_t used,
-                           std::optional<std::uint64_t> limit) {
-        if (limit) add_alarm_of_use(alarms, quota_of(prefix, what), used, *limit);
-    };
-    const auto& limits = machine_.limits();
-    for (const auto& view : machine_.quotas()) {
-        const std::string prefix = view.quota != nullptr ? view.quota->prefix : "";
-        statemachine::QuotaBounds bounds;
-        if (view.quota != nullptr) bounds = view.quota->bounds;
-        if (prefix.empty()) {
-            bounds = {.bytes = bounds.bytes.value_or(limits.key_bytes),
-                      .keys = bounds.keys.value_or(limits.keys),
-                      .sessions = bounds.sessions.value_or(limits.sessions)};
-        }
-        check(prefix, "bytes", view.bytes, bounds.bytes);
-        check(prefix, "keys", view.keys, bounds.keys);
-        check(prefix, "sessions", machine_.sessions().size(), bounds.sessions);
-    }
-    add_alarm_of_use(alarms, "the room for idempotency keys", machine_.idempotency_key_count(),
-                     statemachine::Idempotency::most(limits));
-    return alarms;
-}
-
-api::Status Core::status() const {
-    const auto& globals = machine_.globals();
-    api::Status status{.member_id = config_.self.number,
-                       .role = leader_started_ ? "leader" : "follower",
-                       .leader_id = leader().number,
-                       .ballot = replica_.ballot().number(),
-                       .chosen = replica_.chosen_prefix().number,
-                       .applied = globals.applied,
-                       .epoch = globals.epochs.front().number,
-                       .alpha = globals.alpha,
-                       .version = config_.version,
-                       .boot = config_.boot,
-                       .ready = serves() && !shutting_down_,
-                       .not_ready_reason = shutting_down_ ? "shutting down"
-                                           : serves()     ? ""
-                                                          : "no leader is known",
-                       .sessions = machine_.sessions().size(),
-                       .keys = machine_.key_count(),
-                       .key_bytes = machine_.key_bytes(),
-                       .waiting = wait_count_,
-                       .history_floor = globals.history_floor,
-                       .idempotency_keys = machine_.idempotency_key_count(),
-                       .versions = machine_.version_count(),
-                       .version_bytes = machine_.version_bytes(),
-                       .versions_floor = globals.versions_floor,
-                       .elections = replica_.ballots_tried(),
-                       .proposals = proposals_,
-                       .reads = reads_served_,
-                       .alarms = alarms(),
-                       .epochs = globals.epochs,
-                       .format_level = proto::format_level};
-    for (std::size_t kind = 0; kind < sent_.size(); ++kind) {
-        status.messages_sent.emplace_back(paxos::message_names.at(kind), sent_.at(kind));
-    }
-    for (const auto& member : members_of_window(globals)) {
-        api::MemberView view{.member = member};
-        if (member.id == config_.self.number) {
-            if (member.role == statemachine::Role::learner) status.role = "learner";
-            status.name = member.name;
-            view.client_address = config_.client_address;
-            view.applied = globals.applied;
-            view.lag = 0;
-            view.last_contact = std::chrono::milliseconds(0);
-            view.version = config_.version;
-        } else {
-            if (const auto report = reports_.find({member.id}); report != reports_.end()) {
-                view.client_address = report->second.report.client_address;
-                view.applied = report->second.report.applied;
-                view.lag = report->second.lag;
-                view.version = report->second.report.version;
-            }
-            if (const auto contact = contact_.find({member.id}); contact != contact_.end()) {
-                view.last_contact = std::chrono::milliseconds(now_ - contact->second);
-            }
-        }
-        status.members.push_back(std::move(view));
-    }
-    return status;
 }
 
 void Core::check_invariants() const {
