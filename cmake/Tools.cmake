@@ -20,6 +20,15 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   # In a unit, plain -Wshadow would forbid a local name because another file has such a constant,
   # and g++ takes each source for a header whose private types others could see.
   add_compile_options(-Wshadow=local -Wno-subobject-linkage)
+  # g++ spends a seventh of a unit's time collecting its garbage. Where there is memory it begins
+  # later. The switch is not recorded, so that programs of larger and smaller machines are equal.
+  cmake_host_system_information(RESULT memory_mib QUERY TOTAL_PHYSICAL_MEMORY)
+  cmake_host_system_information(RESULT processors QUERY NUMBER_OF_LOGICAL_CORES)
+  math(EXPR memory_mib "${memory_mib} / (${processors} + 2)")
+  add_compile_options(-gno-record-gcc-switches)
+  if(memory_mib GREATER 3500)
+    add_compile_options(--param=ggc-min-heapsize=2000000)
+  endif()
 else()
   # With the time in a precompiled header, the cache would never know it again.
   add_compile_options("SHELL:-Xclang -fno-pch-timestamp")
