@@ -13,3 +13,12 @@ add_library(gavel-asio STATIC ${CMAKE_SOURCE_DIR}/cmake/asio.cc)
 target_compile_definitions(gavel-asio PUBLIC
   BOOST_ASIO_SEPARATE_COMPILATION BOOST_BEAST_SEPARATE_COMPILATION BOOST_ASIO_NO_DEPRECATED)
 target_link_libraries(gavel-asio PUBLIC Boost::headers Threads::Threads)
+
+# A seventh less time per command than with the C library's allocator, at the same memory
+# (docs/performance.md). Sanitizers bring allocators of their own.
+function(gavel_allocator program)
+  if(NOT CMAKE_CXX_FLAGS MATCHES "-fsanitize")
+    pkg_check_modules(JEMALLOC REQUIRED IMPORTED_TARGET jemalloc)
+    target_link_libraries(${program} PRIVATE PkgConfig::JEMALLOC)
+  endif()
+endfunction()

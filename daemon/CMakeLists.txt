@@ -9,9 +9,4 @@ target_compile_definitions(gavel-daemon PRIVATE GAVEL_VERSION="${PROJECT_VERSION
 
 add_executable(gaveld main.cc)
 target_link_libraries(gaveld PRIVATE gavel-daemon)
-# A seventh less time per command than with the C library's allocator, at the same memory
-# (docs/performance.md). Sanitizers bring allocators of their own.
-if(NOT CMAKE_CXX_FLAGS MATCHES "-fsanitize")
-  pkg_check_modules(JEMALLOC REQUIRED IMPORTED_TARGET jemalloc)
-  target_link_libraries(gaveld PRIVATE PkgConfig::JEMALLOC)
-endif()
+gavel_allocator(gaveld)

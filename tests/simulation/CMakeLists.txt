@@ -13,6 +13,7 @@ add_dependencies(gavel-simulation commit)
 
 add_executable(gavel-sim main.cc)
 target_link_libraries(gavel-sim PRIVATE gavel-simulation)
+gavel_allocator(gavel-sim)
 
 add_test(NAME simulation-campaign COMMAND gavel-sim --seeds 500)
 # The longest tests start first, so that the others run beside them.
