@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "api/gateway.h"
+#include "api/member_plan.h"
 #include "base/hash.h"
 #include "core/hash_book.h"
 #include "core/lease_book.h"
@@ -116,6 +117,7 @@ public:
         // Slots that a member without any state executes, one by one, rather than to fetch the
         // state of another: which is much faster, the state being smaller than what led to it.
         std::uint64_t replayed = 10'000;
+        std::uint64_t successor_lag = api::caught_up_lag_max;  // Slots; further behind, only force.
         LeaseBook::Pace pace{};  // At each tick: what is due for many at once is spread out.
     };
     struct Config {
@@ -180,6 +182,9 @@ public:
     // This member's disk has no room for a larger state: while it leads, or the leader hears of it,
     // what would add to the state is refused.
     void spare_room(bool spared) { spares_room_ = spared; }
+
+    // Sends the next report to the others with the next tick: something in it is news to them.
+    void report_soon() { reported_at_ = {}; }
 
     // The state as of that slot is on the disk now.
     void on_state_durable(statemachine::Revision applied) { durable_applied_ = applied; }

@@ -346,7 +346,7 @@ void Core::begin_shutdown() {
 // One that is not would depose this leader, and only then learn. It may be the one that asks.
 bool Core::is_near(paxos::MemberId member) const {
     const auto executed = replica_.executed_by(member);
-    return executed && replica_.chosen_prefix() <= *executed + api::caught_up_lag_max;
+    return executed && replica_.chosen_prefix() <= *executed + config_.limits.successor_lag;
 }
 
 // The best informed of those who are there: what a member has executed is remembered when it has

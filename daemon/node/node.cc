@@ -125,6 +125,7 @@ void Node::Impl::turn() {
     note_history();
     if (turn.schemas_changed) note_schemas(core_->machine());
 
+    if (!turn.roles.empty()) core_->report_soon();
     for (const auto& role : turn.roles) {
         log::info("role", {{"role", logged_name(role.role)},
                            {"leader", role.leader.number},

@@ -64,6 +64,24 @@ public:
         if (answer.ok()) keys_.insert(key);
         return answer;
     }
+    // Puts small values in transactions, until one of these is refused.
+    void fill_roughly() {
+        auto client = cluster_.client(0);
+        for (int i = 0; i < 2'000; ++i) {
+            std::set<std::string> keys;
+            while (keys.size() < 48) keys.insert("fill/" + std::to_string(prng_.below(1'000'000)));
+            std::string puts;
+            for (const auto& key : keys) {
+                puts += R"(,{"put":{"key":")" + key + R"(","value":")" +
+                        std::string(sizes_(prng_), 'v') + R"("}})";
+            }
+            const auto answer =
+                client.call("POST", "/v1/transactions", R"({"then":[)" + puts.substr(1) + "]}");
+            if (answer.status == 507) return;
+            ASSERT_TRUE(answer.ok()) << answer.status << answer.body;
+            keys_.merge(keys);
+        }
+    }
     // Deletes about so many of a hundred keys.
     void thin_out(std::uint64_t percent) {
         auto client = cluster_.client(prng_.below(cluster_.size()));
@@ -286,6 +304,7 @@ TEST(ClusterQuota, OfTheDiskIsKeptHoweverTheSizesOfValuesChange) {
     for (int round = 0; round < 18; ++round) {
         SCOPED_TRACE("round " + std::to_string(round));
         filler.take_sizes(mixes[round / 2 % 3]);
+        if (round / 2 % 3 == 0) filler.fill_roughly();
         ASSERT_EQ(filler.fill(500ms), "storage-full");
         filler.thin_out(round % 3 == 0 ? 5 : 30);
         ASSERT_TRUE(cluster.running(0));

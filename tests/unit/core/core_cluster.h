@@ -24,13 +24,17 @@ using paxos::Tick;
 // when a member is simply not there.
 class CoreCluster {
 public:
-    explicit CoreCluster(std::uint16_t size, paxos::LearnerMode learner_mode = {}) {
+    explicit CoreCluster(std::uint16_t size, paxos::LearnerMode learner_mode = {},
+                         const Core::Limits& limits = {}) {
         for (std::uint16_t id = 1; id <= size; ++id) {
             members_.push_back({.id = id, .name = "n" + std::to_string(id)});
         }
         for (std::uint16_t id = 1; id <= size; ++id) {
-            Core::Config config{
-                .self = {id}, .boot = 1, .seed = id, .protocol = {.learner_mode = learner_mode}};
+            Core::Config config{.self = {id},
+                                .boot = 1,
+                                .seed = id,
+                                .protocol = {.learner_mode = learner_mode},
+                                .limits = limits};
             cores_[{id}] = std::make_unique<Core>(config, statemachine::Machine({}, 8, members_),
                                                   paxos::Durable{}, now_, wall_);
         }

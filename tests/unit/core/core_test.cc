@@ -377,9 +377,9 @@ TEST(Core, LetsNobodyWaitForARevisionOnceItShutsDown) {
 }
 
 TEST(Core, RefusesWhatDoesNotFit) {
-    Cluster cluster(3);
+    Cluster cluster(3, {}, {.submissions = 40});
     const auto follower = cluster.follower();
-    for (std::uint64_t ticket = 10'000; ticket < 20'000; ++ticket) {
+    for (std::uint64_t ticket = 10'000; ticket < 10'100; ++ticket) {
         cluster.core(follower).submit(ticket, {.command = put("a", "1"), .timeout = 1s});
     }
     cluster.settle();
@@ -389,7 +389,7 @@ TEST(Core, RefusesWhatDoesNotFit) {
             const auto* failure = std::get_if<api::Failure>(&answered.second);
             return failure != nullptr && failure->kind == api::Failure::Kind::overloaded;
         });
-    EXPECT_GT(refused, 0);
+    EXPECT_EQ(refused, 60);
     cluster.core(follower).check_invariants();
 }
 
@@ -616,15 +616,14 @@ TEST(Core, HandsLeadershipOverToOneThatIsThere) {
 
 // It would depose the leader first and learn what it lacks then, and it may be the one that asks.
 TEST(Core, HandsLeadershipToNobodyWhoIsFarBehindUnlessByForce) {
-    CoreCluster cluster(3);
+    CoreCluster cluster(3, {}, {.successor_lag = 40});
     const std::uint16_t leader = cluster.leader();
     const std::uint16_t behind = cluster.follower();
     cluster.run_for(500);
     cluster.kill(behind);
-    for (std::uint64_t ticket = 1'000; ticket < 5'200; ++ticket) {
+    for (std::uint64_t ticket = 1'000; ticket < 1'050; ++ticket) {
         cluster.core(leader).submit(
             ticket, {.command = put("k", "v"), .timeout = std::chrono::seconds(60)});
-        if (ticket % 500 == 0) cluster.settle();
     }
     cluster.settle();
     const auto asked_to_stand = [&](bool force) {
@@ -643,16 +642,15 @@ TEST(Core, HandsLeadershipToNobodyWhoIsFarBehindUnlessByForce) {
 
 // The only one with room may be the one that has just come back.
 TEST(Core, LeavesLeadingToNobodyWhoIsFarBehind) {
-    CoreCluster cluster(3);
+    CoreCluster cluster(3, {}, {.successor_lag = 40});
     const std::uint16_t leader = cluster.leader();
     const std::uint16_t behind = cluster.follower();
     const auto full = static_cast<std::uint16_t>(6 - leader - behind);
     cluster.run_for(500);
     cluster.cut_off(behind);
-    for (std::uint64_t ticket = 1'000; ticket < 5'200; ++ticket) {
+    for (std::uint64_t ticket = 1'000; ticket < 1'050; ++ticket) {
         cluster.core(leader).submit(
             ticket, {.command = put("k", "v"), .timeout = std::chrono::seconds(60)});
-        if (ticket % 500 == 0) cluster.settle();
     }
     cluster.run_for(100);
     const auto asked = [&](std::function<void(Core&)> what) {
