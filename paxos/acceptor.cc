@@ -32,6 +32,7 @@ Acceptor::Acceptor(std::uint64_t boot, Limits limits, const Durable& restored, S
         if (chosen) chosen_[slot] = entry.proposal.value;
         if (entry.proposal.ballot) accepted_[slot] = entry.proposal;
     }
+    for (const auto& [slot, proposal] : accepted_) accepted_bytes_ += proposal.value.command.size();
     faulty_.insert(restored.faulty.upper_bound(executed), restored.faulty.end());
     check_invariants();
 }
@@ -94,6 +95,7 @@ Effects Acceptor::on_accept(MemberId from, const Accept& accept) {
         return {.at_once = {{from, Reject{accept.ballot, promised_}}}};
     }
     if (too_far_ahead(accept.slot)) return {};
+    if (has_to_learn_first(accept)) return {};
 
     Effects effects;
     if (accept.slot > chosen_prefix_ && !is_lost(accept.slot)) {
@@ -102,6 +104,8 @@ Effects Acceptor::on_accept(MemberId from, const Accept& accept) {
         if (known != chosen_.end() && known->second != accept.value) return {};
         const auto before = accepted_.find(accept.slot);
         if (before == accepted_.end() || before->second.ballot < accept.ballot) {
+            if (before != accepted_.end()) accepted_bytes_ -= before->second.value.command.size();
+            accepted_bytes_ += accept.value.command.size();
             // Accepting implies promising. Otherwise a leader that prepared earlier could still
             // overwrite the value accepted here (S10; Paxos Made Simple, section 2.2).
             promised_ = accept.ballot;
@@ -132,6 +136,13 @@ bool Acceptor::too_far_ahead(Slot slot) const {
     return slot - chosen_prefix_ > limits_.accept_ahead;
 }
 
+// A member that lags can learn without voting, and the leader sends the value again. One that has
+// caught up takes any value, or nothing might be chosen: the window bounds what it holds then.
+bool Acceptor::has_to_learn_first(const Accept& accept) const {
+    return accept.chosen_prefix > chosen_prefix_ && !accepted_.contains(accept.slot) &&
+           accepted_bytes_ + accept.value.command.size() > limits_.accept_ahead_bytes;
+}
+
 void Acceptor::on_chosen(Slot slot, const Value& value) {
     if (slot <= chosen_prefix_) return;
     chosen_[slot] = value;
@@ -141,7 +152,10 @@ void Acceptor::on_chosen(Slot slot, const Value& value) {
 void Acceptor::on_prefix(Slot prefix) {
     if (prefix <= chosen_prefix_) return;
     chosen_prefix_ = prefix;
-    accepted_.erase(accepted_.begin(), accepted_.upper_bound(prefix));
+    while (!accepted_.empty() && accepted_.begin()->first <= prefix) {
+        accepted_bytes_ -= accepted_.begin()->second.value.command.size();
+        accepted_.erase(accepted_.begin());
+    }
     chosen_.erase(chosen_.begin(), chosen_.upper_bound(prefix));
     faulty_.erase(faulty_.begin(), faulty_.upper_bound(prefix));
 }
@@ -152,10 +166,13 @@ const Proposal* Acceptor::accepted(Slot slot) const {
 }
 
 void Acceptor::check_invariants() const {
+    std::size_t bytes = 0;
     for (const auto& [slot, proposal] : accepted_) {
+        bytes += proposal.value.command.size();
         invariant(proposal.ballot <= promised_, "nothing is accepted above the promise");
         invariant(slot > chosen_prefix_, "what is chosen is not kept as merely accepted");
     }
+    invariant(bytes == accepted_bytes_, "the bytes of accepted values are counted");
 }
 
 }  // namespace gavel::paxos

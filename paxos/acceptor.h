@@ -37,6 +37,7 @@ public:
 private:
     std::vector<Promise> promise_parts(const Prepare& prepare) const;
     bool too_far_ahead(Slot slot) const;
+    bool has_to_learn_first(const Accept& accept) const;
     bool is_lost(Slot slot) const;
 
     std::uint64_t boot_;
@@ -47,6 +48,7 @@ private:
     std::map<Slot, Proposal> accepted_;  // Above the prefix, as are the next two.
     std::map<Slot, Value> chosen_;
     std::set<Slot> faulty_;
+    std::size_t accepted_bytes_ = 0;
 };
 
 }  // namespace gavel::paxos

@@ -14,6 +14,8 @@ struct Limits {
                                          // plus 4 alpha: a member so far behind learns first.
     std::size_t retransmissions = 128;   // Accepts sent again per tick.
     std::size_t read_rounds = 2;         // Confirmation rounds under way at once.
+    // Of values that a member holds as accepted while it lacks what their sender knows chosen.
+    std::size_t accept_ahead_bytes = 64 * 1024 * 1024;
 };
 
 }  // namespace gavel::paxos

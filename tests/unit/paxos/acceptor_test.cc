@@ -169,5 +169,22 @@ TEST(Acceptor, RemembersOverARestartWhatItPromisedAndAccepted) {
                 ElementsAre(Envelope{m1, Reject{older, newer}}));
 }
 
+TEST(Acceptor, HoldsBoundedBytesWhileItLacksWhatIsChosen) {
+    Acceptor acceptor = fresh({.accept_ahead_bytes = 250});
+    const Value large{Bytes(std::string(100, 'v'))};
+    const auto votes = [&](std::uint64_t at, std::uint64_t chosen) {
+        return !acceptor.on_accept(m2, {newer, {at}, large, {chosen}}).once_durable.empty();
+    };
+    ASSERT_TRUE(votes(10, 9));
+    ASSERT_TRUE(votes(11, 10));
+
+    EXPECT_FALSE(votes(12, 11));
+    EXPECT_TRUE(votes(11, 10)) << "a repeat takes no room";
+    acceptor.on_prefix({10});
+    EXPECT_TRUE(votes(12, 11)) << "what is chosen has made room";
+    EXPECT_TRUE(votes(13, 10)) << "it has nothing to learn, and its vote may be needed";
+    acceptor.check_invariants();
+}
+
 }  // namespace
 }  // namespace gavel::paxos
