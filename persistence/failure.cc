@@ -25,12 +25,12 @@ std::string_view advice(int code) {
             return "Make room on its volume, then start again";
         // A full disk may show itself as this, too.
         case EIO:
+        case MDB_PANIC:  // The page that ends a commit could not be written.
             return "Look for room on its volume, and at the disk itself, then start again";
         case ENOMEM:
             return "Make memory available, then start again";
         case MDB_CORRUPTED:
         case MDB_PAGE_NOTFOUND:
-        case MDB_PANIC:
             return "Its file is damaged: remove this member and let it join anew, "
                    "empty";
         default:

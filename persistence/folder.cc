@@ -36,45 +36,69 @@ void write_lock_holder(int file) {
     if (::ftruncate(file, 0) != 0 || ::pwrite(file, pid.data(), pid.size(), 0) < 0) return;
 }
 
+// Whether a process has the log open, by LMDB's own lock. The release at 705a2b5 shows
+// itself only so once its `lock` is removed. Closing the file would end this process's own locks
+// on it, so only whoever holds the folder may ask.
+bool is_log_open(const fs::path& folder) {
+    const int file = ::open((folder / "log/lock.mdb").c_str(), O_RDONLY | O_CLOEXEC);
+    if (file < 0) return false;
+    struct flock held {};
+    held.l_type = F_WRLCK;
+    const bool is_held = ::fcntl(file, F_GETLK, &held) == 0 && held.l_type != F_UNLCK;
+    ::close(file);
+    return is_held;
+}
+
+StorageError in_use(const fs::path& folder, int how, const std::string& process) {
+    return {folder.string() + ": in use by " + (how == LOCK_EX ? "another" : "a") + " gaveld" +
+            (process.empty() ? "" : ", process " + process)};
+}
+
 }  // namespace
 
 Result<FolderLock, StorageError> FolderLock::take(const fs::path& folder) {
     const fs::path path = folder / "lock";
-    const int file = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, owner_only_file);
-    if (file < 0) return system_error(path, "cannot be opened for writing");
-    FolderLock lock(file);
-    if (::flock(file, LOCK_EX | LOCK_NB) != 0) {
-        if (errno != EWOULDBLOCK) return system_error(path, "cannot be locked");
-        return StorageError{folder.string() + ": in use by another gaveld, process " +
-                            read_lock_holder(file)};
-    }
-    write_lock_holder(file);
+    FolderLock lock(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, owner_only_file));
+    if (lock.file_ < 0) return system_error(path, "cannot be opened for writing");
+    if (auto error = lock.hold(folder, LOCK_EX)) return *error;
+    write_lock_holder(lock.file_);
     return lock;
 }
 
 Result<FolderLock, StorageError> FolderLock::share(const fs::path& folder) {
     const fs::path path = folder / "lock";
-    const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-    // A member that uses the directory has made the file.
-    if (file < 0 && errno == ENOENT) return FolderLock(-1);
-    if (file < 0) return system_error(path, "cannot be opened");
-    FolderLock lock(file);
-    if (::flock(file, LOCK_SH | LOCK_NB) != 0) {
-        if (errno != EWOULDBLOCK) return system_error(path, "cannot be locked");
-        return StorageError{folder.string() + ": in use by a gaveld, process " +
-                            read_lock_holder(file)};
-    }
+    FolderLock lock(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+    if (lock.file_ < 0 && errno != ENOENT) return system_error(path, "cannot be opened");
+    if (auto error = lock.hold(folder, LOCK_SH)) return *error;
     return lock;
 }
 
-FolderLock::FolderLock(FolderLock&& other) noexcept : file_(std::exchange(other.file_, -1)) {}
+// People take a file named `lock` for stale and remove it. The folder goes only with the data. Not
+// every file system locks folders, so the file is locked as well.
+std::optional<StorageError> FolderLock::hold(const fs::path& folder, int how) {
+    if (file_ >= 0 && ::flock(file_, how | LOCK_NB) != 0) {
+        if (errno != EWOULDBLOCK) return system_error(folder / "lock", "cannot be locked");
+        return in_use(folder, how, read_lock_holder(file_));
+    }
+    folder_ = ::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (folder_ >= 0 && ::flock(folder_, how | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
+        return in_use(folder, how, "");
+    }
+    if (is_log_open(folder)) return in_use(folder, how, "");
+    return std::nullopt;
+}
+
+FolderLock::FolderLock(FolderLock&& other) noexcept
+    : file_(std::exchange(other.file_, -1)), folder_(std::exchange(other.folder_, -1)) {}
 
 FolderLock& FolderLock::operator=(FolderLock&& other) noexcept {
     std::swap(file_, other.file_);
+    std::swap(folder_, other.folder_);
     return *this;
 }
 
 FolderLock::~FolderLock() {
+    if (folder_ >= 0) ::close(folder_);
     if (file_ >= 0) ::close(file_);
 }
 
@@ -120,10 +144,12 @@ std::optional<StorageError> make_folder(const fs::path& folder) {
     if (!parent.empty() && !fs::exists(parent, ignored)) {
         if (auto error = make_folder(parent)) return error;
     }
-    if (::mkdir(folder.c_str(), owner_only_folder) == 0) {
-        return sync_folder(parent.empty() ? "." : parent);
+    const fs::path above = parent.empty() ? "." : parent;
+    if (::mkdir(folder.c_str(), owner_only_folder) == 0) return sync_folder(above);
+    if (errno == EEXIST && fs::is_directory(folder, ignored)) {
+        // An earlier start may have made it and ended before the sync, if it could write there.
+        return ::access(above.c_str(), R_OK | W_OK) == 0 ? sync_folder(above) : std::nullopt;
     }
-    if (errno == EEXIST && fs::is_directory(folder, ignored)) return std::nullopt;
     errno = errno == EEXIST ? ENOTDIR : errno;
     return system_error(folder, "cannot be made");
 }

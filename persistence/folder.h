@@ -9,7 +9,7 @@
 // The data directory as a place in the file system.
 namespace gavel::persistence {
 
-// An exclusive lock on a data directory, held by an open file: it ends with the process, however
+// An exclusive lock on a data directory, held by open files: it ends with the process, however
 // that ends.
 class FolderLock {
 public:
@@ -23,8 +23,10 @@ public:
 
 private:
     explicit FolderLock(int file) : file_(file) {}
+    std::optional<StorageError> hold(const std::filesystem::path& folder, int how);
 
     int file_;
+    int folder_ = -1;
 };
 
 // The same folder without detours or a slash at its end.

@@ -148,7 +148,7 @@ void Journal::append(std::uint64_t number, std::string_view payload) {
     const auto at = static_cast<off_t>(half_ * half_bytes + used_);
     const ssize_t written = ::pwritev(file_, twice.data(), twice.size(), at);
     if (written < 0) fail("write to the journal", errno);
-    if (static_cast<std::size_t>(written) != bytes) fail("write to the journal", EIO);
+    if (static_cast<std::size_t>(written) != bytes) fail("write to the journal", ENOSPC);
     if (::fdatasync(file_) != 0) fail("sync the journal", errno);
     used_ += bytes;
 }
@@ -174,9 +174,6 @@ std::optional<Journal::Found> Journal::batch_at(std::string_view half) const {
 }
 
 Result<std::vector<Journal::Batch>, StorageError> Journal::read(std::uint64_t after) {
-    // What a killed process wrote and did not sync can be read, and yet be lost when the machine
-    // stops: it must be durable before the tables say that it has settled.
-    if (access_ == Access::append && ::fdatasync(file_) != 0) fail("sync the journal", errno);
     const std::string file =
         read_around_damage(halves * half_bytes, [this](std::span<char> into, std::size_t at) {
             const ssize_t got = ::pread(file_, into.data(), into.size(), static_cast<off_t>(at));
@@ -188,15 +185,21 @@ Result<std::vector<Journal::Batch>, StorageError> Journal::read(std::uint64_t af
     std::map<std::uint64_t, Batch> found;
     std::uint64_t latest = 0;
     std::size_t half_of_latest = halves - 1;
+    std::vector<std::string_view> copies_of_latest;
     for (std::size_t half = 0; half < halves; ++half) {
         std::string_view rest = std::string_view(file).substr(half * half_bytes, half_bytes);
         while (!rest.empty()) {
             auto batch = batch_at(rest);
-            rest.remove_prefix(batch ? batch->bytes : block_bytes);
+            const std::string_view place = rest.substr(0, batch ? batch->bytes : block_bytes);
+            rest.remove_prefix(place.size());
             if (!batch) continue;
             const std::uint64_t number = batch->batch.number;
-            if (number > latest) half_of_latest = half;
-            latest = std::max(latest, number);
+            if (number > latest) {
+                latest = number;
+                half_of_latest = half;
+                copies_of_latest.clear();
+            }
+            if (number == latest) copies_of_latest.push_back(place);
             if (number > after) found.emplace(number, std::move(batch->batch));
         }
     }
@@ -221,7 +224,19 @@ Result<std::vector<Journal::Batch>, StorageError> Journal::read(std::uint64_t af
         }
         batches.push_back(std::move(batch));
     }
+    if (access_ == Access::append && !batches.empty()) {
+        for (const auto copy : copies_of_latest) write_again(copy, copy.data() - file.data());
+    }
     return batches;
+}
+
+// The last batch may stand in the system's cache alone, and must be durable before the tables say
+// that it has settled. A sync is not enough: after one that failed, ext4 and XFS take the pages for
+// clean (Rebello et al., USENIX ATC 2020). One copy at a time, so that no crash can tear both.
+void Journal::write_again(std::string_view bytes, std::ptrdiff_t at) const {
+    const ssize_t written = ::pwrite(file_, bytes.data(), bytes.size(), at);
+    if (written != std::ssize(bytes)) fail("write to the journal", written < 0 ? errno : ENOSPC);
+    if (::fdatasync(file_) != 0) fail("sync the journal", errno);
 }
 
 }  // namespace gavel::persistence

@@ -82,6 +82,7 @@ private:
         std::size_t bytes{};  // That it takes, once.
     };
     std::optional<Found> batch_at(std::string_view half) const;
+    void write_again(std::string_view bytes, std::ptrdiff_t at) const;
 
     int file_ = -1;
     Seal seal_;

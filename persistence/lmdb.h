@@ -1,10 +1,14 @@
 #pragma once
 
+#include <fcntl.h>
 #include <lmdb.h>
+#include <unistd.h>
 
+#include <cerrno>
 #include <csignal>
 #include <cstddef>
 #include <cstdint>
+#include <cstdio>
 #include <cstring>
 #include <memory>
 #include <optional>
@@ -18,6 +22,9 @@
 namespace gavel::persistence::lmdb {
 
 inline void check(int code, const char* operation) {
+    // LMDB makes EIO of a write that the volume had room for in part; the system said no such
+    // thing.
+    if (code == EIO && errno != EIO) code = ENOSPC;
     if (code != MDB_SUCCESS) throw DiskError{operation, code};
 }
 
@@ -26,6 +33,8 @@ inline void check(int code, const char* operation) {
 class Environment {
 public:
     Environment(const std::string& folder, std::uint64_t map_bytes, MDB_dbi tables_max) {
+        make_file(folder + "/data.mdb");
+        make_lock_file(folder + "/lock.mdb");
         MDB_env* env = nullptr;
         check(mdb_env_create(&env), "create");
         env_.reset(env);
@@ -76,6 +85,31 @@ public:
 
 private:
     Environment() = default;
+
+    // LMDB does not sync the first pages of a new file, and takes a file with half of them for a
+    // foreign one. So a file gets its name only when they are durable.
+    static void make_file(const std::string& path) {
+        if (::access(path.c_str(), F_OK) == 0 || errno != ENOENT) return;
+        const std::string draft = path + ".new";
+        std::remove(draft.c_str());
+        MDB_env* env = nullptr;
+        check(mdb_env_create(&env), "create");
+        const std::unique_ptr<MDB_env, Close> owned(env);
+        check(mdb_env_open(env, draft.c_str(), MDB_NOSUBDIR | MDB_NOLOCK, 0600), "open");
+        check(mdb_env_sync(env, 1), "sync its new file");
+        if (std::rename(draft.c_str(), path.c_str()) != 0) check(errno, "name its new file");
+    }
+
+    // LMDB would map it without blocks, and a full volume would then look like a damaged page.
+    static void make_lock_file(const std::string& path) {
+        const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+        if (file < 0) return;
+        const int code = ::posix_fallocate(file, 0, 8'192);
+        ::close(file);
+        if (code != ENOSPC && code != EDQUOT) return;
+        std::remove(path.c_str());
+        check(code, "make its lock file");
+    }
 
     // A page that is not what LMDB takes for granted, a blank one for example, shows itself like
     // one that the disk does not give: to whoever reads it that is the same.

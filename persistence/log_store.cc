@@ -141,8 +141,11 @@ auto or_end_process(Work work) {
 }  // namespace
 
 struct LogStore::Impl {
-    Impl(FolderLock held, lmdb::Environment environment, Found found)
-        : lock(std::move(held)),
+    Impl(const Options& options, FolderLock held, lmdb::Environment environment, Found found)
+        : folder(plain(options.folder)),
+          map_bytes(options.map_bytes),
+          room_bytes(map_bytes),
+          lock(std::move(held)),
           journal(std::move(found.unsettled.journal)),
           identity(std::move(found.identity)),
           tables(std::move(environment), found.tables, identity, found.marks),
@@ -164,6 +167,10 @@ struct LogStore::Impl {
     void note_room() { bytes_used = tables.bytes_used(); }
     void raise_chosen_prefix(Slot slot);
 
+    const fs::path folder;
+    const std::uint64_t map_bytes;
+    std::atomic<std::uint64_t> room_bytes;
+    RoomWait room_wait;
     FolderLock lock;
     Journal journal;
     Identity identity;
@@ -182,6 +189,7 @@ struct LogStore::Impl {
     std::atomic<std::uint64_t> chosen_prefix;
     std::atomic<std::uint64_t> cut;
     std::atomic<std::uint64_t> bytes_used{};
+    std::atomic<std::uint64_t> executed{};  // By the durable state, as settle() was last told.
 };
 
 // Opening.
@@ -200,7 +208,8 @@ Result<LogStore, StorageError> LogStore::open(Options options, std::optional<Ide
     const fs::path place = folder / log_environment;
     if (auto error = make_folder(place)) return *error;
     try {
-        lmdb::Environment environment(place.string(), options.map_bytes, log_tables_max);
+        lmdb::Environment environment(place.string(), options.map_bytes + options.beyond_bytes,
+                                      log_tables_max);
         if (made && !has_all_pages(place / "data.mdb")) {
             return in(place,
                       {"its file is shorter than its pages: it was cut off or copied in part"});
@@ -211,15 +220,21 @@ Result<LogStore, StorageError> LogStore::open(Options options, std::optional<Ide
             // A first start makes the state last: beside one, a blank log is one that was lost.
             if (auto error = unfit_for_new_member(folder, options.beside_state)) return *error;
             make_journal(place, *fresh);
+            // Tables that outlast a power failure without their journal would be refused.
+            if (auto error = sync_folder(place)) return *error;
             LogTables::make(transaction, *fresh, first_batch);
+            const MarkTable marks = LogTables::Handles::open(transaction, 0).marks(*fresh);
+            for (const auto& [member, incarnation] : options.incarnations) {
+                marks.put_acquaintance(transaction, member, {.incarnation = incarnation});
+            }
         }
         auto found = look(folder, transaction, options, fresh);
         if (!found) return found.error();
         count_boot(transaction, *found);
         transaction.commit();
         if (auto error = sync_folder(place)) return *error;
-        return LogStore(
-            std::make_unique<Impl>(std::move(*lock), std::move(environment), std::move(*found)));
+        return LogStore(std::make_unique<Impl>(options, std::move(*lock), std::move(environment),
+                                               std::move(*found)));
     } catch (const DiskError& error) {
         if (error.code == MDB_NOTFOUND || error.code == MDB_INVALID ||
             error.code == MDB_INCOMPATIBLE) {
@@ -240,7 +255,8 @@ std::uint64_t LogStore::boot() const { return impl_->tables.marks().boot; }
 std::uint64_t LogStore::next_boot() {
     return or_end_process([&] {
         const std::lock_guard one_at_a_time(impl_->settling);
-        return impl_->tables.next_boot(impl_->writes);
+        impl_->room_wait.run([&] { impl_->tables.next_boot(impl_->writes); });
+        return boot();
     });
 }
 
@@ -261,6 +277,7 @@ void LogStore::commit(std::span<const paxos::Record> records) {
 }
 
 void LogStore::settle(Slot executed) {
+    impl_->executed = executed.number;
     or_end_process([&] { impl_->settle({}); });
     // Of what the state executed every record was durable before the state was, so all of them
     // stand in the tables now; the one that says how far they are chosen may come much later.
@@ -287,7 +304,8 @@ void LogStore::Impl::append(std::span<const paxos::Record> records, std::string_
             const std::lock_guard guard(adding);
             const bool crowded = unsettled.size() + records.size() > unsettled_max;
             if (journal.has_room(payload.size()) && (!crowded || unsettled.empty())) {
-                journal.append(++batches, payload);
+                room_wait.run([&] { journal.append(batches + 1, payload); });
+                ++batches;
                 unsettled.insert(unsettled.end(), records.begin(), records.end());
                 half_full = unsettled.size() > unsettled_max / 2 ||
                             journal.used() > Journal::half_bytes / 2;
@@ -316,7 +334,15 @@ paxos::Ballot LogStore::Impl::settle(std::span<const paxos::Record> more) {
         if (!moving.empty()) journal.turn();
     }
     if (!moving.empty() || !more.empty() || tables.has_notes()) {
-        tables.write(moving, more, through);
+        bool lacks_room = false;
+        room_wait.run([&] {
+            // Nobody else can cut meanwhile, and what is kept for others may be all the room there
+            // is.
+            if (std::exchange(lacks_room, true)) {
+                cut = tables.cut_some({std::max<std::uint64_t>(cut, executed)}).number;
+            }
+            tables.write(moving, more, through);
+        });
         note_room();
     }
     if (!more.empty()) ++writes;
@@ -334,7 +360,8 @@ void LogStore::Impl::raise_chosen_prefix(Slot slot) {
 void LogStore::Impl::cut_up_to(Slot through, std::uint64_t bytes) {
     while (cut < through.number && tables.bytes_used() > bytes) {
         const std::lock_guard one_at_a_time(settling);
-        cut = tables.cut_some(through, bytes).number;
+        if (cut >= through.number) return;  // A commit that lacked room was quicker.
+        room_wait.run([&] { cut = tables.cut_some(through, bytes).number; });
         note_room();
     }
 }
@@ -343,19 +370,27 @@ void LogStore::cut(Slot through) {
     or_end_process([&] { impl_->cut_up_to(through); });
 }
 
-bool LogStore::is_crowded() const { return impl_->bytes_used > impl_->tables.map_bytes() / 2; }
+void LogStore::set_room(std::uint64_t bytes) { impl_->room_bytes = std::min(bytes, map_bytes()); }
+
+bool LogStore::is_crowded() const { return impl_->bytes_used > impl_->room_bytes / 2; }
 
 bool LogStore::is_nearly_full(std::size_t more) const {
-    return impl_->bytes_used + more > impl_->tables.map_bytes() / 4 * 3;
+    return impl_->bytes_used + more > impl_->room_bytes / 4 * 3;
 }
 
-// An eighth of the map at a time: not a few entries after each batch.
+// An eighth of the room at a time: not a few entries after each batch.
 void LogStore::make_room(Slot through) {
-    or_end_process([&] { impl_->cut_up_to(through, impl_->tables.map_bytes() / 8 * 3); });
+    or_end_process([&] { impl_->cut_up_to(through, impl_->room_bytes / 8 * 3); });
 }
 
 void LogStore::remember(std::uint16_t member, const proto::Acquaintance& acquaintance) {
     or_end_process([&] { impl_->tables.remember(member, acquaintance); });
+}
+
+bool LogStore::try_to_remember(std::uint16_t member, const proto::Acquaintance& acquaintance) {
+    return or_end_process([&] {
+        return impl_->room_wait.found_room([&] { impl_->tables.remember(member, acquaintance); });
+    });
 }
 
 void LogStore::note(std::uint16_t member, const proto::Acquaintance& acquaintance) {
@@ -420,6 +455,7 @@ bool LogStore::is_damaged(Slot slot) const {
     return or_end_process([&] { return impl_->tables.is_damaged(slot); });
 }
 
+Slot LogStore::last() const { return impl_->tables.last(); }
 Slot LogStore::oldest() const { return Slot{impl_->cut}.next(); }
 
 std::map<std::uint16_t, proto::Acquaintance> LogStore::acquaintances() const {
@@ -430,6 +466,8 @@ std::uint64_t LogStore::bytes_used() const {
     return or_end_process([&] { return impl_->tables.bytes_used(); });
 }
 
-std::uint64_t LogStore::map_bytes() const { return impl_->tables.map_bytes(); }
+std::uint64_t LogStore::map_bytes() const { return impl_->map_bytes; }
+const fs::path& LogStore::folder() const { return impl_->folder; }
+RoomWait& LogStore::room_wait() const { return impl_->room_wait; }
 
 }  // namespace gavel::persistence

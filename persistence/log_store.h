@@ -13,6 +13,7 @@
 #include "base/result.h"
 #include "paxos/records.h"
 #include "persistence/identity.h"
+#include "persistence/room_wait.h"
 #include "persistence/storage_error.h"
 #include "proto/acquaintance.h"
 #include "proto/run.h"
@@ -20,8 +21,8 @@
 namespace gavel::persistence {
 
 // The log: the protocol's memory, on the hot path. Tables of LMDB, and before them a journal. One
-// thread commits, another may settle and cut meanwhile; reads from any thread. Every failed commit
-// ends the process: a retry that "succeeds" may be a lie. docs/storage.md has the format.
+// thread commits, another may settle and cut meanwhile; reads from any thread. A failed commit ends
+// the process, unless it may wait for room. docs/storage.md has the format.
 class LogStore {
 public:
     struct Options {
@@ -32,6 +33,9 @@ public:
         std::function<std::optional<std::string>(const Identity&)> refuse{};
         // A new log may be made where there is a state already: the same owner's, and its first.
         bool beside_state = false;
+        std::uint64_t beyond_bytes = 0;  // For what the caller cannot keep within the map.
+        // By member, the incarnations that a new log knows from its beginning.
+        std::map<std::uint16_t, std::uint64_t> incarnations{};
     };
     ~LogStore();
     LogStore(LogStore&&) noexcept;
@@ -76,7 +80,11 @@ public:
     void cut(paxos::Slot through);
     // The first slot that has not been cut.
     paxos::Slot oldest() const;
-    // Half of the largest size is in use: what is kept for others has to give way.
+    // The highest slot that has settled, cut or not. Only while nothing is written.
+    paxos::Slot last() const;
+    // Its room is the map, or so many bytes if the volume has no more for it. From any thread.
+    void set_room(std::uint64_t bytes);
+    // Half of its room is in use: what is kept for others has to give way.
     bool is_crowded() const;
     // Three quarters are, or will be when `more` has come: no more ought to come before some goes.
     bool is_nearly_full(std::size_t more) const;
@@ -85,6 +93,8 @@ public:
 
     // The other members, as this one came to know them. Durable when it returns.
     void remember(std::uint16_t member, const proto::Acquaintance& acquaintance);
+    // The same. False where other writes would wait for room: nothing has changed then.
+    bool try_to_remember(std::uint16_t member, const proto::Acquaintance& acquaintance);
     // The same, durable with the next settle() or remember() of that member.
     void note(std::uint16_t member, const proto::Acquaintance& acquaintance);
     std::map<std::uint16_t, proto::Acquaintance> acquaintances() const;
@@ -102,7 +112,9 @@ public:
     void quarantine();
 
     std::uint64_t bytes_used() const;
-    std::uint64_t map_bytes() const;
+    std::uint64_t map_bytes() const;  // Without those beyond.
+    const std::filesystem::path& folder() const;
+    RoomWait& room_wait() const;
 
 private:
     struct Impl;

@@ -59,7 +59,6 @@ void begin_run(Marks& marks, std::uint64_t writes) {
 LogTables::LogTables(lmdb::Environment environment, Handles tables, const Identity& owner,
                      const Marks& found)
     : environment_(std::move(environment)),
-      map_bytes_(environment_.map_bytes()),
       tables_(tables),
       log_(environment_, tables.log, tables.pieces, owner_of(owner), "log"),
       mark_table_(tables.marks(owner)),
@@ -81,8 +80,12 @@ void LogTables::write(std::span<const paxos::Record> moved, std::span<const paxo
         }
     }
     write_marks(batch);
-    write_notes(batch);
+    const auto noted = write_notes(batch);
     batch.transaction.commit();
+    // Only now: a transaction that finds no room is made again.
+    const std::lock_guard guard(notes_->mutex);
+    std::erase_if(notes_->of_members,
+                  [&](const auto& one) { return std::ranges::count(noted, one) > 0; });
     written_ = batch.marks;
     last_ = batch.last;
 }
@@ -135,11 +138,12 @@ void LogTables::write_marks(Batch& batch) const {
 }
 
 // The transaction is the only one that writes: whatever is remembered later outranks this.
-void LogTables::write_notes(Batch& batch) {
+std::map<std::uint16_t, proto::Acquaintance> LogTables::write_notes(Batch& batch) const {
     const std::lock_guard guard(notes_->mutex);
-    for (const auto& [member, acquaintance] : std::exchange(notes_->of_members, {})) {
+    for (const auto& [member, acquaintance] : notes_->of_members) {
         mark_table_.put_acquaintance(batch.transaction, member, acquaintance);
     }
+    return notes_->of_members;
 }
 
 void LogTables::remember(std::uint16_t member, const proto::Acquaintance& acquaintance) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <functional>
 #include <map>
 #include <memory>
@@ -41,6 +42,8 @@ public:
 
     // As they stand there, but for those that change() changes.
     const Marks& marks() const { return written_; }
+    // The highest slot that has an entry, or had one that was cut.
+    paxos::Slot last() const { return std::max(last_, written_.cut); }
 
     // What the journal held up to batch `settled`, then a batch that did not go through it, if
     // there is one, in one durable transaction; with what was noted.
@@ -69,7 +72,6 @@ public:
     bool is_damaged(paxos::Slot slot) const;
     std::map<std::uint16_t, proto::Acquaintance> acquaintances() const;
     std::uint64_t bytes_used() const;
-    std::uint64_t map_bytes() const { return map_bytes_; }
 
 private:
     // One transaction on its way.
@@ -85,7 +87,7 @@ private:
     void write(const paxos::ChosenRecord& record, Batch& batch) const;
     void write(const paxos::PrefixRecord& record, Batch& batch) const;
     void write_marks(Batch& batch) const;
-    void write_notes(Batch& batch);
+    std::map<std::uint16_t, proto::Acquaintance> write_notes(Batch& batch) const;
 
     // None: not there, or not readable.
     std::optional<paxos::LogEntry> entry(const Batch& batch, paxos::Slot slot) const;
@@ -97,7 +99,6 @@ private:
                            paxos::Slot from) const;
 
     lmdb::Environment environment_;
-    std::uint64_t map_bytes_;
     Handles tables_;
     RecordTable log_;
     MarkTable mark_table_;

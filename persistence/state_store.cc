@@ -118,8 +118,9 @@ struct StateStore::Impl {
     RecordTable meta;
     std::vector<RecordTable> rows{};  // As row_tables.
     CommitsRead snapshots{};
+    RoomWait room_wait{};
     std::uint64_t beyond_bytes = 0;
-    bool has_committed = false;  // In this run.
+    bool has_committed = false;  // At the last try of this run.
 };
 
 namespace {
@@ -201,15 +202,21 @@ std::uint64_t StateStore::map_bytes() const {
     return impl_->environment.map_bytes() - impl_->beyond_bytes;
 }
 
+RoomWait& StateStore::room_wait() const { return impl_->room_wait; }
+
 void StateStore::commit(std::span<const Row> rows, const Globals& globals) {
     try {
-        // The last run may have ended right after replace() had written. open() cannot see to that:
-        // a state that is refused afterwards must stay as it was.
-        if (!std::exchange(impl_->has_committed, true)) impl_->pass_a_commit();
-        Transaction transaction(impl_->environment, Transaction::Kind::write);
-        impl_->write(transaction, rows);
-        impl_->meta.put(transaction, globals_key, proto::encode(globals));
-        transaction.commit();
+        impl_->room_wait.run([&] {
+            // The last run may have ended right after replace() had written. open() cannot see to
+            // that: a state that is refused afterwards must stay as it was. A commit that lacked
+            // room needs the pages that the last one gave free, too.
+            if (!std::exchange(impl_->has_committed, false)) impl_->pass_a_commit();
+            Transaction transaction(impl_->environment, Transaction::Kind::write);
+            impl_->write(transaction, rows);
+            impl_->meta.put(transaction, globals_key, proto::encode(globals));
+            transaction.commit();
+            impl_->has_committed = true;
+        });
     } catch (const DiskError& error) {
         end_process(state_environment, error);
     }
@@ -305,18 +312,21 @@ void StateStore::Impl::pass_a_commit() const {
 
 void StateStore::replace(std::span<const Row> rows, const Globals& globals) {
     try {
-        impl_->pass_a_commit();  // Beside the old state the new one may need every page.
-        Transaction transaction(impl_->environment, Transaction::Kind::write);
-        // Long globals stand in pieces whose numbers are given to the new rows below: were they
-        // taken away only when their successor is written, they would take those of rows along.
-        impl_->meta.erase(transaction, globals_key);
-        for (const MDB_dbi table : impl_->tables.rows) transaction.clear(table);
-        transaction.clear(impl_->tables.pieces);
-        impl_->write(transaction, rows);
-        impl_->meta.put(transaction, globals_key, proto::encode(globals));
-        impl_->meta.put(transaction, replaced_key, packed(globals.applied));
-        transaction.commit();
-        impl_->pass_a_commit();  // The next one needs the pages of the old state.
+        impl_->room_wait.run([&] {
+            impl_->pass_a_commit();  // Beside the old state the new one may need every page.
+            Transaction transaction(impl_->environment, Transaction::Kind::write);
+            // Long globals stand in pieces whose numbers are given to the new rows below: were they
+            // taken away only when their successor is written, they would take those of rows along.
+            impl_->meta.erase(transaction, globals_key);
+            for (const MDB_dbi table : impl_->tables.rows) transaction.clear(table);
+            transaction.clear(impl_->tables.pieces);
+            impl_->write(transaction, rows);
+            impl_->meta.put(transaction, globals_key, proto::encode(globals));
+            impl_->meta.put(transaction, replaced_key, packed(globals.applied));
+            transaction.commit();
+        });
+        // The next commit needs the pages of the old state.
+        impl_->room_wait.run([&] { impl_->pass_a_commit(); });
     } catch (const DiskError& error) {
         end_process(state_environment, error);
     }

@@ -62,6 +62,7 @@ public:
     static Result<StateStore, StorageError> open_to_read(const std::filesystem::path& folder);
     const Identity& owner() const;
     std::uint64_t map_bytes() const;  // Without those beyond.
+    RoomWait& room_wait() const;
 
     // One durable transaction: every row and the globals (with the applied slot), or nothing.
     // `rows` hold each key at most once, sorted by key.

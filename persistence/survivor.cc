@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "base/hash.h"
 #include "paxos/recovery.h"
 #include "persistence/failure.h"
 #include "persistence/file_pages.h"
@@ -30,6 +31,7 @@ struct LogRemains {
     std::map<std::uint16_t, proto::Acquaintance> others{};
     std::vector<paxos::Record> unsettled{};
     LogTables tables;
+    std::uint64_t writes{};
 };
 
 StorageError refusal(const fs::path& folder, const DiskError& error) {
@@ -62,11 +64,36 @@ Result<LogRemains, StorageError> open_log(const fs::path& folder) {
         if (!unsettled) return unsettled.error();
         transaction.commit();  // Keeps the tables open.
         LogTables entries(std::move(environment), tables, *identity, *marks);
-        return LogRemains{std::move(*identity), *marks, std::move(*others),
-                          std::move(unsettled->records), std::move(entries)};
+        return LogRemains{std::move(*identity), *marks,
+                          std::move(*others),   std::move(unsettled->records),
+                          std::move(entries),   unsettled->batches + marks->direct};
     } catch (const DiskError& error) {
         return refusal(folder, error);
     }
+}
+
+// `above`: what stands beyond `applied`, with all of the journal, which outranks the tables.
+std::map<Slot, std::uint64_t> chosen_in(const LogTables& tables, const paxos::Durable& above,
+                                        Slot applied) {
+    constexpr std::uint64_t slots_max = 100'000;
+    constexpr std::size_t bytes_at_once = 1 << 20;
+    std::map<Slot, std::uint64_t> hashes;
+    const Slot first =
+        std::max(above.cut, Slot{applied.number - std::min(applied.number, slots_max)}).next();
+    for (Slot slot = first; slot <= applied;) {
+        const auto values = tables.read_chosen(slot, bytes_at_once, applied);
+        if (values.empty()) slot = slot.next();
+        for (const auto& value : values) {
+            hashes[slot] = hash64(value.command.view(), 0);
+            slot = slot.next();
+        }
+    }
+    for (const auto& [slot, entry] : above.log) {
+        if (slot >= first && (entry.chosen || slot <= std::max(applied, above.chosen_prefix))) {
+            hashes[slot] = hash64(entry.proposal.value.command.view(), 0);
+        }
+    }
+    return hashes;
 }
 
 }  // namespace
@@ -88,7 +115,10 @@ Result<Survivor, StorageError> Survivor::open(const fs::path& given) {
     if (!impl->log && !impl->state) return impl->log.error();
     impl->identity = impl->log ? impl->log->identity : impl->state->owner();
     if (impl->log && impl->state && impl->state->owner() != impl->identity) {
-        impl->state = in(folder, {"the state belongs to another member than the log beside it"});
+        impl->state =
+            in(folder, {"the state belongs to another member than the log beside it: to '" +
+                        impl->state->owner().name +
+                        "'; put it beside its own log, or into a directory by itself"});
     }
     return Survivor(std::move(impl));
 }
@@ -136,9 +166,13 @@ Result<Survivor::Log, StorageError> Survivor::read_log(const std::optional<State
         for (const auto& record : log.unsettled) replay(record, *durable);
         // What a state from elsewhere stands on was compared with nothing.
         if (state) durable->cut = std::max(durable->cut, state->replaced);
+        Slot last = std::max(log.tables.last(), durable->cut);
+        if (!durable->log.empty()) last = std::max(last, durable->log.rbegin()->first);
+        auto chosen = chosen_in(log.tables, *durable, applied);
         auto recovered = recover(std::move(*durable), applied);
         recovered.log.erase(recovered.log.begin(), recovered.log.upper_bound(applied));
-        return Log{log.marks, log.others, std::move(recovered)};
+        return Log{log.marks,  log.others,     std::move(recovered),
+                   log.writes, last < applied, std::move(chosen)};
     } catch (const DiskError& error) {
         return refusal(impl_->folder, error);
     }

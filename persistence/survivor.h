@@ -42,6 +42,10 @@ public:
         std::map<std::uint16_t, proto::Acquaintance> others{};
         // Above the state's slot, put together as at any start (recovery.h).
         paxos::Durable durable{};
+        std::uint64_t writes{};    // As LogStore::writes().
+        bool ends_before_state{};  // So it is older than the state beside it.
+        // Hashes of the values that it knows chosen, of the latest below the state's slot, too.
+        std::map<paxos::Slot, std::uint64_t> chosen{};
     };
     // Above the cut, when no state is known; else as of LogStore::recover().
     Result<Log, StorageError> read_log(const std::optional<State>& state) const;
