@@ -61,7 +61,8 @@ struct ReadOptions {
     bool stale{};                           // Local state at once.
     statemachine::Revision min_revision{};  // Wait until this much is applied here; 0: nothing.
     std::chrono::milliseconds timeout{};
-    bool large{};  // The query takes long: all others are served first.
+    bool large{};    // The query takes long: all others are served first.
+    bool watches{};  // Its client waits for what follows: a member that stands still is of no use.
 };
 // Runs on the core thread against the state at the right slot: copies out what it needs (the views'
 // Ptrs may be kept) and returns at once. Null: the read failed, `failure` says why.
@@ -99,6 +100,7 @@ struct MemberView {
     std::optional<std::uint64_t> lag{};      // Slots behind this member, when it reported.
     std::optional<std::chrono::milliseconds> last_contact{};  // Since; none: never heard from.
     std::string version{};
+    bool stands_still{};  // Its disk is full or stalls: it answers, but votes for nothing.
 };
 
 // A snapshot of what the member knows of itself and the others.
@@ -127,6 +129,7 @@ struct Status {
     std::uint64_t log_oldest{};  // The first slot that it holds.
     std::uint64_t state_bytes{};
     std::uint64_t state_bytes_max{};
+    std::uint64_t volume_free_bytes{};  // Where its data directory stands.
     std::uint64_t history_floor{};
     std::uint64_t idempotency_keys{};
     std::uint64_t versions{};  // Old values of keys, and deletions.

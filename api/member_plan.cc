@@ -61,13 +61,14 @@ PlannedMember planned(const Status& status, const Member& member) {
     if (view != status.members.end()) {
         planned.last_contact = view->last_contact;
         planned.lag = view->lag;
+        planned.stands_still = view->stands_still;
     }
     if (member.id == status.member_id) {
         planned.last_contact = std::chrono::milliseconds(0);
         planned.lag = 0;
     }
     planned.reachable = planned.last_contact && *planned.last_contact <= reachable_within;
-    planned.caught_up = planned.lag && *planned.lag <= caught_up_lag_max;
+    planned.caught_up = planned.lag && *planned.lag <= caught_up_lag_max && !planned.stands_still;
     return planned;
 }
 
@@ -93,6 +94,7 @@ std::string reason_not_live(const PlannedMember& each) {
         return called(each.member) + " was last heard from " + format_duration(*each.last_contact) +
                " ago";
     }
+    if (each.stands_still) return called(each.member) + " cannot write to its disk";
     if (!each.lag) return called(each.member) + " has not said how far it is";
     return called(each.member) + " is " + count(static_cast<std::size_t>(*each.lag), "slot") +
            " behind; " + std::to_string(caught_up_lag_max) + " are allowed";

@@ -42,6 +42,7 @@ struct PlannedMember {
     bool caught_up{};
     std::optional<std::uint64_t> lag{};                       // Slots behind this member.
     std::optional<std::chrono::milliseconds> last_contact{};  // None: never heard from.
+    bool stands_still{};
 };
 
 struct PlanReason {

@@ -68,6 +68,8 @@ void write_member(Samples& samples, const Status& status) {
     samples.one("gavel_state_bytes", "gauge", "In use of the state environment.",
                 status.state_bytes);
     samples.one("gavel_state_bytes_max", "gauge", "Its largest size.", status.state_bytes_max);
+    samples.one("gavel_volume_free_bytes", "gauge", "Free on the volume of the data directory.",
+                status.volume_free_bytes);
     samples.one("gavel_history_floor", "gauge", "Changes above this revision are kept.",
                 status.history_floor);
     samples.one("gavel_idempotency_keys", "gauge", "That are remembered.", status.idempotency_keys);

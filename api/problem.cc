@@ -401,7 +401,9 @@ Problem to_problem(const Failure& failure, bool has_idempotency_key) {
             return {Code::malformed_body,
                     "the request exceeds what one command may hold; nothing was done"};
         case Failure::Kind::overloaded:
-            return {Code::overloaded, "a queue of the member is full; nothing was done"};
+            return {
+                Code::overloaded,
+                "a queue of the member is full, or it cannot write to its disk; nothing was done"};
         case Failure::Kind::shutting_down:
             return {Code::shutting_down, "the member is stopping; nothing was done"};
         case Failure::Kind::timed_out:

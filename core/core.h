@@ -182,6 +182,12 @@ public:
     // This member's disk has no room for a larger state: while it leads, or the leader hears of it,
     // what would add to the state is refused.
     void spare_room(bool spared) { spares_room_ = spared; }
+    // A quorum of the other voters has said lately that it has room: it can go on without this one.
+    bool others_have_room() const;
+
+    // As a leader it proposes no more while so many bytes of values are open. What is open must fit
+    // into the log, and may all be executed in one turn.
+    void bound_open_bytes(std::size_t bytes) { open_bytes_max_ = bytes; }
 
     // Sends the next report to the others with the next tick: something in it is news to them.
     void report_soon() { reported_at_ = {}; }
@@ -280,6 +286,10 @@ private:
         paxos::Tick at{};
         // Behind this member when it said so: by now both are further.
         std::uint64_t lag{};
+        // When it last had room, had everything on its disk, or had more there than before.
+        paxos::Tick moved_at{};
+
+        bool stands_still() const;
     };
     // What is common to the commands that may wait for locks.
     struct Acquire {
@@ -345,6 +355,7 @@ private:
     bool enqueue(Bytes entry);
     std::size_t room_for_own() const;
     void propose_own(statemachine::Command command);
+    bool may_open_more();
     void pump();
     void propose_start();
     void start_leading();
@@ -400,6 +411,9 @@ private:
     // Leading.
     std::deque<Bytes> queue_;
     std::size_t queue_bytes_ = 0;
+    std::deque<std::size_t> open_sizes_;  // Of the latest proposals, as many as slots are open.
+    std::size_t open_bytes_ = 0;
+    std::size_t open_bytes_max_ = SIZE_MAX;
     bool spares_room_ = false;
     std::optional<paxos::Tick> held_back_since_;
     bool overloaded_ = false;

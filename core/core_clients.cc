@@ -355,13 +355,17 @@ std::optional<paxos::MemberId> Core::successor(Fitness fitness) const {
     const auto& membership = replica_.membership();
     const auto& epoch = membership.epoch_of(membership.executed().next());
     std::optional<paxos::MemberId> best;
+    std::pair<bool, paxos::Slot> best_rank;
     for (const auto voter : epoch.voters) {
         if (voter == config_.self || !replica_.executed_by(voter) || !in_touch(voter)) continue;
         const auto report = reports_.find(voter);
         const bool full = report != reports_.end() && report->second.report.lacks_room;
         if (fitness == Fitness::near_with_room && full) continue;
         if (fitness != Fitness::any && !is_near(voter)) continue;
-        if (!best || *replica_.executed_by(*best) < *replica_.executed_by(voter)) best = voter;
+        const std::pair rank(!full, *replica_.executed_by(voter));
+        if (best && rank <= best_rank) continue;
+        best = voter;
+        best_rank = rank;
     }
     return best;
 }

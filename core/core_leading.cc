@@ -76,6 +76,11 @@ void Core::on(paxos::MemberId from, proto::Forward forward) {
 }
 
 bool Core::enqueue(Bytes entry) {
+    // Origins send again each second. Where large values wait for the disk, copies of them would
+    // take most of its time.
+    constexpr std::size_t large_bytes = 64 << 10;
+    if (entry.size() >= large_bytes && std::ranges::find(queue_, entry) != queue_.end())
+        return true;
     const bool full = queue_.size() >= config_.limits.queued_commands ||
                       queue_bytes_ + entry.size() > config_.limits.queued_bytes;
     if (full || replica_.role() != paxos::Role::leader) return false;
@@ -125,14 +130,22 @@ void Core::leave_leading() {
     if (const auto best = successor(Fitness::near_with_room)) step(paxos::Transfer{*best});
 }
 
+bool Core::may_open_more() {
+    for (; open_sizes_.size() > replica_.open_slots(); open_sizes_.pop_front()) {
+        open_bytes_ -= open_sizes_.front();
+    }
+    return replica_.can_propose() && open_bytes_ < open_bytes_max_;
+}
+
 void Core::pump() {
     if (starts_anew_ && replica_.can_propose()) propose_start();
     if (held_back_since_) return;
     const bool spares_room = !queue_.empty() && room_is_spared();
-    while (!queue_.empty() && replica_.can_propose()) {
+    while (!queue_.empty() && may_open_more()) {
         const Bytes entry = std::move(queue_.front());
         queue_.pop_front();
         queue_bytes_ -= entry.size();
+        open_bytes_ += open_sizes_.emplace_back(entry.size());
         ++proposals_;
         step(paxos::Propose{{Bytes(proto::with_stamp(entry.view(), wall_, spares_room))}});
     }

@@ -70,6 +70,11 @@ void Core::drop_a_snapshot_of_no_use() {
     if (turn_.snapshot && turn_.snapshot->applied() <= replica_.chosen_prefix().number) {
         turn_.snapshot.reset();
     }
+    // The state of another founding may stand at a later slot, and holds nothing of this one.
+    const auto founded_at = machine_.globals().founded_at;
+    if (turn_.snapshot && founded_at != 0 && turn_.snapshot->globals().founded_at != founded_at) {
+        turn_.snapshot.reset();
+    }
 }
 
 // As far as is known: 0 of one that was not heard from.

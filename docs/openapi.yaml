@@ -1705,7 +1705,7 @@ components:
       schema: {type: string}
     Number:
       required: true
-      schema: {type: integer}
+      schema: {type: integer, format: int64}
     CacheControl:
       required: true
       schema: {type: string}
@@ -1774,8 +1774,8 @@ components:
         The revision with which the present leader gave every session its full TTL anew. Another one
         than before: the leader changed meanwhile.
       allOf: [{$ref: '#/components/schemas/Revision'}]
-    Revision: {type: integer, minimum: 0, maximum: 9007199254740991}
-    Token: {description: The fencing token of a grant., type: integer, minimum: 0, maximum: 9007199254740991}
+    Revision: {type: integer, format: int64, minimum: 0, maximum: 9007199254740991}
+    Token: {description: The fencing token of a grant., type: integer, format: int64, minimum: 0, maximum: 9007199254740991}
     Cursor: {description: What only a page before it gives out., type: string}
     Position:
       description: A revision, and in which cluster's history it counts; without that, in this one's.
@@ -2467,10 +2467,20 @@ components:
         alpha: {type: integer}
         format_level: {type: integer}
         initial_cluster: {description: 'As the cluster was made: name=host:port,…', type: string}
+        directories:
+          description: For a member that joins, the data directories by which the cluster knows the others.
+          type: array
+          items: {$ref: '#/components/schemas/MemberDirectory'}
         members:
           description: Of the newest epoch.
           type: array
           items: {$ref: '#/components/schemas/NamedMember'}
+    MemberDirectory:
+      type: object
+      required: [member_id, incarnation]
+      properties:
+        member_id: {$ref: '#/components/schemas/MemberId'}
+        incarnation: {description: 16 hexadecimal digits., type: string}
     MembersChanged:
       type: object
       required: [epoch, from_slot, governs, members]

@@ -281,6 +281,16 @@ Response added(const Call& call, const Status& status, const MembersChanged& cha
     json.text("cluster_id", status.cluster_id).number("alpha", status.alpha);
     json.number("format_level", status.format_level);
     json.text("initial_cluster", status.initial_cluster);
+    // Only a member that joins is told these, as each of its handshakes would tell it.
+    if (member->incarnation != 0) {
+        json.key("directories").open('[');
+        for (const Member& other : members) {
+            if (other.id == id || other.incarnation == 0) continue;
+            json.open('{').number("member_id", other.id);
+            json.text("incarnation", hex(other.incarnation)).close('}');
+        }
+        json.close(']');
+    }
     write_members(json, members);
     auto response = json_response(202, json.close('}').take());
     response.add("Location", "/v1/members/" + std::to_string(id));

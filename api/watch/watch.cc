@@ -306,7 +306,8 @@ void ask(const CallPtr& call, WatchRequest asked) {
         // What is there is to be what is there now; who resumes has seen it.
         .stale = asked.snapshot == nullptr || counts,
         .min_revision = counts ? asked.revision() : 0,
-        .timeout = asked.wait.value_or(call->services.options.request_timeout)};
+        .timeout = asked.wait.value_or(call->services.options.request_timeout),
+        .watches = true};
     query(
         call, options,
         [asked, &gateway](const Machine& state) {
@@ -359,6 +360,7 @@ std::optional<Response> differing(const Call& call, const Matched& matched,
 void wait_for_key(const CallPtr& call, ReadOptions options, milliseconds wait) {
     const auto conditions = key_conditions(*call);
     if (!conditions) return respond(call, conditions.error());
+    options.watches = true;
     OnceWatcher::announce(*call);
     query(
         call, options, [call](const Machine& state) { return state.key(call->name); },

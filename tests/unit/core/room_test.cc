@@ -160,5 +160,38 @@ TEST(Alarms, AreNotRaisedWhereNothingMayBeAndNothingIs) {
                                     "x is nearly used up: 95 of 100"));
 }
 
+TEST(Room, OfTheOthersIsThatOfAQuorumThatWasHeardLately) {
+    CoreCluster cluster(3);
+    cluster.leader();
+    cluster.run_for(4'000);
+    EXPECT_TRUE(cluster.core(1).others_have_room());
+
+    cluster.core(2).on_overload(true);
+    cluster.core(2).report_soon();
+    cluster.run_for(10);
+    EXPECT_FALSE(cluster.core(1).others_have_room());
+    EXPECT_TRUE(cluster.core(2).others_have_room());
+
+    cluster.kill(3);
+    cluster.run_for(4'000);
+    EXPECT_FALSE(cluster.core(2).others_have_room());
+}
+
+TEST(Room, BoundsTheBytesThatALeaderHasOpen) {
+    CoreCluster cluster(3);
+    Core& leader = cluster.core(cluster.leader());
+    leader.bound_open_bytes(1'500);
+
+    for (std::uint64_t ticket = 1'000; ticket < 1'006; ++ticket) {
+        leader.submit(ticket, {.command = put("k", std::string(1'000, 'v')),
+                               .timeout = std::chrono::seconds(9)});
+    }
+    leader.end_turn();
+
+    EXPECT_EQ(leader.replica().open_slots(), 2U);
+    cluster.run_for(500);
+    EXPECT_EQ(leader.machine().key("k")->version, 6U);
+}
+
 }  // namespace
 }  // namespace gavel::core

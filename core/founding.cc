@@ -1,0 +1,92 @@
+#include "core/founding.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "base/invariant.h"
+
+namespace gavel::core {
+namespace {
+
+using statemachine::Revision;
+
+constexpr statemachine::TimeMs first_of_2025 = 1'735'689'600'000;
+constexpr std::uint64_t base_step_ms = 10;
+constexpr Revision base_step = 1'000;
+// The clock gives these from April 2025 on, for three centuries. Clients read nine times as much.
+constexpr Revision base_min = 1'000'000'000'000;
+constexpr Revision base_max = 1'000'000'000'000'000;
+
+bool is_base(Revision slot) {
+    return slot >= base_min && slot <= base_max && slot % base_step == 0;
+}
+
+}  // namespace
+
+Revision base_at(statemachine::TimeMs wall, std::uint64_t random) {
+    const auto steps =
+        static_cast<std::uint64_t>(std::max(wall, first_of_2025) - first_of_2025) / base_step_ms;
+    if (steps >= base_min / base_step && steps <= base_max / base_step) return steps * base_step;
+    return base_min + random % (base_min / base_step) * base_step;
+}
+
+statemachine::Machine begun_at(const statemachine::Machine& empty, Revision base) {
+    invariant(empty.applied() == 0, "a cluster is founded before it executes anything");
+    statemachine::Globals globals = empty.globals();
+    globals.applied = base;
+    // A rollback to a revision of an earlier founding must be refused, and not delete every key.
+    globals.versions_floor = base;
+    globals.epochs.front().first_slot = base + 1;
+    statemachine::Machine machine(empty.limits(), globals.alpha, {});
+    invariant(machine.finish_load(globals), "an empty state is one at any slot");
+    return machine;
+}
+
+proto::MemberReport FoundingWord::as_report() const {
+    return {.hashes = {{.slot = static_cast<std::uint64_t>(kind), .hash = base}}};
+}
+
+std::optional<FoundingWord> FoundingWord::in(const proto::MemberReport& report) {
+    if (report.applied != 0 || report.hashes.size() != 1) return std::nullopt;
+    const auto [slot, told] = report.hashes.front();
+    for (const Kind each : {Kind::wish, Kind::verdict}) {
+        if (slot == static_cast<std::uint64_t>(each)) return FoundingWord{each, told};
+    }
+    return std::nullopt;
+}
+
+FoundingWord FoundingWord::verdict_of(const statemachine::Globals& globals) {
+    const auto& epoch = globals.epochs.front();
+    return {Kind::verdict, epoch.number == 1 ? epoch.first_slot - 1 : 0};
+}
+
+Founding::Founding(paxos::MemberId self, std::size_t founders, Revision wish)
+    : self_(self), founders_(founders), wishes_{{self, wish}} {}
+
+void Founding::on_report(paxos::MemberId from, const proto::MemberReport& report) {
+    const auto word = FoundingWord::in(report);
+    if (!word) {
+        // Its sender began at 0, or a quorum has chosen something beyond the base. Each quorum then
+        // has a member that knows the base, so nothing can be chosen below it.
+        if (!is_base(report.applied)) told_ = 0;
+        return;
+    }
+    if (word->base != 0 && !is_base(word->base)) return;
+    if (word->kind == FoundingWord::Kind::verdict) {
+        told_ = word->base;
+    } else if (from.number <= founders_) {
+        wishes_[from] = word->base;
+    }
+}
+
+std::optional<Revision> Founding::base() const {
+    if (told_ || self_.number != 1 || wishes_.size() < founders_) return told_;
+    std::vector<Revision> bases;
+    bases.reserve(wishes_.size());
+    for (const auto& [founder, wished] : wishes_) bases.push_back(wished);
+    std::ranges::sort(bases);
+    // The median, so that one wrong clock of three does no harm.
+    return bases.front() == 0 ? 0 : bases[bases.size() / 2];
+}
+
+}  // namespace gavel::core

@@ -1,0 +1,57 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+
+#include "paxos/types.h"
+#include "proto/peer_message.h"
+#include "statemachine/machine.h"
+
+// Where a new cluster begins. Sessions, tokens and revisions are slots. A cluster that began at
+// slot 1 after all directories were lost would give out those that clients still hold. So its slots
+// follow a base that grows with the clock. Pure.
+namespace gavel::core {
+
+// Grows by 100,000 in a second. A clock that was never set gives a base drawn from `random`.
+statemachine::Revision base_at(statemachine::TimeMs wall, std::uint64_t random);
+
+// The state of the founders as if the slots up to `base` had held no command.
+statemachine::Machine begun_at(const statemachine::Machine& empty, statemachine::Revision base);
+
+// What founders tell each other. It travels as the hash of a slot at which no states are compared,
+// so that the release at 705a2b5 can read it, and does nothing with it.
+struct FoundingWord {
+    enum class Kind : std::uint8_t { wish = 1, verdict = 2 };
+    Kind kind{};
+    statemachine::Revision base{};
+
+    proto::MemberReport as_report() const;
+    static std::optional<FoundingWord> in(const proto::MemberReport& report);
+    // The answer to a wish, of a member that has begun. 0 also when the first epoch is forgotten:
+    // the founder then begins without a state, and fetches one.
+    static FoundingWord verdict_of(const statemachine::Globals& globals);
+};
+
+// A founder that has met all others and does not vote yet. It repeats its wish until it knows the
+// base. Member 1 alone decides, once it has the wishes of all, and tells nobody before the base is
+// on its disk. It cannot decide twice: whoever wished has met it, and would refuse another
+// directory. A founder of the release at 705a2b5 never wishes, and the others begin at 0 with it.
+class Founding {
+public:
+    // A wish of 0 has its way.
+    Founding(paxos::MemberId self, std::size_t founders, statemachine::Revision wish);
+
+    FoundingWord wish() const { return {FoundingWord::Kind::wish, wishes_.at(self_)}; }
+    void on_report(paxos::MemberId from, const proto::MemberReport& report);
+    std::optional<statemachine::Revision> base() const;
+
+private:
+    paxos::MemberId self_;
+    std::size_t founders_;
+    std::map<paxos::MemberId, statemachine::Revision> wishes_;
+    std::optional<statemachine::Revision> told_{};
+};
+
+}  // namespace gavel::core

@@ -1,0 +1,62 @@
+#include "core/founding.h"
+
+#include <gmock/gmock.h>
+
+namespace gavel::core {
+namespace {
+
+constexpr statemachine::TimeMs founding_day = 1'798'000'000'000;
+constexpr statemachine::Revision a_base = 6'000'000'000'000;
+
+proto::MemberReport wish_for(statemachine::Revision base) {
+    return FoundingWord{FoundingWord::Kind::wish, base}.as_report();
+}
+
+TEST(Founding, BeginsAHundredThousandSlotsHigherEachSecond) {
+    EXPECT_EQ(base_at(founding_day + 1'000, 1) - base_at(founding_day, 2), 100'000U);
+}
+
+TEST(Founding, BeginsByChanceWhereTheClockIsNotSet) {
+    for (const statemachine::TimeMs wall : {-1L, 5'000L, INT64_MAX}) {
+        EXPECT_NE(base_at(wall, 1), base_at(wall, 2));
+        EXPECT_LT(base_at(wall, UINT64_MAX), base_at(founding_day, 0));
+    }
+}
+
+TEST(Founding, IsDecidedByTheFirstMemberOnceAllHaveWished) {
+    Founding first({1}, 3, a_base + 9'000);
+    first.on_report({2}, wish_for(a_base));
+    first.on_report({4}, wish_for(a_base));
+    EXPECT_EQ(first.base(), std::nullopt);
+
+    first.on_report({3}, wish_for(a_base + 1'000));
+
+    EXPECT_EQ(first.base(), a_base + 1'000);
+}
+
+TEST(Founding, IsToldToTheOthers) {
+    const auto begun =
+        begun_at({{}, 8, {{.id = 1, .name = "n1"}, {.id = 2, .name = "n2"}}}, a_base);
+    Founding second({2}, 2, a_base + 5'000);
+    second.on_report({1}, wish_for(a_base));
+    second.on_report({1}, {.applied = a_base});
+    EXPECT_EQ(second.base(), std::nullopt) << "from slot 1 it could choose below the base";
+
+    second.on_report({1}, FoundingWord::verdict_of(begun.globals()).as_report());
+
+    EXPECT_EQ(second.base(), a_base);
+    begun.check_invariants();
+}
+
+TEST(Founding, BeginsWithNothingBesideAMemberThatDoesNotWait) {
+    for (const statemachine::Revision applied : {0UL, 1'000UL, a_base + 1}) {
+        Founding first({1}, 3, a_base);
+
+        first.on_report({2}, {.applied = applied});
+
+        EXPECT_EQ(first.base(), 0U);
+    }
+}
+
+}  // namespace
+}  // namespace gavel::core
