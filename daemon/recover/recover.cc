@@ -10,12 +10,15 @@
 #include <utility>
 
 #include "base/hex.h"
+#include "core/founding.h"
 #include "daemon/bootstrap.h"
 #include "daemon/complaint.h"
+#include "daemon/node/clock.h"
 #include "daemon/recover/reachability.h"
 #include "daemon/recover/recover_report.h"
 #include "daemon/recover/recovery.h"
 #include "daemon/recover/restore.h"
+#include "daemon/recover/testimony.h"
 #include "persistence/failure.h"
 #include "persistence/new_member.h"
 #include "proto/codec.h"
@@ -51,6 +54,12 @@ void watch_for_damage(const fs::path& folder) {
 
 void watch_no_more() {
     for (const int signal : {SIGBUS, SIGSEGV}) std::signal(signal, SIG_DFL);
+}
+
+// Members that lost their directories may have founded a cluster anew meanwhile, by the clock.
+// Services that check tokens remember those of that one, too.
+statemachine::Revision given_out(const RecoverOptions& options) {
+    return std::max(options.above, core::base_at(wall_now(), 0));
 }
 
 using Refusal = std::optional<std::string>;
@@ -154,8 +163,9 @@ int look_and_make(const RecoverOptions& options) {
         watch_for_damage(folder);
         witnesses.push_back(examine(folder));
     }
+    cross_examine(witnesses);
     const auto recovery =
-        recover_from(witnesses, options.fill_gaps, options.above, options.skipped_slots);
+        recover_from(witnesses, options.fill_gaps, given_out(options), options.skipped_slots);
     watch_no_more();
     Report report{.witnesses = witnesses, .recovery = recovery, .made = {}, .made_in = {}};
     if (!recovery || !options.make_cluster) {
@@ -188,7 +198,8 @@ int restore(const RecoverOptions& options) {
     const auto backup = read_backup(*options.backup);
     if (!backup) return refuse_recovery(backup.error().what);
     const auto& globals = backup->state.globals();
-    const auto base = first_revision_beyond({std::max(backup->state.applied(), options.above)});
+    const auto base =
+        first_revision_beyond({std::max(backup->state.applied(), given_out(options))});
     if (!base) return refuse_recovery("no revisions are left for a new cluster");
     // The new state names one number beyond.
     if (globals.next_member >= std::numeric_limits<statemachine::MemberNumber>::max()) {

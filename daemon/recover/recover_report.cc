@@ -7,6 +7,7 @@
 #include "api/durations.h"
 #include "base/hex.h"
 #include "daemon/complaint.h"
+#include "daemon/recover/testimony.h"
 #include "statemachine/refounding.h"
 
 namespace gavel::daemon {
@@ -37,11 +38,6 @@ std::string duration_text(statemachine::DurationMs ms) {
 
 const char* role_name(Role role) { return role == Role::voter ? "voter" : "learner"; }
 
-Slot highest_accepted(const Witness& witness) {
-    const auto& log = witness.log.durable.log;
-    return log.empty() ? witness.applied() : log.rbegin()->first;
-}
-
 // ---- One directory, to people -------------------------------------------------------------------
 
 std::string line(const char* name, const std::string& what) {
@@ -68,6 +64,9 @@ std::string state_text(const Witness& witness) {
     std::string text =
         line("state", "slot " + std::to_string(witness.applied().number) + ", hash " +
                           hex(witness.hash) + ", last command of " + time_of(witness.globals));
+    if (witness.globals.founded_at != 0) {
+        text += line("founded", api::format_time(witness.globals.founded_at));
+    }
     for (const Epoch& epoch : witness.globals.epochs) text += line("members", epoch_text(epoch));
     return text;
 }
@@ -76,7 +75,7 @@ std::string log_text(const Witness& witness) {
     if (!witness.log_trouble.empty()) return line("log", "unreadable: " + witness.log_trouble);
     const auto& durable = witness.log.durable;
     const auto& ballot = durable.promised;
-    const Slot accepted = highest_accepted(witness);
+    const Slot accepted = witness.highest_accepted();
     std::string text =
         line("promised", "ballot " + std::to_string(ballot.number()) + " (round " +
                              std::to_string(ballot.round) + " of member " +
@@ -97,7 +96,8 @@ std::string log_text(const Witness& witness) {
 
 std::string starts_text(const Witness& witness) {
     if (witness.can_start()) return line("can start", "yes");
-    std::string why = "what is unreadable";
+    std::string why = "a part of it is unreadable";
+    if (!witness.contradiction.empty()) why = witness.contradiction + "; it counts as lost";
     if (witness.log.marks.retired) {
         why = "it was removed from its cluster at slot " +
               std::to_string(witness.log.marks.retired->number);
@@ -116,8 +116,9 @@ std::string witness_text(const Witness& witness) {
     std::string text = one_line(witness.folder.string()) + "\n";
     if (!witness.trouble.empty()) return text + line("unreadable", witness.trouble);
     const auto& identity = witness.identity;
-    text += line("member", std::to_string(identity.member) + " (" + identity.name + "), started " +
-                               counted(witness.log.marks.boot, "time"));
+    const std::string starts =
+        witness.has_log() ? ", started " + counted(witness.log.marks.boot, "time") : "";
+    text += line("member", std::to_string(identity.member) + " (" + identity.name + ")" + starts);
     text += line("cluster", identity.cluster_id + ", alpha " + std::to_string(identity.alpha));
     return text + state_text(witness) + log_text(witness) + starts_text(witness);
 }
@@ -127,6 +128,18 @@ std::string witness_text(const Witness& witness) {
 std::string sentences(const char* title, const std::vector<std::string>& list) {
     std::string text = std::string(title) + "\n";
     for (const auto& sentence : list) text += "    - " + one_line(sentence) + "\n";
+    return text;
+}
+
+std::string choices_text(const Dispute& dispute) {
+    std::string text;
+    for (const auto& choice : dispute.choices) {
+        text += text.empty() ? "Either" : "Or";
+        for (const Witness* each : choice.directories)
+            text += " --data-dir " + one_line(each->folder.string());
+        text += " --above " + std::to_string(choice.above) + "\n" + line("keeps", choice.keeps) +
+                line("gives up", choice.gives_up) + "\n";
+    }
     return text;
 }
 
@@ -147,6 +160,9 @@ std::string verdict_text(const Report& report, const Recovery& recovery) {
         text = "These members are a majority, but would not get past slot " +
                std::to_string(recovery.stuck_at->number) + ", which too few of them can read.\n" +
                (recovery.lost.empty() ? "A" : missing);
+    }
+    if (recovery.has_unknown_copy) {
+        text = "Do not start these members: one of the directories is an older copy.\nA";
     }
     const auto& best = report.witnesses[recovery.best];
     return text +
@@ -203,6 +219,10 @@ json part_json(const Witness& witness) {
                  {"name", witness.identity.name},
                  {"cluster_id", witness.identity.cluster_id},
                  {"alpha", witness.identity.alpha}});
+    if (!witness.contradiction.empty()) told["contradiction"] = witness.contradiction;
+    if (witness.globals.founded_at != 0) {
+        told["founded"] = api::format_time(witness.globals.founded_at);
+    }
     if (witness.state_trouble.empty()) {
         json epochs = json::array();
         for (const Epoch& epoch : witness.globals.epochs) epochs.push_back(part_json(epoch));
@@ -218,7 +238,7 @@ json part_json(const Witness& witness) {
         told["log"] = {{"boot", witness.log.marks.boot},
                        {"promised", durable.promised.number()},
                        {"chosen", durable.chosen_prefix.number},
-                       {"accepted", highest_accepted(witness).number},
+                       {"accepted", witness.highest_accepted().number},
                        {"cut", durable.cut.number},
                        {"damaged", durable.faulty.size()}};
         if (witness.log.marks.retired) told["retired_at"] = witness.log.marks.retired->number;
@@ -228,6 +248,15 @@ json part_json(const Witness& witness) {
         told["log_trouble"] = witness.log_trouble;
     }
     return told;
+}
+
+json part_json(const Dispute::Choice& choice) {
+    json directories = json::array();
+    for (const Witness* each : choice.directories) directories.push_back(each->folder.string());
+    return {{"directories", directories},
+            {"keeps", choice.keeps},
+            {"gives_up", choice.gives_up},
+            {"above", choice.above}};
 }
 
 json part_json(const Recovery& recovery, const Report& report) {
@@ -311,6 +340,12 @@ Balance balance_of(const Recovery& recovery) {
                        "is known is of " +
                        time_of(state.globals()));
     }
+    if (recovery.has_unknown_copy) {
+        lost.push_back("what one of these members has forgotten: slot " +
+                       std::to_string(carried.sure.number) +
+                       " was chosen, but too few directories have it, so one is an older copy. "
+                       "Later commands may have been acknowledged");
+    }
     if (!recovery.skipped.empty()) {
         lost.push_back(commands_in(recovery.skipped) +
                        ", which this version cannot decode: skipped, as --skip-slots says");
@@ -345,6 +380,7 @@ Balance balance_of(const Recovery& recovery) {
 std::string text_of(const Report& report) {
     std::string text;
     for (const Witness& witness : report.witnesses) text += witness_text(witness) + "\n";
+    if (const auto dispute = dispute_among(report.witnesses)) text += choices_text(*dispute);
     if (!report.recovery) return text;
     const Recovery& recovery = *report.recovery;
     const Balance balance = balance_of(recovery);
@@ -364,6 +400,9 @@ std::string json_of(const Report& report) {
         whole["recovery"] = part_json(*report.recovery, report);
     } else {
         whole["error"] = report.recovery.error().what;
+    }
+    if (const auto dispute = dispute_among(report.witnesses)) {
+        for (const auto& choice : dispute->choices) whole["choices"].push_back(part_json(choice));
     }
     if (report.made) {
         whole["made"] = {{"directory", report.made_in.string()},

@@ -7,6 +7,7 @@
 
 #include "core/roster.h"
 #include "daemon/bootstrap.h"
+#include "daemon/recover/testimony.h"
 #include "paxos/quorum.h"
 #include "proto/codec.h"
 
@@ -44,29 +45,28 @@ std::string shown(Slot slot) { return std::to_string(slot.number); }
 
 // Why these cannot be put together.
 std::optional<ConfigError> misfit(std::span<const Witness> witnesses) {
-    const Witness* first = nullptr;
-    std::map<MemberNumber, const Witness*> members;
+    if (const auto dispute = dispute_among(witnesses)) return ConfigError{dispute->what};
     std::map<Slot, const Witness*> states;
     for (const Witness& witness : witnesses) {
-        if (!witness.trouble.empty()) continue;
-        if (first == nullptr) first = &witness;
-        const auto pair = [&](const Witness& other) {
-            return other.folder.string() + " and " + witness.folder.string();
-        };
-        if (witness.identity.cluster_id != first->identity.cluster_id) {
-            return ConfigError{pair(*first) + " belong to different clusters: give those of one"};
-        }
-        const auto [same, added] = members.emplace(witness.identity.member, &witness);
-        if (!added) {
-            return ConfigError{pair(*same->second) + " are both of member " +
-                               std::to_string(witness.identity.member) + ": give one of them"};
-        }
         if (!witness.has_state()) continue;
         const auto [equal, alone] = states.emplace(witness.applied(), &witness);
         if (!alone && equal->second->hash != witness.hash) {
-            return ConfigError{pair(*equal->second) + " hold different states of slot " +
-                               shown(witness.applied()) + ": find out which is right, and give " +
+            return ConfigError{equal->second->folder.string() + " and " + witness.folder.string() +
+                               " hold different states of slot " + shown(witness.applied()) +
+                               ": find out which is right, and give " +
                                "that one without the other"};
+        }
+    }
+    return std::nullopt;
+}
+
+std::optional<Slot> chosen_differently(std::span<const Witness> witnesses) {
+    std::map<Slot, std::uint64_t> seen;
+    for (const Witness& witness : witnesses) {
+        if (witness.log.ends_before_state)
+            continue;  // What it accepted may not be what was chosen.
+        for (const auto& [slot, hash] : witness.log.chosen) {
+            if (seen.emplace(slot, hash).first->second != hash) return slot;
         }
     }
     return std::nullopt;
@@ -189,6 +189,22 @@ std::optional<Slot> stuck_at(std::span<const Witness> witnesses, const Recovery&
     return std::nullopt;
 }
 
+// A quorum has accepted the last slot that is known chosen.
+bool has_unknown_copy(std::span<const Witness> witnesses, const Recovery& recovery) {
+    const Slot chosen = recovery.carried.sure;
+    if (recovery.epochs.front().first_slot > chosen.number) return false;
+    const paxos::Epoch epoch = core::to_paxos(recovery.epochs.front());
+    paxos::Votes may_have_voted;
+    for (const auto voter : epoch.voters) {
+        const auto denies = [&](const Witness& witness) {
+            return witness.identity.member == voter.number && witness.tells_all() &&
+                   witness.log.durable.faulty.empty() && witness.highest_accepted() < chosen;
+        };
+        if (std::ranges::none_of(witnesses, denies)) may_have_voted.add(voter);
+    }
+    return !may_have_voted.is_quorum(epoch);
+}
+
 void judge_majorities(std::span<const Witness> witnesses, Recovery& recovery) {
     paxos::Votes able;
     paxos::Votes telling;
@@ -209,6 +225,8 @@ void judge_majorities(std::span<const Witness> witnesses, Recovery& recovery) {
         if (!able.is_quorum(voters)) recovery.could_go_on = false;
         if (silent.is_quorum(voters)) recovery.nothing_chosen_is_lost = false;
     }
+    recovery.has_unknown_copy = has_unknown_copy(witnesses, recovery);
+    if (recovery.has_unknown_copy) recovery.could_go_on = recovery.nothing_chosen_is_lost = false;
     if (recovery.could_go_on) recovery.stuck_at = stuck_at(witnesses, recovery);
     if (recovery.stuck_at) recovery.could_go_on = false;
     for (const Member& member : recovery.members()) {
@@ -219,7 +237,12 @@ void judge_majorities(std::span<const Witness> witnesses, Recovery& recovery) {
 }  // namespace
 
 bool Witness::has_state() const {
-    return trouble.empty() && state_trouble.empty() && !log.marks.diverged;
+    return trouble.empty() && state_trouble.empty() && !log.marks.diverged && !is_set_aside;
+}
+
+Slot Witness::highest_accepted() const {
+    const auto& entries = log.durable.log;
+    return entries.empty() ? std::max(applied(), log.durable.cut) : entries.rbegin()->first;
 }
 
 bool Witness::can_start() const { return tells_all() && has_state() && !log.marks.retired; }
@@ -278,7 +301,7 @@ Result<Recovery, ConfigError> recover_from(std::span<const Witness> witnesses, b
 
     std::vector<paxos::Durable> logs;
     for (const Witness& witness : witnesses) {
-        if (witness.has_log()) logs.push_back(witness.log.durable);
+        if (witness.has_log() && !witness.is_set_aside) logs.push_back(witness.log.durable);
     }
     auto loaded = load(chosen.folder, *chosen.survivor);
     if (!loaded) return loaded.error();
@@ -288,10 +311,10 @@ Result<Recovery, ConfigError> recover_from(std::span<const Witness> witnesses, b
                       .carried = core::carry_over(logs, chosen.applied(), gap_max),
                       .state = std::move(loaded->machine)};
     const core::CarriedOver& carried = recovery.carried;
-    if (carried.contradiction) {
+    if (const auto slot =
+            carried.contradiction ? carried.contradiction : chosen_differently(witnesses)) {
         return ConfigError{"the directories say that different values were chosen in slot " +
-                           shown(*carried.contradiction) +
-                           ": find out which is right, and leave the others out"};
+                           shown(*slot) + ": find out which is right, and leave the others out"};
     }
     if (const auto error = skip(recovery, named)) return *error;
     execute(recovery);

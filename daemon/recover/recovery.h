@@ -32,15 +32,20 @@ struct Witness {
     statemachine::Globals globals{};  // As of its state.
     std::uint64_t hash{};             // Of its state.
 
+    // Why the other directories show that it is not all that its member had. Empty: they do not.
+    std::string contradiction{};
+    bool is_set_aside{};  // It is contradicted, and nothing is taken from it.
+
     bool has_log() const { return trouble.empty() && log_trouble.empty(); }
     // Its state may be gone on from: it is readable, and no majority found it to be another.
     bool has_state() const;
     // Whatever the member accepted stands in its log, or is damaged there: the others have seen no
     // more of it than that.
-    bool tells_all() const { return has_log() && !log.marks.set_back; }
+    bool tells_all() const { return has_log() && !log.marks.set_back && contradiction.empty(); }
     // A gaveld would serve from it, as the member that it is.
     bool can_start() const;
     paxos::Slot applied() const { return {globals.applied}; }
+    paxos::Slot highest_accepted() const;
 };
 Witness examine(const std::filesystem::path& folder);
 
@@ -75,6 +80,8 @@ struct Recovery {
     std::optional<paxos::Slot> stuck_at{};
     // No majority consists of the lost alone: whatever was chosen, somebody here has accepted.
     bool nothing_chosen_is_lost{};
+    // So many of them lack a chosen slot that one must be an older copy. Nothing tells which.
+    bool has_unknown_copy{};
 
     // Who was to be added by changes of members that are only accepted, executed here or not: they
     // may have been chosen, and govern. Addresses as given.
@@ -84,8 +91,9 @@ struct Recovery {
     std::vector<statemachine::Member> members() const;
 };
 
-// A new cluster begins beyond `above`, too. Of the slots `named`, those are skipped whose commands
-// cannot be decoded. An error says why nothing can be made of them.
+// The witnesses have been cross-examined (testimony.h). A new cluster begins beyond `above`, too.
+// Of the slots `named`, those are skipped whose commands cannot be decoded. An error says why
+// nothing can be made of them.
 Result<Recovery, ConfigError> recover_from(std::span<const Witness> witnesses, bool fill_gaps,
                                            statemachine::Revision above = 0,
                                            const Slots& named = {});

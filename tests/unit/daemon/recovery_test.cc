@@ -8,10 +8,13 @@
 #include <boost/asio/ip/tcp.hpp>
 #include <nlohmann/json.hpp>
 
+#include "core/founding.h"
 #include "daemon/bootstrap.h"
+#include "daemon/node/clock.h"
 #include "daemon/recover/reachability.h"
 #include "daemon/recover/recover.h"
 #include "daemon/recover/recover_report.h"
+#include "daemon/recover/testimony.h"
 #include "persistence/log_store.h"
 #include "persistence/state_store.h"
 #include "proto/codec.h"
@@ -112,6 +115,7 @@ protected:
     static std::vector<Witness> look(const std::vector<fs::path>& folders) {
         std::vector<Witness> witnesses;
         for (const auto& folder : folders) witnesses.push_back(examine(folder));
+        cross_examine(witnesses);
         return witnesses;
     }
     static Recovery recovered(std::span<const Witness> witnesses) {
@@ -263,6 +267,61 @@ TEST_F(RecoveryTest, DoesNotTakeTheWordOfAMemberThatWasSetBack) {
 
     EXPECT_FALSE(recovery->could_go_on);
     EXPECT_FALSE(recovery->nothing_chosen_is_lost);
+}
+
+TEST_F(RecoveryTest, CountsAsLostWhatAnotherHasHeardMoreOfInTheSameRun) {
+    const auto whole = leave({.member = 1});
+    const auto copy = leave({.member = 2});
+    const auto own = look({copy}).front().log;
+    const auto after_hearing = [&](std::uint64_t writes) {
+        log_of({}).remember(
+            2, {.incarnation = 102, .boot = 1, .run = own.marks.runs[0].id, .writes = writes});
+        return recovered(look({whole, copy}));
+    };
+
+    EXPECT_TRUE(after_hearing(own.writes).nothing_chosen_is_lost);
+    EXPECT_FALSE(after_hearing(own.writes + 1).nothing_chosen_is_lost);
+}
+
+TEST_F(RecoveryTest, TellsFoundingsApartWhoseStatesDoNotSayWhenTheyWere) {
+    const auto one = leave({.member = 1, .executed = 0});
+    const auto two = leave({.member = 2, .executed = 0});
+    log_of({.member = 1}).remember(3, {.incarnation = 7, .boot = 1});
+    log_of({.member = 2}).remember(3, {.incarnation = 8, .boot = 1});
+
+    EXPECT_THAT(refusal({one, two}), HasSubstr("2 clusters that were founded from the same list"));
+}
+
+TEST_F(RecoveryTest, TakesNothingFromACopyOverTheDirectoryThatExposesIt) {
+    const auto copy = leave({.member = 1});
+    const auto as_far = leave({.member = 2, .executed = 3});
+    const auto behind = leave({.member = 3, .accepted = 4, .chosen = 4, .executed = 4});
+    log_of({.member = 2}).remember(1, {.incarnation = 101, .boot = 2});
+    log_of({.member = 3}).remember(1, {.incarnation = 101, .boot = 2});
+
+    EXPECT_EQ(recovered(look({copy, as_far})).best, 1U);
+    EXPECT_THAT(refusal({copy, behind}), HasSubstr("may hold different histories"));
+}
+
+TEST_F(RecoveryTest, IsNeededWhereTooFewHaveWhatWasChosen) {
+    const auto knows = leave({.member = 1});
+    const auto two = leave({.member = 2, .accepted = 4, .chosen = 4, .executed = 4});
+    const auto three = leave({.member = 3, .accepted = 4, .chosen = 4, .executed = 4});
+
+    EXPECT_TRUE(recovered(look({knows, two})).could_go_on);
+    const Recovery recovery = recovered(look({knows, two, three}));
+
+    EXPECT_FALSE(recovery.could_go_on);
+    EXPECT_FALSE(recovery.nothing_chosen_is_lost);
+    EXPECT_THAT(balance_of(recovery).lost, Contains(HasSubstr("one is an older copy")));
+}
+
+TEST_F(RecoveryTest, ComparesWhatWasChosenBelowTheStates) {
+    auto other = history();
+    other[2] = put("a", "of another history");
+
+    EXPECT_THAT(refusal({leave({.member = 1}), leave({.member = 2, .executed = 5}, other)}),
+                HasSubstr("different values were chosen in slot 3"));
 }
 
 // Two of four are no majority, and yet every majority has one of them in it.
@@ -497,8 +556,8 @@ TEST_F(RecoverCommand, MakesAClusterOfOneBeyondAllThatTheOldOneGaveOut) {
     const Outcome outcome = run(making(known));
 
     EXPECT_EQ(outcome.code, 0) << outcome.err;
-    EXPECT_THAT(outcome.out, AllOf(HasSubstr("member 4 (n1), alone in cluster"),
-                                   HasSubstr("above 2000000000000"), HasSubstr("Wait until 30s")));
+    EXPECT_THAT(outcome.out,
+                AllOf(HasSubstr("member 4 (n1), alone in cluster"), HasSubstr("Wait until 30s")));
     const LogStore log = LogStore::open({fresh, small_map}, std::nullopt).value();
     EXPECT_EQ(log.identity().member, 4U);
     EXPECT_NE(log.identity().cluster_id, old_cluster);
@@ -507,7 +566,9 @@ TEST_F(RecoverCommand, MakesAClusterOfOneBeyondAllThatTheOldOneGaveOut) {
     Machine machine({}, 8, founders_of(log.identity()));
     const auto globals = store.load([&](Row row) { machine.load(std::move(row)); }).value();
     ASSERT_TRUE(machine.finish_load(*globals));
-    EXPECT_EQ(machine.applied(), 2 * revision_gap);
+    EXPECT_THAT(outcome.out, HasSubstr("above " + std::to_string(machine.applied())));
+    EXPECT_EQ(machine.applied() % revision_gap, 0U);
+    EXPECT_GT(machine.applied(), core::base_at(wall_now(), 0)) << "and one founded anew meanwhile";
     EXPECT_EQ(value_of(machine, "b"), "2");
     EXPECT_FALSE(machine.is_live("deploy", token)) << "no token of before is live";
     EXPECT_EQ(machine.lock("deploy")->lock->last_release->token, token);

@@ -1,0 +1,210 @@
+#include "daemon/recover/testimony.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "api/durations.h"
+#include "core/acquaintances.h"
+#include "core/roster.h"
+
+namespace gavel::daemon {
+namespace {
+
+using statemachine::MemberNumber;
+using Party = std::vector<const Witness*>;
+
+// All of it can be read, and it holds no promise, no value and no state.
+bool never_took_part(const Witness& witness) {
+    const paxos::Durable& log = witness.log.durable;
+    return witness.has_log() && witness.state_trouble.empty() && witness.globals.applied == 0 &&
+           !log.promised && log.log.empty() && log.faulty.empty();
+}
+
+// The incarnation by which it knows that member; 0: none. What its state pins outranks what it met.
+std::uint64_t known_by(const Witness& witness, MemberNumber member) {
+    if (member == witness.identity.member) return witness.identity.incarnation;
+    if (const auto pinned = core::recorded_incarnation(witness.globals, member)) return pinned;
+    const auto met = witness.log.others.find(member);
+    return met == witness.log.others.end() ? 0 : met->second.incarnation;
+}
+
+bool vouches_for(const Witness& one, const Witness& other) {
+    return known_by(one, other.identity.member) == other.identity.incarnation;
+}
+
+bool differ_on(const Witness& one, const Witness& other, MemberNumber member) {
+    const std::uint64_t first = known_by(one, member);
+    const std::uint64_t second = known_by(other, member);
+    return first != 0 && second != 0 && first != second;
+}
+
+bool are_founded_apart(const Witness& one, const Witness& other) {
+    if (one.globals.founded_at != 0 && other.globals.founded_at != 0) {
+        return one.globals.founded_at != other.globals.founded_at;
+    }
+    // A state is damaged, or too young to tell.
+    const auto differ = [&](MemberNumber member) { return differ_on(one, other, member); };
+    if (differ(one.identity.member) || differ(other.identity.member)) return true;
+    if (vouches_for(one, other) || vouches_for(other, one)) return false;
+    const auto differ_on_met = [&](const auto& met) { return differ(met.first); };
+    return std::ranges::any_of(one.log.others, differ_on_met) ||
+           std::ranges::any_of(other.log.others, differ_on_met);
+}
+
+// As a running member would judge the Hello of the other one's next start.
+bool heard_more_of(const Witness& one, const Witness& other) {
+    const auto met = one.log.others.find(other.identity.member);
+    if (!other.has_log() || met == one.log.others.end() ||
+        met->second.incarnation != other.identity.incarnation) {
+        return false;
+    }
+    if (met->second.boot > other.log.marks.boot) return true;
+    proto::Hello next{.boot = other.log.marks.boot + 1, .runs = other.log.marks.runs};
+    next.runs.push_back({.began = other.log.writes});
+    return core::find_regression(met->second, next).has_value();
+}
+
+bool is_older_self(const Witness& witness, const Witness& other) {
+    return witness.identity == other.identity && witness.has_log() && other.has_log() &&
+           std::pair(witness.log.writes, witness.log.marks.boot) <
+               std::pair(other.log.writes, other.log.marks.boot);
+}
+
+// A copy may have been started again, and have chosen other values with its like. So it is never
+// put together with a whole directory that exposes it.
+bool exposes(const Witness& one, const Witness& copy) {
+    return one.has_log() && one.state_trouble.empty() && !one.log.marks.diverged &&
+           !never_took_part(one) && heard_more_of(one, copy);
+}
+
+std::string contradiction_of(const Witness& witness, std::span<const Witness> all) {
+    const MemberNumber member = witness.identity.member;
+    const std::string who = "member " + std::to_string(member);
+    if (witness.log.ends_before_state) return "its log is an older copy: it ends before its state";
+    bool is_vouched_for = false;
+    for (const Witness& other : all) {
+        if (&other == &witness || !other.trouble.empty() ||
+            other.identity.cluster_id != witness.identity.cluster_id) {
+            continue;
+        }
+        if (heard_more_of(other, witness) || is_older_self(witness, other)) {
+            return "it is an older copy: " + other.folder.string() + " has heard more of " + who;
+        }
+        if (never_took_part(other)) continue;  // It may have met nothing but its like.
+        if (differ_on(other, witness, member)) {
+            return other.folder.string() + " knows " + who + " by another directory";
+        }
+        is_vouched_for = is_vouched_for || vouches_for(other, witness);
+    }
+    if (is_vouched_for || !never_took_part(witness)) return "";
+    return "it is empty, and no directory that took part knows it as that of " + who;
+}
+
+paxos::Slot highest_of(const Party& party) {
+    paxos::Slot highest;
+    for (const Witness* witness : party) highest = std::max(highest, witness->highest_accepted());
+    return highest;
+}
+
+std::string holdings_of(const Party& party) {
+    const Witness& best = **std::ranges::max_element(party, {}, &Witness::applied);
+    const std::string commands =
+        "the commands up to slot " + std::to_string(highest_of(party).number);
+    if (best.globals.founded_at == 0) return commands + " of a cluster whose founding is not known";
+    return commands + " of the cluster founded " + api::format_time(best.globals.founded_at) +
+           ", whose state is of " + api::format_time(best.globals.time);
+}
+
+std::optional<Dispute> dispute_of_foundings(const Party& all) {
+    std::vector<Party> parties;
+    for (const Witness* witness : all) {
+        const auto own = std::ranges::find_if(parties, [&](const Party& party) {
+            return std::ranges::none_of(
+                party, [&](const Witness* other) { return are_founded_apart(*witness, *other); });
+        });
+        (own == parties.end() ? parties.emplace_back() : *own).push_back(witness);
+    }
+    if (parties.size() < 2) return std::nullopt;
+    Dispute dispute{.what = "the directories are of " + std::to_string(parties.size()) +
+                            " clusters that were founded from the same list: give those of one"};
+    for (const Party& party : parties) {
+        Dispute::Choice choice{.directories = party, .keeps = holdings_of(party)};
+        for (const Party& other : parties) {
+            if (&other == &party) continue;
+            choice.gives_up += (choice.gives_up.empty() ? "" : "; ") + holdings_of(other);
+            choice.above = std::max(choice.above, highest_of(other).number);
+        }
+        dispute.choices.push_back(std::move(choice));
+    }
+    return dispute;
+}
+
+Dispute::Choice choice_without(const Party& all, const Witness& left_out) {
+    Party rest = all;
+    std::erase(rest, &left_out);
+    const paxos::Slot highest = left_out.highest_accepted();
+    std::string gives_up = "what only " + left_out.folder.string() + " knows: ";
+    gives_up += highest > highest_of(rest) ? "it goes on to slot " : "it ends at slot ";
+    gives_up += std::to_string(highest.number);
+    return {rest, holdings_of(rest), gives_up, highest.number};
+}
+
+std::optional<Dispute> dispute_of_copies(const Party& all) {
+    for (auto one = all.begin(); one != all.end(); ++one) {
+        const MemberNumber member = (*one)->identity.member;
+        const auto same = std::find_if(one + 1, all.end(), [&](const Witness* other) {
+            return other->identity.member == member;
+        });
+        if (same == all.end()) continue;
+        return Dispute{.what = (*one)->folder.string() + " and " + (*same)->folder.string() +
+                               " are both of member " + std::to_string(member) +
+                               ": give one of them",
+                       .choices = {choice_without(all, **same), choice_without(all, **one)}};
+    }
+    return std::nullopt;
+}
+
+std::optional<Dispute> dispute_of_histories(const Party& all) {
+    for (const Witness* copy : all) {
+        for (const Witness* one : all) {
+            const bool has_more = copy->highest_accepted() > one->highest_accepted();
+            if (!exposes(*one, *copy) || !(has_more || exposes(*copy, *one))) continue;
+            return Dispute{.what = copy->folder.string() + " is an older copy, and yet has what " +
+                                   one->folder.string() +
+                                   " lacks: they may hold different histories; leave one out",
+                           .choices = {choice_without(all, *copy), choice_without(all, *one)}};
+        }
+    }
+    return std::nullopt;
+}
+
+}  // namespace
+
+void cross_examine(std::span<Witness> witnesses) {
+    for (Witness& witness : witnesses) {
+        if (!witness.trouble.empty()) continue;
+        witness.contradiction = contradiction_of(witness, witnesses);
+        witness.is_set_aside = (!witness.contradiction.empty() && never_took_part(witness)) ||
+                               std::ranges::any_of(witnesses, [&](const Witness& one) {
+                                   return exposes(one, witness);
+                               });
+    }
+}
+
+std::optional<Dispute> dispute_among(std::span<const Witness> witnesses) {
+    Party heard;
+    for (const Witness& witness : witnesses) {
+        if (witness.trouble.empty()) heard.push_back(&witness);
+    }
+    for (const Witness* witness : heard) {
+        if (witness->identity.cluster_id == heard.front()->identity.cluster_id) continue;
+        return Dispute{.what = heard.front()->folder.string() + " and " + witness->folder.string() +
+                               " belong to different clusters: give those of one"};
+    }
+    std::erase_if(heard, [](const Witness* witness) { return never_took_part(*witness); });
+    if (auto dispute = dispute_of_foundings(heard)) return dispute;
+    if (auto dispute = dispute_of_copies(heard)) return dispute;
+    return dispute_of_histories(heard);
+}
+
+}  // namespace gavel::daemon
