@@ -39,7 +39,7 @@ ConfigError failed(const fs::path& file, const std::string& to_what) {
 }
 
 Result<void, ConfigError> write_durably(const fs::path& file, const std::string& text) {
-    const int opened = ::open(file.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+    const int opened = ::open(file.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
     if (opened < 0) return failed(file, "made");
     const bool whole = ::write(opened, text.data(), text.size()) == std::ssize(text);
     const bool durable = whole && ::fsync(opened) == 0;
@@ -54,12 +54,11 @@ Result<std::uint64_t, ConfigError> incarnation_for(const fs::path& folder) {
     if (const auto unfit = persistence::unfit_for_new_member(folder)) {
         return ConfigError{unfit->what};
     }
-    if (std::ifstream kept(registration_in(folder)); kept) {
-        std::uint64_t number = 0;
-        if (kept >> std::hex >> number && number != 0) return number;
-    }
+    std::uint64_t number = 0;
+    std::ifstream(registration_in(folder)) >> std::hex >> number;
+    if (number == 0) number = random_number() | 1;
     if (const auto error = persistence::make_folder(folder)) return ConfigError{error->what};
-    const std::uint64_t number = random_number() | 1;
+    // Written again in its place, for the sync of an earlier try may have failed.
     if (auto written = write_durably(registration_in(folder), hex(number) + '\n'); !written) {
         return written.error();
     }
@@ -105,8 +104,9 @@ paxos::MemberId member_in(const json& object) {
     return {static_cast<std::uint16_t>(number_in(object, "member_id", most))};
 }
 
-Result<persistence::Identity, ConfigError> identity_from(const std::string& body,
-                                                         persistence::Identity identity) {
+Result<Newcomer, ConfigError> newcomer_from(const std::string& body,
+                                            persistence::Identity identity) {
+    std::map<std::uint16_t, std::uint64_t> incarnations;
     try {
         const json told = json::parse(body);
         identity.member = member_in(told).number;
@@ -126,6 +126,11 @@ Result<persistence::Identity, ConfigError> identity_from(const std::string& body
             const auto address = parse_address(member.at("peer_address").get<std::string>());
             if (address && id.number != identity.member) contacts[id] = *address;
         }
+        // Older members tell none.
+        for (const auto& pin : told.value("directories", json::array())) {
+            const auto incarnation = parse_hex(pin.at("incarnation").get<std::string>());
+            if (incarnation) incarnations[member_in(pin).number] = *incarnation;
+        }
         identity.contacts = core::contacts_text(contacts);
     } catch (const json::exception&) {
         return no_answer_of_ours();
@@ -135,7 +140,7 @@ Result<persistence::Identity, ConfigError> identity_from(const std::string& body
     if (identity.contacts.empty() || parse_initial_cluster(identity.initial_cluster).has_error()) {
         return no_answer_of_ours();
     }
-    return identity;
+    return Newcomer{std::move(identity), std::move(incarnations)};
 }
 
 // A 4xx is the cluster's word, but for "too many requests".
@@ -145,7 +150,7 @@ bool is_worth_another_try(unsigned status) {
 
 }  // namespace
 
-Result<persistence::Identity, ConfigError> join_cluster(const Options& options) {
+Result<Newcomer, ConfigError> join_cluster(const Options& options) {
     // The option's form was checked when it was read.
     const auto host = parse_address(options.join->substr(join_scheme.size()));
     if (!host) return host.error();
@@ -165,7 +170,7 @@ Result<persistence::Identity, ConfigError> join_cluster(const Options& options) 
                     {"incarnation", hex(*incarnation)}};
     for (std::string said;;) {
         const auto response = http_post(*host, "/v1/members", wish.dump(), answer_within);
-        if (response && response->status / 100 == 2) return identity_from(response->body, identity);
+        if (response && response->status / 100 == 2) return newcomer_from(response->body, identity);
         const std::string reason = response ? reason_in(*response) : response.error().reason;
         if (response && !is_worth_another_try(response->status)) {
             return ConfigError{"--join: " + *options.join + " says no: " + reason};

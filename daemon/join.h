@@ -1,12 +1,21 @@
 #pragma once
 
+#include <cstdint>
 #include <filesystem>
+#include <map>
 
 #include "base/result.h"
 #include "daemon/options.h"
 #include "persistence/identity.h"
 
 namespace gavel::daemon {
+
+// What a directory without a member is to become.
+struct Newcomer {
+    persistence::Identity identity{};
+    // By member, as the cluster has pinned them. Nobody else can hand the newcomer a state.
+    std::map<std::uint16_t, std::uint64_t> incarnations{};
+};
 
 // How a member comes to a cluster that runs already: it registers with any member of it, over HTTP,
 // and is told its number, which was never used before, and where the others are. What it is told
@@ -18,7 +27,7 @@ namespace gavel::daemon {
 // What the registration is known by, the incarnation that the directory is to have, stands in
 // `.joining` in the data directory before the cluster hears of it: a start that is cut short finds
 // its number again.
-Result<persistence::Identity, ConfigError> join_cluster(const Options& options);
+Result<Newcomer, ConfigError> join_cluster(const Options& options);
 
 // A start that was to join and was cut short left its mark: this directory must found no cluster.
 bool is_joining(const std::filesystem::path& folder);

@@ -30,6 +30,7 @@ struct Options {
     std::optional<Address> peer_advertise{};
     std::optional<std::string> join{};  // A member of a running cluster: http://HOST:PORT
     std::string join_as = "voter";
+    bool begins_by_clock = true;  // A cluster that this member founds; false: at revision 1.
 
     std::filesystem::path data_dir{};
     Address listen{"127.0.0.1", 7400};

@@ -2,6 +2,7 @@
 
 #include <pthread.h>
 #include <sys/resource.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <chrono>
@@ -16,10 +17,10 @@
 #include "daemon/complaint.h"
 #include "daemon/join.h"
 #include "daemon/log.h"
+#include "daemon/manager_patience.h"
 #include "daemon/node/node.h"
 #include "daemon/notify.h"
 #include "daemon/peers/peers.h"
-#include "daemon/startup_patience.h"
 #include "daemon/version.h"
 #include "persistence/failure.h"
 #include "persistence/log_store.h"
@@ -34,13 +35,26 @@ constexpr milliseconds hand_over_patience{2'000};
 constexpr milliseconds drain_bound{5'000};
 constexpr std::size_t own_descriptors = 128;  // Peers, the two environments, the log.
 
-// For what the state holds beyond what it may fill, twice: one that is taken over stands beside the
-// old one. That is the values under way when it became full (alpha of the largest, 512 MiB), the
-// keys of requests, which go on being kept (a page each, 400 MiB), and what changed lately, which
-// grows while values are replaced by others as large (32 MiB). The file has it only when needed.
-// Two states of half a map each also need the eighth that a commit writes anew.
-std::uint64_t bytes_beyond_state_map(std::uint64_t map_bytes) {
-    return (2ULL << 30) + map_bytes / 8;
+// Below these a member works, but forgets the past of keys early or makes others fetch its state.
+constexpr std::uint64_t log_map_bytes_advised = 256ULL << 20;
+constexpr std::uint64_t state_map_bytes_advised = 512ULL << 20;
+
+// A member keeps to its maps by cutting and refusing. What was chosen it must store all the same,
+// and a leader with larger maps may have chosen much. So LMDB gets room for the largest state
+// twice. That is address space: a file has it only when needed.
+std::uint64_t bytes_beyond_a_map(const Options& options) {
+    constexpr std::uint64_t wanted = 32ULL << 30;
+    rlimit limit{};
+    if (getrlimit(RLIMIT_AS, &limit) != 0) return wanted;
+    const std::uint64_t maps = options.log_map_bytes + options.state_map_bytes;
+    const std::uint64_t left = limit.rlim_cur - std::min<std::uint64_t>(limit.rlim_cur, maps);
+    return std::min(wanted, left / 16 >> 20 << 20);
+}
+
+void warn_of_a_small_map(const char* option, std::uint64_t bytes, std::uint64_t advised) {
+    if (bytes >= advised) return;
+    log::warning("a map is small: heavy load will be slowed down",
+                 {{"option", option}, {"bytes", bytes}, {"advised_bytes", advised}});
 }
 
 int refuse(const std::string& what) {
@@ -64,6 +78,29 @@ public:
     ~DamageWatch() { std::signal(SIGSEGV, SIG_DFL); }
     DamageWatch(const DamageWatch&) = delete;
     DamageWatch& operator=(const DamageWatch&) = delete;
+};
+
+extern "C" void end_as_asked(int) { ::_exit(0); }
+
+// While it lives, SIGTERM and SIGINT end the process at once. Reading a large state takes minutes,
+// nobody is served yet, and a directory is sound whenever its process ends.
+class StopAtOnce {
+public:
+    StopAtOnce() { heed(true); }
+    ~StopAtOnce() { heed(false); }
+    StopAtOnce(const StopAtOnce&) = delete;
+    StopAtOnce& operator=(const StopAtOnce&) = delete;
+
+private:
+    static void heed(bool heeded) {
+        sigset_t ends;
+        sigemptyset(&ends);
+        for (const int signal : {SIGTERM, SIGINT}) sigaddset(&ends, signal);
+        pthread_sigmask(SIG_BLOCK, &ends, nullptr);
+        for (const int signal : {SIGTERM, SIGINT})
+            std::signal(signal, heeded ? end_as_asked : SIG_DFL);
+        if (heeded) pthread_sigmask(SIG_UNBLOCK, &ends, nullptr);
+    }
 };
 
 // As many descriptors as the system allows; fewer clients when that is too little for all.
@@ -111,28 +148,36 @@ private:
 
 using StorageResult = Result<persistence::LogStore, persistence::StorageError>;
 
-// What a directory without a member is to become.
-Result<persistence::Identity, ConfigError> identity_for(const Options& options) {
+Result<Newcomer, ConfigError> newcomer_for(const Options& options) {
     if (options.join) return join_cluster(options);
     if (is_joining(options.data_dir)) {
         return ConfigError{options.data_dir.string() +
                            ": a start of this member that was to join a cluster was cut short; "
                            "give it --join again, or use an empty directory"};
     }
-    return new_identity(options, random_number());
+    const auto identity = new_identity(options, random_number());
+    if (!identity) return identity.error();
+    return Newcomer{*identity};
 }
 
 // A directory remembers who it is, and what the options say must agree with it.
 StorageResult open_log(const Options& options) {
-    const persistence::LogStore::Options place{
+    persistence::LogStore::Options place{
         .folder = options.data_dir,
         .map_bytes = options.log_map_bytes,
-        .refuse = [&](const auto& kept) { return contradiction(options, kept); }};
-    auto log = persistence::LogStore::open(place, std::nullopt);
+        .refuse = [&](const auto& kept) { return contradiction(options, kept); },
+        .beyond_bytes = bytes_beyond_a_map(options)};
+    // A member that waits to join heeds the signals itself.
+    const auto open = [&](const std::optional<persistence::Identity>& fresh) {
+        const StopAtOnce stop;
+        return persistence::LogStore::open(place, fresh);
+    };
+    auto log = open(std::nullopt);
     if (!log && log.error().nothing_there) {
-        const auto fresh = identity_for(options);
+        const auto fresh = newcomer_for(options);
         if (!fresh) return persistence::StorageError{fresh.error().what};
-        log = persistence::LogStore::open(place, *fresh);
+        place.incarnations = fresh->incarnations;
+        log = open(fresh->identity);
     }
     if (log) {
         const auto forgotten = forget_registration(options.data_dir);
@@ -150,6 +195,7 @@ Node::Options node_options(const Options& options, const persistence::Identity& 
             .log_retain = options.log_retention,
             .peer_queue_bytes = options.peer_queue_bytes,
             .skipped_slots = options.skipped_slots,
+            .begins_by_clock = options.begins_by_clock,
             // The main thread waits for signals; this is one more reason to stop.
             .on_removed = [] { ::kill(::getpid(), removed_signal); },
             .alive = Pulse()};
@@ -159,18 +205,21 @@ using NodeResult = Result<std::unique_ptr<Node>, persistence::StorageError>;
 
 // Recovery: from nothing to a member that listens for its peers.
 NodeResult open_node(const Options& options) {
-    const StartupPatience patience;
+    const ManagerPatience patience;
     const DamageWatch watch;
     auto log = open_log(options);
     if (!log) return log.error();
+    std::optional<StopAtOnce> stop(std::in_place);
     const persistence::Identity identity = log->identity();
-    auto state = persistence::StateStore::open(
-        {.folder = options.data_dir,
-         .owner = identity,
-         .map_bytes = options.state_map_bytes,
-         .beyond_bytes = bytes_beyond_state_map(options.state_map_bytes)});
+    auto state = persistence::StateStore::open({.folder = options.data_dir,
+                                                .owner = identity,
+                                                .map_bytes = options.state_map_bytes,
+                                                .beyond_bytes = bytes_beyond_a_map(options)});
     if (!state) return state.error();
-    return Node::open(node_options(options, identity), std::move(*log), std::move(*state));
+    auto of_node = node_options(options, identity);
+    // Its threads would inherit that they take the signals.
+    of_node.on_recovered = [&stop] { stop.reset(); };
+    return Node::open(std::move(of_node), std::move(*log), std::move(*state));
 }
 
 // SIGHUP: what may change while it runs is read again.
@@ -220,6 +269,7 @@ int run_service(Options options, const ReadOptionsAgain& read_again) {
     const sigset_t set = handled_signals();
     pthread_sigmask(SIG_BLOCK, &set, nullptr);
     std::signal(SIGPIPE, SIG_IGN);
+    std::signal(SIGXFSZ, SIG_IGN);  // The call fails instead, and says why.
     std::signal(SIGBUS, end_for_want_of_a_page);
     make_room_for_connections(options.http);
     options.http.access_log = log_access;
@@ -243,10 +293,13 @@ int run_service(Options options, const ReadOptionsAgain& read_again) {
                           {"data_dir", options.data_dir.string()},
                           {"max_connections", options.http.connections_max},
                           {"applied", (*node)->applied()}});
+    warn_of_a_small_map("--log-map-size", options.log_map_bytes, log_map_bytes_advised);
+    warn_of_a_small_map("--state-map-size", options.state_map_bytes, state_map_bytes_advised);
     notify::ready("serving");
 
     wait_for_the_end(read_again);
     notify::stopping();
+    const ManagerPatience patience;
     (*node)->hand_over(hand_over_patience);
     server.stop(drain_bound);
     (*node)->stop();

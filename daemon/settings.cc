@@ -173,6 +173,12 @@ Error set_join_as(Options& options, const std::string& text) {
     return std::nullopt;
 }
 
+Error set_first_revision(Options& options, const std::string& text) {
+    if (text != "clock" && text != "1") return "clock or 1";
+    options.begins_by_clock = text == "clock";
+    return std::nullopt;
+}
+
 Error set_cluster_token(Options& options, const std::string& text) {
     if (text.size() > 256) return "a text of at most 256 bytes";
     options.cluster_token = text;
@@ -307,6 +313,9 @@ std::vector<Setting> identity_settings() {
          [](const Options& o) { return o.join_as; }},
         {"cluster-token", "TEXT", "tells clusters with equal initial members apart",
          set_cluster_token, [](const Options& o) { return o.cluster_token.value_or(""); }},
+        {"first-revision", "clock|1", "where a new cluster's revisions, tokens and sessions begin",
+         set_first_revision,
+         [](const Options& o) { return std::string(o.begins_by_clock ? "clock" : "1"); }},
         {"alpha", "N", "commands that may be open at once, the same on all members", set_alpha,
          [](const Options& o) { return std::to_string(o.alpha.value_or(alpha_default)); }},
         {"data-dir", "DIR", "where the member keeps what it must not forget", set_data_dir,
@@ -359,10 +368,10 @@ std::vector<Setting> running_settings() {
             "log-retention", "log entries kept for members that lag",
             [](Options& o) -> std::uint64_t& { return o.log_retention; }, 1'000, 100'000'000),
         size(
-            "log-map-size", "largest size of the log on the disk",
+            "log-map-size", "room for the log on the disk",
             [](Options& o) -> std::uint64_t& { return o.log_map_bytes; }, 16ULL << 20, 1ULL << 40),
         size(
-            "state-map-size", "largest size of the state on the disk",
+            "state-map-size", "room for the state on the disk",
             [](Options& o) -> std::uint64_t& { return o.state_map_bytes; }, 16ULL << 20,
             1ULL << 40),
         size(

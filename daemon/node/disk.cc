@@ -60,8 +60,34 @@ Disk::Disk(persistence::LogStore log, persistence::StateStore state,
     : log_(std::move(log)),
       state_(std::move(state)),
       post_(std::move(post)),
-      state_bytes_(state_.bytes_used()),
-      durable_applied_(durable_applied) {}
+      volume_(log_.folder()),
+      room_{.space = volume_.look(),
+            .log_map_bytes = log_.map_bytes(),
+            .state_map_bytes = state_.map_bytes(),
+            .state_bytes = state_.bytes_used()},
+      durable_applied_(durable_applied) {
+    log_.set_room(room_.for_log());
+}
+
+void Disk::look_at_volume() {
+    if (std::exchange(looking_, true)) return;
+    const auto space = std::make_shared<persistence::Space>();
+    run_aside(
+        [this, space, room = room_] {
+            volume_.reserve(room.for_log(), std::min(room.for_state(), room.state_map_bytes));
+            *space = volume_.look();
+        },
+        [this, space] {
+            looking_ = false;
+            room_.space = *space;
+            log_.set_room(room_.for_log());
+        });
+}
+
+void Disk::allow_waiting(bool allowed) {
+    log_.room_wait().allow(allowed);
+    state_.room_wait().allow(allowed);
+}
 
 void Disk::append(std::vector<paxos::Record> records, std::vector<core::Outgoing> once_durable) {
     if (records.empty() && once_durable.empty()) return;
@@ -160,7 +186,7 @@ void Disk::start_state() {
         state_.commit(batch->rows, batch->globals);
         post_([this, applied = batch->globals.applied] {
             state_busy_ = false;
-            state_bytes_ = state_.bytes_used();
+            room_.state_bytes = state_.bytes_used();
             state_bytes_coming_ = 0;
             durable_applied_ = applied;
         });
@@ -212,6 +238,13 @@ void Disk::start_aside() {
     asides_.pop_front();
 }
 
+Result<paxos::Durable, persistence::StorageError> Disk::found(
+    const statemachine::Globals& globals) {
+    state_.replace({}, globals);
+    durable_applied_ = globals.applied;
+    return log_.recover({globals.applied}, {globals.applied});
+}
+
 void Disk::install(const statemachine::Machine& snapshot, std::function<void(Fresh)> done) {
     invariant(idle(), "a snapshot is installed when nothing else is written");
     state_busy_ = true;
@@ -223,7 +256,7 @@ void Disk::install(const statemachine::Machine& snapshot, std::function<void(Fre
         fresh->durable = log_.recover(applied, applied);
         post_([this, applied, fresh, done] {
             state_busy_ = false;
-            state_bytes_ = state_.bytes_used();
+            room_.state_bytes = state_.bytes_used();
             durable_applied_ = applied.number;
             done(std::move(*fresh));
         });

@@ -9,6 +9,7 @@
 
 #include "core/core.h"
 #include "core/snapshot_source.h"
+#include "daemon/node/room.h"
 #include "daemon/node/writer.h"
 #include "persistence/log_store.h"
 #include "persistence/state_store.h"
@@ -41,8 +42,18 @@ public:
     // The log lacks room for much more, and some of it can go once it is in the durable state.
     bool log_is_nearly_full() const { return log_.is_nearly_full(waiting_bytes_); }
 
+    // As of the last look at the volume, which runs aside.
+    const Room& room() const { return room_; }
+    void look_at_volume();
+    // A writer has found the volume full, and tries again until it is not.
+    bool waits_for_room() const {
+        return log_.room_wait().is_waiting() || state_.room_wait().is_waiting();
+    }
+    // While it is not allowed, a full volume ends the process. From any thread.
+    void allow_waiting(bool allowed);
+
     // Pages that the state has, and those that the batch on its way writes anew, about.
-    std::uint64_t state_bytes() const { return state_bytes_; }
+    std::uint64_t state_bytes() const { return room_.state_bytes; }
     std::uint64_t state_bytes_coming() const { return state_bytes_coming_; }
 
     // The state: only when state_is_idle().
@@ -78,6 +89,10 @@ public:
     };
     void install(const statemachine::Machine& snapshot, std::function<void(Fresh)> done);
 
+    // The first state of a founder, which has no rows. Durable when it returns, with what a member
+    // finds that starts from there.
+    Result<paxos::Durable, persistence::StorageError> found(const statemachine::Globals& globals);
+
     bool idle() const { return !log_busy_ && !keeping_ && collecting_.empty() && state_is_idle(); }
     std::uint64_t commits() const { return commits_; }
     persistence::LogStore& log() { return log_; }
@@ -101,6 +116,9 @@ private:
     persistence::LogStore log_;
     persistence::StateStore state_;
     Post post_;
+    persistence::Volume volume_;
+    Room room_;
+    bool looking_ = false;
     Batch collecting_;
     std::size_t waiting_bytes_ = 0;  // Of what collects and what is being synced.
     bool log_busy_ = false;
@@ -113,7 +131,6 @@ private:
     std::uint64_t durable_ = 0;  // ... and known durable.
     std::uint64_t commits_ = 0;
     std::optional<core::StateBatch> held_state_;
-    std::uint64_t state_bytes_;
     std::uint64_t state_bytes_coming_ = 0;
     std::uint64_t held_until_ = 0;  // The batch that must be durable first.
     struct Aside {

@@ -7,7 +7,6 @@
 
 #include "api/numbers.h"
 #include "base/hash.h"
-#include "core/alarms.h"
 #include "daemon/log.h"
 #include "daemon/node/clock.h"
 #include "daemon/node/node_impl.h"
@@ -46,16 +45,23 @@ const char* logged_name(core::Turn::Named::Fate fate) {
     return "nothing to skip: the state on the disk is beyond it";
 }
 
+bool asks_for_values(const core::Outgoing& outgoing) {
+    return std::get_if<paxos::Learn>(std::get_if<paxos::Message>(&outgoing.message)) != nullptr;
+}
+
 }  // namespace
 
 // ---- The loop -----------------------------------------------------------------------------------
 
 void Node::Impl::tick() {
     if (stopping_) return;
+    watch_volume();
+    go_on_founding();
+    lobby_.call_up(!is_beginning());
     if (core_) {
-        tell_time();
         // What it proposes itself has to be recorded, too, and the others' votes may suffice.
-        core_->on_overload(disk_.is_overloaded());
+        core_->on_overload(disk_.is_overloaded() || cannot_write() || was_short_);
+        tell_time();
         turn();
     }
     if (core_) {
@@ -89,17 +95,6 @@ void Node::Impl::tell_time_after_a_pause() {
     if (core_ && !stopping_ && late) tell_time();
 }
 
-// Only while some of the log can go soon: what it must hold it is given, come what may, or the
-// member might wait for what it does not take.
-bool Node::Impl::lacks_room() const {
-    // So much at most is written anew by one commit of the state, and waits for the next.
-    const std::uint64_t bound = disk_.state().map_bytes() / 8;
-    if (core_->dirty_bytes() > bound && !disk_.state_is_idle()) return true;
-    if (!disk_.log_is_nearly_full()) return false;
-    const std::uint64_t durable = disk_.durable_applied();
-    return core_->machine().applied() > durable || disk_.log().oldest().number <= durable;
-}
-
 // A turn ends when everything that is ready has been taken in: proposals share a commit, reads
 // share a round, messages share a frame.
 void Node::Impl::schedule_turn() {
@@ -113,8 +108,7 @@ void Node::Impl::schedule_turn() {
 
 void Node::Impl::turn() {
     if (!core_) return;
-    core_->hold_back(lacks_room());
-    core_->spare_room(state_bytes_to_be() >= state_bytes_allowed());
+    tell_room();
     core::Turn turn = core_->end_turn();
     if (turn.diverged) end_diverged(*turn.diverged);
     if (!turn.undecodable.empty()) end_undecodable(turn.undecodable);
@@ -146,7 +140,10 @@ void Node::Impl::turn() {
                    {"reason", lock.comment}});
     }
     // The others have the longer way to an answer: what they wait for leaves first.
-    for (const auto& outgoing : turn.at_once) peers_->send(outgoing.to, outgoing.message);
+    for (const auto& outgoing : turn.at_once) {
+        if (!cannot_write() || !asks_for_values(outgoing))
+            peers_->send(outgoing.to, outgoing.message);
+    }
     for (const auto& wanted : turn.log_reads) {
         peers_->send(wanted.to, paxos::Message(disk_.read(wanted)));
     }
@@ -160,15 +157,8 @@ void Node::Impl::turn() {
         source_.on_ask(from, ask, monotonic_now());
     }
     if (turn.snapshot && !leaving_) return begin_anew_from(std::move(*turn.snapshot));
-    const bool many_bytes = core_->dirty_bytes() >= disk_.state().map_bytes() / 16;
+    const bool many_bytes = core_->dirty_bytes() >= disk_.room().for_a_commit() / 2;
     if (many_bytes || core_->dirty_rows() >= options_.state_commit_rows) hand_state_over(true);
-}
-
-// The rest of the map is for pages that a commit writes anew before those they replace are free,
-// and for a snapshot beside the state that it takes the place of: it may be as large, and both are
-// a little larger than is allowed, by what was under way.
-std::uint64_t Node::Impl::state_bytes_to_be() const {
-    return disk_.state_bytes() + disk_.state_bytes_coming() + core_->dirty_bytes();
 }
 
 void Node::Impl::note_schemas(const statemachine::Machine& machine) {
@@ -211,13 +201,33 @@ void Node::Impl::hand_state_over(bool now) {
 // ---- The doors, on the core thread --------------------------------------------------------------
 
 void Node::Impl::submit(api::Submission submission, std::function<void(api::SubmitResult)> done) {
-    if (!core_) return done(api::Failure{unavailable()});
+    if (is_beginning()) {
+        const auto timeout = submission.timeout;
+        return lobby_.hold(timeout, [this, submission = std::move(submission),
+                                     done = std::move(done)](auto left) mutable {
+            if (!left) return done(api::Failure{unavailable()});
+            submission.timeout = *left;
+            submit(std::move(submission), std::move(done));
+        });
+    }
+    if (!core_ || cannot_write()) return done(api::Failure{unavailable()});
     const std::uint64_t ticket = clients_.await(std::move(done));
     core_->submit(ticket, std::move(submission));
 }
 
 void Node::Impl::read(const api::ReadOptions& options, api::Query query) {
-    if (!core_) return query(nullptr, api::Failure{unavailable()});
+    // Only a read that is content with any state is served from one that is empty or stands still.
+    const bool takes_any = options.stale && options.min_revision == 0 && !options.watches;
+    if (is_beginning() && !takes_any) {
+        return lobby_.hold(options.timeout,
+                           [this, later = options, query = std::move(query)](auto left) mutable {
+                               if (!left) return query(nullptr, api::Failure{unavailable()});
+                               later.timeout = *left;
+                               read(later, std::move(query));
+                           });
+    }
+    if (!core_ || (is_left_behind() && !takes_any))
+        return query(nullptr, api::Failure{unavailable()});
     const std::uint64_t ticket =
         options.large
             ? clients_.await(Clients::LargeRead{std::move(query), Clock::now() + options.timeout})
@@ -247,22 +257,31 @@ void Node::Impl::hand_over(api::HandOverWish wish, std::chrono::milliseconds tim
 }
 
 api::Failure::Kind Node::Impl::unavailable() const {
-    return leaving_ ? api::Failure::Kind::shutting_down : api::Failure::Kind::no_leader;
+    if (leaving_) return api::Failure::Kind::shutting_down;
+    return cannot_write() ? api::Failure::Kind::overloaded : api::Failure::Kind::no_leader;
+}
+
+std::string Node::Impl::why_beginning() const {
+    if (installing_) return "installing a snapshot";
+    if (core_) return "waiting for its first state";
+    return founding_ ? "waiting for all initial members to agree where the cluster begins"
+                     : "waiting to meet every initial member";
 }
 
 api::Status Node::Impl::status() const {
     api::Status status;
     if (core_) {
         status = core_->status();
+        if (is_beginning() && std::exchange(status.ready, false)) {
+            status.not_ready_reason = why_beginning();
+        }
     } else {
         status.member_id = identity_.member;
         status.role = "follower";
         status.alpha = identity_.alpha;
         status.version = options_.version;
         status.boot = boot_;
-        status.not_ready_reason = leaving_      ? "shutting down"
-                                  : installing_ ? "installing a snapshot"
-                                                : "waiting to meet every initial member";
+        status.not_ready_reason = leaving_ ? "shutting down" : why_beginning();
         status.epochs = machine_->globals().epochs;
         status.format_level = proto::format_level;
         for (const auto& member : status.epochs.back().members) {
@@ -278,8 +297,7 @@ api::Status Node::Impl::status() const {
     status.log_oldest = disk_.log().oldest().number;
     status.state_bytes = disk_.state().bytes_used();
     status.state_bytes_max = disk_.state().map_bytes();
-    core::add_alarm_of_use(status.alarms, "the room of the state on this member's disk",
-                           status.state_bytes, state_bytes_allowed());
+    add_room_to(status);
     status.messages_dropped = peers_->dropped() + messages_refused_;
     status.commits = disk_.commits();
     status.snapshots_sent = source_.snapshots_sent();

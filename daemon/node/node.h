@@ -41,6 +41,9 @@ public:
         core::Core::Limits limits{};
         statemachine::Limits state_limits{};
         std::set<paxos::Slot> skipped_slots{};  // As Core::Config::skipped.
+        bool begins_by_clock = true;            // As a founder; false: at slot 1 (core/founding.h).
+        // Called by open() when the directory is read, before any thread starts.
+        std::function<void()> on_recovered{};
         // Called once, on the core thread: this member was removed from the cluster and has to end.
         std::function<void()> on_removed{};
         // Called on the core thread, a few times per second for as long as the loop turns.

@@ -73,7 +73,7 @@ void Node::Impl::serve_backups() {
     }
 }
 
-// What an open snapshot holds is not used again, and a full map ends the process: before that a
+// What an open snapshot holds is not used again, so the file grows. Before map or volume is full a
 // backup is had another time, and a member that fetches the state begins anew. The state may fill
 // half of the map, and a commit writes an eighth of it.
 void Node::Impl::bound_snapshots() {
@@ -83,19 +83,20 @@ void Node::Impl::bound_snapshots() {
     const std::uint64_t map_bytes = disk_.state().map_bytes();
     const std::uint64_t held = disk_.state().bytes_held();
     const std::uint64_t left = map_bytes - std::min(map_bytes, disk_.state_bytes());
-    if (held <= left / 2) return;
-    const bool is_much = held > held_bytes_least;
+    const bool fills_volume = held > disk_.room().beside_state() / 2;
+    if (held <= left / 2 && !fills_volume) return;
+    const bool is_much = held > held_bytes_least || fills_volume;
     const bool has_outgrown = left < map_bytes / 4;
     std::erase_if(open_backups_, [](const auto& each) { return each.expired(); });
     if ((is_much || !has_outgrown) && !open_backups_.empty()) {
         log::warning(
-            "backups are cut short: the state's map is filling while they hold pages of it",
+            "backups are cut short: the state's room is filling while they hold pages of it",
             {{"map_bytes", map_bytes}, {"held_bytes", held}});
         end_backups();
     }
     if (is_much && source_.let_go()) {
         log::warning(
-            "members that fetch the state begin anew: its map is filling while they hold pages "
+            "members that fetch the state begin anew: its room is filling while they hold pages "
             "of it",
             {{"map_bytes", map_bytes}, {"held_bytes", held}});
     }

@@ -19,17 +19,20 @@
 
 #include "core/acquaintances.h"
 #include "core/core.h"
+#include "core/founding.h"
 #include "core/snapshot_source.h"
 #include "daemon/node/backup.h"
 #include "daemon/node/clients.h"
 #include "daemon/node/disk.h"
+#include "daemon/node/lobby.h"
 #include "daemon/node/node.h"
 #include "daemon/peers/peers.h"
 
 namespace gavel::daemon {
 
 // What a node has and does on the core thread. Its doors and its loop are in node.cc, the other
-// members in node_peers.cc, its beginning, the one anew and the end in node_life.cc.
+// members in node_peers.cc, its beginning, the one anew and the end in node_life.cc, its room on
+// the disk in node_room.cc.
 class Node::Impl {
 public:
     Impl(Options options, persistence::LogStore log, persistence::StateStore state,
@@ -73,6 +76,12 @@ private:
     }
     api::Failure::Kind unavailable() const;
 
+    // Requests that come before it has a state with a leader's start in it wait for one.
+    bool is_beginning() const {
+        return !leaving_ && !cannot_write() && (!core_ || globals().leader_start == 0);
+    }
+    std::string why_beginning() const;
+
     void note_history();
     void note_schemas(const statemachine::Machine& machine);
 
@@ -84,15 +93,25 @@ private:
     void turn();
     void release(std::vector<core::Outgoing> messages);
     void hand_state_over(bool now);
+
+    // Room on the disk.
+    enum class VolumeIs : std::uint8_t { roomy, filling, short_of_room, full, without_a_file };
+    static const char* words_for(VolumeIs volume);
+    VolumeIs judge_volume() const;
+    void watch_volume();
+    bool cannot_write() const { return volume_ >= VolumeIs::full; }
+    bool is_left_behind() const;
     bool lacks_room() const;
-    std::uint64_t state_bytes_to_be() const;
-    std::uint64_t state_bytes_allowed() const { return disk_.state().map_bytes() / 2; }
+    void tell_room();
+    void add_room_to(api::Status& status) const;
+    std::uint64_t state_bytes_allowed() const { return disk_.room().state_map_bytes / 2; }
 
     // The other members.
     proto::Hello hello() const;
     void make_peers();
     std::map<paxos::MemberId, Address> addresses() const;
     std::optional<proto::Refusal> admit(const proto::Hello& hello);
+    bool left_before_it_joined(std::uint16_t member) const;
     void on_connected(const proto::Hello& hello);
     void on_down(paxos::MemberId member, bool refused);
     void on_farewell(const proto::Farewell& farewell);
@@ -114,6 +133,10 @@ private:
     void bound_snapshots();
 
     // Beginning and end.
+    void begin();
+    void go_on_founding();
+    bool hears_of_founding(paxos::MemberId from, const proto::MemberReport& report);
+    void tell_founder(paxos::MemberId to, core::FoundingWord word);
     void make_core();
     void begin_anew_from(statemachine::Machine snapshot);
     void begin_anew(Disk::Fresh fresh);
@@ -136,7 +159,9 @@ private:
     boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_{
         io_.get_executor()};
     std::unique_ptr<Peers> peers_;
+    std::optional<core::Founding> founding_;  // Before the first core of a founder.
     std::optional<core::Core> core_;
+    Lobby lobby_;
     Clients clients_;
     Disk disk_;
     core::SnapshotSource source_;
@@ -147,6 +172,11 @@ private:
 
     std::set<paxos::Slot> undecodable_{};  // In the log, when the core began.
     std::pair<std::uint64_t, std::uint64_t> followed_epochs_{1, 1};
+    VolumeIs volume_ = VolumeIs::roomy;
+    bool was_short_ = false;
+    bool spares_room_ = false;
+    bool was_left_behind_ = false;
+    bool could_remember_ = true;  // False: the volume had no room for what a Hello told.
     bool retired_ = false;
     std::uint64_t messages_refused_ = 0;  // While the disk could not keep up.
     bool turn_scheduled_ = false;
@@ -158,6 +188,8 @@ private:
     std::uint64_t refused_ = 0;         // By them, too.
     Clock::time_point told_time_at_{};
     Clock::time_point alive_at_{};
+    Clock::time_point looked_at_{};
+    Clock::time_point wished_at_{};
     Clock::time_point state_handed_at_{};
     Clock::time_point noted_at_ = Clock::now();
 

@@ -25,8 +25,16 @@ Result<std::unique_ptr<Node>, persistence::StorageError> Node::open(Options opti
         return persistence::StorageError{
             "the state on disk is not the one that was written (its hash or its epochs are wrong)"};
     }
+    // A state is written only behind the entries that led to it.
+    if (machine.applied() > std::max(log.last().number, state.replaced())) {
+        return persistence::StorageError{"the state stands at slot " +
+                                         std::to_string(machine.applied()) +
+                                         ", but the log ends before it: the log was set back; "
+                                         "remove this member and let it join anew, empty"};
+    }
     auto durable = log.recover({machine.applied()}, {state.replaced()});
     if (!durable) return durable.error();
+    if (const auto tell = std::exchange(options.on_recovered, {})) tell();
 
     auto impl = std::make_unique<Impl>(std::move(options), std::move(log), std::move(state),
                                        std::move(machine), std::move(*durable));
@@ -66,7 +74,8 @@ Node::Impl::Impl(Options options, persistence::LogStore log, persistence::StateS
                    }}),
       others_(disk_.log().acquaintances(),
               [this](std::uint16_t member, const proto::Acquaintance& acquaintance) {
-                  disk_.log().remember(member, acquaintance);
+                  // The core thread must not wait for room.
+                  could_remember_ = disk_.log().try_to_remember(member, acquaintance);
               }),
       timer_(io_) {
     disk_.released = [this](std::vector<core::Outgoing> messages) { release(std::move(messages)); };
@@ -79,12 +88,71 @@ void Node::Impl::start(std::uint16_t port) {
     peer_port = port;
     peers_->start();
     if (may_vote()) {
-        make_core();
+        begin();
     } else {
         log::info("waiting to meet every initial member before voting");
     }
     tick();
     thread_ = std::thread([this] { io_.run(); });
+}
+
+// A founder that never took part in anything first has to know where the cluster begins.
+void Node::Impl::begin() {
+    const bool took_part = machine_->applied() != 0 || durable_.promised || durable_.attempted ||
+                           !durable_.log.empty();
+    if (took_part || !identity_.contacts.empty()) return make_core();
+    founding_.emplace(paxos::MemberId{identity_.member}, options_.initial_members.size(),
+                      options_.begins_by_clock ? core::base_at(wall_now(), random_number()) : 0);
+    go_on_founding();
+}
+
+void Node::Impl::go_on_founding() {
+    constexpr std::chrono::milliseconds wish_interval{50};
+    if (!founding_ || leaving_) return;
+    const auto base = founding_->base();
+    if (!base && Clock::now() - wished_at_ < wish_interval) return;
+    wished_at_ = Clock::now();
+    if (base.value_or(0) != 0) {
+        machine_ = core::begun_at(*machine_, *base);
+        auto durable = disk_.found(globals());
+        if (!durable) persistence::end_process("gaveld: " + durable.error().what + ".\n");
+        durable_ = std::move(*durable);
+    }
+    const auto word = base ? core::FoundingWord::verdict_of(globals()) : founding_->wish();
+    for (const auto& founder : options_.initial_members) {
+        if (founder.id != identity_.member) tell_founder({founder.id}, word);
+    }
+    if (!base) return;
+    founding_.reset();
+    make_core();
+    schedule_turn();
+}
+
+// True: the report is none for the core.
+bool Node::Impl::hears_of_founding(paxos::MemberId from, const proto::MemberReport& report) {
+    const auto word = core::FoundingWord::in(report);
+    // The others have begun at slot 1 after all, with an older program. They must not take this
+    // empty state for a later one.
+    if (globals().leader_start == 0 && report.applied > 0 &&
+        report.applied < globals().versions_floor) {
+        end_diverged({globals().applied});
+    }
+    if (founding_) {
+        founding_->on_report(from, report);
+        go_on_founding();
+    } else if (core_ && word && word->kind == core::FoundingWord::Kind::wish) {
+        tell_founder(from, core::FoundingWord::verdict_of(globals()));
+    }
+    return word.has_value();
+}
+
+void Node::Impl::tell_founder(paxos::MemberId to, core::FoundingWord word) {
+    proto::MemberReport report = word.as_report();
+    // An older member shows these to its clients.
+    report.client_address = options_.client_address;
+    report.version = options_.version;
+    peers_->send(to, std::move(report));
+    peers_->flush();
 }
 
 void Node::Impl::make_core() {
@@ -97,6 +165,7 @@ void Node::Impl::make_core() {
                               .version = options_.version,
                               .limits = options_.limits,
                               .skipped = options_.skipped_slots};
+    disk_.allow_waiting(true);  // Not before: a founder writes on this thread.
     note_schemas(*machine_);
     undecodable_ = undecodable_in(durable_);
     core_.emplace(std::move(config), std::move(*machine_), durable_, monotonic_now(), wall_now());
@@ -192,6 +261,7 @@ void Node::Impl::wait_until_followed(const std::shared_ptr<std::promise<void>>& 
 
 void Node::Impl::stop() {
     if (!thread_.joinable()) return;
+    disk_.allow_waiting(false);
     boost::asio::post(io_, [this] { finish(); });
     thread_.join();
 }
@@ -215,6 +285,7 @@ void Node::Impl::end_loop() {
     others_.note_writes(
         [this](std::uint16_t member, const auto& known) { disk_.log().remember(member, known); });
     close_backups();
+    lobby_.call_up(true);
     clients_.fail(api::Failure::Kind::shutting_down);
     io_.stop();
 }

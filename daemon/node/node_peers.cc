@@ -22,6 +22,15 @@ bool brings_records(const proto::PeerMessage& message) {
                                 std::holds_alternative<paxos::LearnAnswer>(*inner));
 }
 
+// It would make the member promise or stand. A promise that never becomes durable deposes a
+// healthy leader, and its answers pile up.
+bool leads_to_a_promise(const proto::PeerMessage& message) {
+    const auto* inner = std::get_if<paxos::Message>(&message);
+    return inner != nullptr && (std::holds_alternative<paxos::Prepare>(*inner) ||
+                                std::holds_alternative<paxos::CanvassAnswer>(*inner) ||
+                                std::holds_alternative<paxos::HandOver>(*inner));
+}
+
 // The member cannot execute such a value, nor cut it from its log, before it has caught up. The
 // value of the next slot is enough for progress, for the leader sends the others again.
 bool is_beyond_next(const proto::PeerMessage& message, const paxos::Replica& replica) {
@@ -71,12 +80,32 @@ std::map<paxos::MemberId, Address> Node::Impl::addresses() const {
     auto found = told || !contacts ? core::addresses_of(globals())
                                    : core::addresses_with(*contacts, globals());
     found.erase({identity_.member});
+    std::erase_if(found,
+                  [this](const auto& one) { return left_before_it_joined(one.first.number); });
     return found;
 }
 
+// Without a state a newcomer takes the founders for members. One that was removed may have founded
+// a cluster anew, from the same list.
+bool Node::Impl::left_before_it_joined(std::uint16_t member) const {
+    if (identity_.contacts.empty() || identity_.member < globals().next_member) return false;
+    const auto contacts = core::parse_contacts(identity_.contacts);
+    return member <= options_.initial_members.size() && contacts && !contacts->contains({member});
+}
+
 std::optional<proto::Refusal> Node::Impl::admit(const proto::Hello& hello) {
+    if (left_before_it_joined(hello.member)) {
+        return proto::Refusal{"it was no member when this one joined"};
+    }
+    const core::Acquaintances before = others_;
+    could_remember_ = true;
     const bool dismissed = core_ && core_->is_dismissed(hello.member);
     auto refusal = core::admit(hello, globals(), dismissed, others_);
+    if (!could_remember_) {
+        others_ = before;
+        return proto::Refusal{"member " + std::to_string(identity_.member) +
+                              " has no room on its volume to note its start"};
+    }
     if (!refusal && core_ && hello.member < globals().next_member) {
         core_->met({hello.member}, hello.incarnation);
     }
@@ -91,9 +120,9 @@ void Node::Impl::on_connected(const proto::Hello& hello) {
         core_->connected({hello.member});
         schedule_turn();
     }
-    if (core_ || leaving_ || installing_ || !may_vote()) return;
+    if (core_ || founding_ || leaving_ || installing_ || !may_vote()) return;
     log::info("met every initial member");
-    make_core();
+    begin();
     schedule_turn();
 }
 
@@ -117,9 +146,11 @@ void Node::Impl::on_farewell(const proto::Farewell& farewell) {
 }
 
 void Node::Impl::receive(paxos::MemberId from, proto::PeerMessage message) {
-    if (!core_) return;
+    const auto* report = std::get_if<proto::MemberReport>(&message);
+    if ((report != nullptr && hears_of_founding(from, *report)) || !core_) return;
     // Any message may be lost, and these are sent again; what was taken could not be.
-    const bool must_wait = (disk_.is_overloaded() || lacks_room()) && brings_records(message);
+    const bool must_wait = ((disk_.is_overloaded() || lacks_room()) && brings_records(message)) ||
+                           (cannot_write() && leads_to_a_promise(message));
     if (must_wait || (is_beyond_next(message, core_->replica()) && disk_.log_is_nearly_full())) {
         ++messages_refused_;
         return;

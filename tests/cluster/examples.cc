@@ -187,9 +187,15 @@ std::vector<Part> parts_of(std::string_view shown) {
     return parts;
 }
 
+// Pages show short revisions, so these are compared with each other, and not with counts and sizes.
 bool in_order(const Numbers& numbers) {
-    for (auto next = numbers.begin(); next != numbers.end(); ++next) {
-        if (next != numbers.begin() && std::prev(next)->second >= next->second) return false;
+    constexpr std::uint64_t revision_min = 1'000'000'000'000;
+    std::optional<std::uint64_t> last_revision;
+    std::optional<std::uint64_t> last_count;
+    for (const auto& [shown, printed] : numbers) {
+        auto& last = printed >= revision_min ? last_revision : last_count;
+        if (last >= printed) return false;
+        last = printed;
     }
     return true;
 }

@@ -132,8 +132,8 @@ TEST_F(ClusterRecovery, KeepsWhatTheSurvivorHeldAndGoesOnBeyondIt) {
     EXPECT_GT(next.json()["token"], known["first_revision"]);
 
     // Who watched the old cluster is told that there is a gap.
-    const auto resumed = fresh.call(
-        "GET", "/v1/watch?prefix=k&wait=1s&since=" + std::to_string(known["last"].get<int>()));
+    const auto resumed = fresh.call("GET", "/v1/watch?prefix=k&wait=1s&since=" +
+                                               std::to_string(known["last"].get<std::uint64_t>()));
     EXPECT_EQ(resumed.status, 410) << resumed.body;
     EXPECT_EQ(resumed.json()["code"], "compacted");
     const auto known_by_id = fresh.call("GET", "/v1/watch?prefix=k&wait=1s&since=" + position);

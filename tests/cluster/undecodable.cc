@@ -15,7 +15,7 @@ std::uint64_t choose_undecodable(Cluster& cluster) {
         cluster.kill(member);
         const auto folder = cluster.folder() / ("n" + std::to_string(member + 1));
         logs.push_back(LogStore::open({.folder = folder}, std::nullopt).value());
-        const auto durable = logs.back().recover({}).value();
+        const auto durable = logs.back().recover({logs.back().oldest().number - 1}).value();
         for (const auto& [slot, entry] : durable.log) {
             const bool chosen = entry.chosen || slot <= durable.chosen_prefix;
             auto& best = known[slot];
@@ -26,7 +26,7 @@ std::uint64_t choose_undecodable(Cluster& cluster) {
     // What only some have accepted is chosen before it, as a new leader would see to.
     std::vector<paxos::Record> records;
     const paxos::Slot last = known.rbegin()->first.next();
-    for (paxos::Slot slot{1}; slot < last; slot = slot.next()) {
+    for (paxos::Slot slot = logs.front().oldest(); slot < last; slot = slot.next()) {
         records.emplace_back(paxos::ChosenRecord{slot, known[slot].proposal.value});
     }
     records.emplace_back(paxos::ChosenRecord{last, {Bytes(std::string("no command"))}});

@@ -26,7 +26,7 @@ protected:
     }
     std::uint64_t applied(std::size_t member) {
         const json status = cluster.client(member).call("GET", "/v1/status").json();
-        return status.is_object() ? status.value("applied", 0U) : 0;
+        return status.is_object() ? status.value("applied", 0UL) : 0;
     }
     bool agree() { return applied(0) == applied(1) && applied(1) == applied(2); }
 
@@ -97,7 +97,7 @@ TEST_F(ClusterUndecodable, IsNamedWithThoseThatWereAcceptedBehindIt) {
     const paxos::Slot last = slot.next().next();
     {
         auto log = persistence::LogStore::open({.folder = cluster.folder() / "n1"}, {}).value();
-        const paxos::Ballot ballot = log.recover({}).value().promised;
+        const paxos::Ballot ballot = log.recover({log.oldest().number - 1}).value().promised;
         const paxos::Value value{Bytes(std::string("no command"))};
         log.commit(std::vector<paxos::Record>{paxos::AcceptRecord{slot.next(), {ballot, {}}},
                                               paxos::AcceptRecord{last, {ballot, value}}});

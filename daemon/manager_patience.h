@@ -10,11 +10,12 @@
 namespace gavel::daemon {
 
 // While it lives the service manager is asked to wait: recovery takes as long as there is state to
-// read. Not for ever, or a start that hangs would never be noticed.
-class StartupPatience {
+// read, and a stop as long as there is state to write. Not for ever, or one that hangs would never
+// be noticed.
+class ManagerPatience {
 public:
-    StartupPatience() : thread_([this] { run(); }) {}
-    ~StartupPatience() {
+    ManagerPatience() : thread_([this] { run(); }) {}
+    ~ManagerPatience() {
         {
             const std::lock_guard lock(mutex_);
             over_ = true;
@@ -22,8 +23,8 @@ public:
         wake_.notify_one();
         thread_.join();
     }
-    StartupPatience(const StartupPatience&) = delete;
-    StartupPatience& operator=(const StartupPatience&) = delete;
+    ManagerPatience(const ManagerPatience&) = delete;
+    ManagerPatience& operator=(const ManagerPatience&) = delete;
 
 private:
     static constexpr std::chrono::seconds interval{10};

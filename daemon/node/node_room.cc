@@ -1,0 +1,122 @@
+// Node: what it does when its maps or its volume fill.
+
+#include <utility>
+
+#include "core/alarms.h"
+#include "daemon/log.h"
+#include "daemon/node/node_impl.h"
+
+namespace gavel::daemon {
+namespace {
+
+constexpr std::chrono::milliseconds volume_interval{100};
+constexpr std::uint64_t few_key_bytes = 2ULL << 20;
+constexpr std::uint64_t history_bytes_on_disk = 3 * statemachine::Limits{}.history_bytes;
+
+}  // namespace
+
+const char* Node::Impl::words_for(VolumeIs volume) {
+    switch (volume) {
+        case VolumeIs::filling:
+            return "the volume of the data directory is filling up";
+        case VolumeIs::short_of_room:
+            return "the volume of the data directory has no room for a larger state";
+        case VolumeIs::full:
+            return "the volume of the data directory is full: this member waits for room";
+        case VolumeIs::without_a_file:
+            return "a file of the data directory was removed: this member takes no more writes";
+        case VolumeIs::roomy:
+            break;
+    }
+    return "the volume of the data directory has room again";
+}
+
+Node::Impl::VolumeIs Node::Impl::judge_volume() const {
+    const Room& room = disk_.room();
+    // The process goes on, for it may have the last copy of the state: a backup can still be taken.
+    if (room.space.lost_a_file) return VolumeIs::without_a_file;
+    if (disk_.waits_for_room()) return VolumeIs::full;
+    if (room.is_short()) return VolumeIs::short_of_room;
+    return room.is_filling() ? VolumeIs::filling : VolumeIs::roomy;
+}
+
+// It takes no values, and the others go on.
+bool Node::Impl::is_left_behind() const {
+    return cannot_write() && core_ &&
+           core_->replica().known_chosen() > core_->replica().chosen_prefix();
+}
+
+void Node::Impl::watch_volume() {
+    if (Clock::now() - looked_at_ >= volume_interval) {
+        looked_at_ = Clock::now();
+        disk_.look_at_volume();
+    }
+    const VolumeIs before = std::exchange(volume_, judge_volume());
+    if (!std::exchange(was_left_behind_, is_left_behind()) && was_left_behind_) {
+        // Whoever waits here for a lock or a change would wait in vain. Another member can tell.
+        clients_.fail(api::Failure::Kind::overloaded);
+        clients_.cut_watchers();
+    }
+    if (volume_ == before) return;
+    if (volume_ == VolumeIs::roomy) {
+        log::info(words_for(volume_), {{"free_bytes", disk_.room().free_bytes()}});
+    } else {
+        log::warning(words_for(volume_), {{"free_bytes", disk_.room().free_bytes()}});
+    }
+    if (volume_ == VolumeIs::full) {
+        // The pages that they hold may be all the room there is. Later ones hold none meanwhile.
+        end_backups();
+        source_.let_go();
+    }
+    if (core_) core_->report_soon();
+}
+
+// Only while some of the log can go soon: what it must hold it is given, come what may, or the
+// member might wait for what it does not take.
+bool Node::Impl::lacks_room() const {
+    if (cannot_write()) return true;
+    if (!core_) return false;
+    if (core_->dirty_bytes() > disk_.room().for_a_commit() && !disk_.state_is_idle()) return true;
+    if (!disk_.log_is_nearly_full()) return false;
+    const std::uint64_t durable = disk_.durable_applied();
+    return core_->machine().applied() > durable || disk_.log().oldest().number <= durable;
+}
+
+void Node::Impl::tell_room() {
+    if (!core_) return;
+    Room to_be = disk_.room();
+    to_be.state_bytes += disk_.state_bytes_coming() + core_->dirty_bytes();
+    if (std::exchange(was_short_, to_be.is_short()) != to_be.is_short()) core_->report_soon();
+    // The rest of the map is for pages that a commit writes anew before those they replace are
+    // free, and for a snapshot beside the state that it takes the place of.
+    const bool map_is_full = to_be.state_bytes >= state_bytes_allowed();
+    // One machine's full volume must not keep everybody from locks: a minority falls behind
+    // instead.
+    const bool volumes_are_full = was_short_ && !core_->others_have_room();
+    // The history alone may fill a small room, and only new changes push it out. Where there is
+    // nothing to delete, a refusal would be for ever.
+    const bool is_only_history =
+        core_->machine().key_bytes() + core_->machine().version_bytes() < few_key_bytes &&
+        disk_.state_bytes() < history_bytes_on_disk;
+    const bool spares = (map_is_full || volumes_are_full) && !is_only_history;
+    if (std::exchange(spares_room_, spares) != spares) core_->report_soon();
+    core_->spare_room(spares);
+    core_->hold_back(lacks_room());
+    core_->bound_open_bytes(disk_.room().for_open_values());
+}
+
+void Node::Impl::add_room_to(api::Status& status) const {
+    status.volume_free_bytes = disk_.room().free_bytes();
+    core::add_alarm_of_use(status.alarms, "the room of the state on this member's disk",
+                           status.state_bytes, state_bytes_allowed());
+    if (volume_ != VolumeIs::roomy) status.alarms.emplace_back(words_for(volume_));
+    for (auto& view : status.members) {
+        if (view.member.id == identity_.member) view.stands_still = cannot_write();
+    }
+    if (cannot_write() && !leaving_) {
+        status.ready = false;
+        status.not_ready_reason = words_for(volume_);
+    }
+}
+
+}  // namespace gavel::daemon
