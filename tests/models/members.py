@@ -3,10 +3,14 @@ import random
 import signal
 import socket
 import subprocess
+import sys
 import threading
 import time
 from collections import Counter
 from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / 'support'))
+from ports import free_ports  # noqa: E402
 
 COUNT = 3
 START_MAX_S = 30.0
@@ -14,28 +18,6 @@ START_MAX_S = 30.0
 
 class MemberEnded(Exception):
     """It did not serve, though nobody ended it."""
-
-
-RESERVED: list[socket.socket] = []
-
-
-def free_ports(count: int) -> list[int]:
-    """No other test gets these ports while their member is down (tests/support/process.cc)."""
-    ports: list[int] = []
-    for port in random.SystemRandom().sample(range(12_000, 32_000), 1_000):
-        claim = socket.socket(socket.AF_UNIX)
-        try:
-            claim.bind(f'\0gavel-test-port-{port}')
-            with socket.socket() as probe:
-                probe.bind(('127.0.0.1', port))
-        except OSError:
-            claim.close()
-            continue
-        RESERVED.append(claim)
-        ports.append(port)
-        if len(ports) == count:
-            return ports
-    raise OSError('no free ports on loopback')
 
 
 class Members:

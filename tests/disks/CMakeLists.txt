@@ -1,0 +1,11 @@
+# Real members on disks that fail, fill up and forget.
+add_library(disk-seam MODULE seam.cc)
+set_target_properties(disk-seam PROPERTIES PREFIX ""
+  LIBRARY_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
+target_compile_options(disk-seam PRIVATE -fno-sanitize=all)
+target_link_options(disk-seam PRIVATE -fno-sanitize=all)
+
+foreach(part calls power volumes maps damage directories soak)
+  add_test(NAME disks-${part} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run $<TARGET_FILE_DIR:gaveld> ${part})
+  set_tests_properties(disks-${part} PROPERTIES TIMEOUT 600 LABELS cluster COST 50 SKIP_RETURN_CODE 77)
+endforeach()

@@ -1,0 +1,182 @@
+"""Each write, sync, truncation and reservation of a member's life fails in turn."""
+import itertools
+import os
+import shutil
+import signal
+import socket
+from collections.abc import Callable
+
+from rig import MIB, Cluster, Member, Run, await_that
+
+FAULTS = ['eio', 'enospc', 'short', 'kill']
+# A life takes the number of the call that fails, and how. It says whether it came to that call.
+Life = Callable[[Run, int, str], bool]
+
+
+def fail_each_call(run: Run, life: Life, stride: int) -> None:
+    """The short campaign draws one fault for every `stride`th call."""
+    stride = 1 if run.long else stride
+    faults = 0
+    for call in itertools.count(run.chance.randint(1, stride), stride):
+        fired = 0
+        for how in FAULTS if run.long else [run.chance.choice(FAULTS)]:
+            try:
+                fired += life(run, call, how)
+            except AssertionError as failure:
+                failure.add_note(f'call {call}: {how}')
+                raise
+        if not fired:
+            break
+        faults += fired
+    assert faults and call > 20, 'the seam does not see the calls'
+    print(f'  {faults} faults in a life of some {call} calls')
+
+
+def work(cluster: Cluster, member: Member) -> None:
+    """Enough to settle the journal. The member may end at any moment."""
+    if member.serves():
+        for number, size in enumerate([16, MIB, 16]):
+            cluster.put(f'k{number}', size, member)
+
+
+def outlive(cluster: Cluster, member: Member, how: str) -> bool:
+    """Power fails, at once or after another start that finds the system's cache as it was."""
+    code = member.stop()
+    member.seam.disarm()
+    assert code in (0, 1, 70) or (how == 'kill' and code == -signal.SIGKILL), f'exit code {code}'
+    if cluster.run.chance.random() < 0.5:
+        member.start()
+        assert member.comes_to('/livez')
+    cluster.lose_power()
+    cluster.start()
+    cluster.expect_whole()
+    return bool(member.seam.fired())
+
+
+def life_alone(run: Run, call: int, how: str) -> bool:
+    """No other member can hide what this one loses."""
+    with Cluster(run, 1, seam=True) as cluster:
+        member, = cluster.members
+        member.seam.arm(call, how)
+        member.start()
+        work(cluster, member)
+        if not member.seam.fired():
+            member.kill()
+            member.start()
+            work(cluster, member)
+        return outlive(cluster, member, how)
+
+
+def life_of_a_founder(run: Run, call: int, how: str) -> bool:
+    with Cluster(run, seam=True) as cluster:
+        member = cluster.members[run.chance.randrange(2)]  # The first decides where they begin.
+        member.seam.arm(call, how)
+        for each in cluster.members:
+            each.start()
+        work(cluster, member)
+        return outlive(cluster, member, how)
+
+
+def life_of_a_newcomer(run: Run, call: int, how: str) -> bool:
+    with Cluster(run, 1, seam=True) as cluster:
+        cluster.start()
+        cluster.write('before')
+        member = cluster.add('learner')
+        member.seam.arm(call, how)
+        member.start()
+        work(cluster, member)
+        return outlive(cluster, member, how)
+
+
+def test_a_member_alone(run: Run) -> None:
+    fail_each_call(run, life_alone, 2)
+
+
+def test_a_founder(run: Run) -> None:
+    fail_each_call(run, life_of_a_founder, 25)
+
+
+def test_a_newcomer_that_takes_the_state_over(run: Run) -> None:
+    fail_each_call(run, life_of_a_newcomer, 25)
+
+
+def test_a_recovery_leaves_a_whole_member_or_none(run: Run) -> None:
+    def life(_: Run, call: int, how: str) -> bool:
+        with Cluster(run, 0, seam=True) as new:
+            member = new.make_member()
+            new.members, new.written = [member], dict(old.written)
+            member.seam.arm(call, how)
+            code = new.recover([survivor], member)[0]
+            member.seam.disarm()
+            new.lose_power()
+            if code == 0 or (member.directory / 'state/data.mdb').exists():
+                member.start()
+            if not member.serves():
+                assert code != 0, 'what was said to be made does not start'
+                told = new.recover([member.directory])[1]['directories'][0]
+                assert 'log' not in told, 'the refused start has written a log'
+                shutil.rmtree(member.directory, ignore_errors=True)
+                assert new.recover([survivor], member)[0] == 0
+                member.start()
+            new.expect_whole()
+            return bool(member.seam.fired())
+
+    with Cluster(run) as old:
+        old.start()
+        old.write('old')
+        old.stop()
+        survivor = old.members[0].directory
+        fail_each_call(run, life, 4)
+
+
+def test_a_batch_whose_sync_failed_is_written_again(run: Run) -> None:
+    with Cluster(run, seam=True) as cluster:
+        cluster.start()
+        member = cluster.members[2]
+        member.seam.arm(1, 'eio', 'sync:root%data%log%journal')
+        cluster.write('k')
+        assert member.wait() == 70
+        cluster.stop()  # So that no later batch follows.
+        member.start()
+        assert member.comes_to('/livez')
+
+        cluster.lose_power()
+
+        cluster.start()
+        cluster.expect_whole()
+
+
+def test_a_stop_does_not_wait_for_the_start(run: Run) -> None:
+    for environment in ('log', 'state'):
+        with Cluster(run, 1, seam=True) as cluster:
+            member, = cluster.members
+            cluster.start()
+            cluster.write('k')
+            member.kill()
+            member.seam.arm(1, 'stall', f'sync:root%data%{environment}')
+            member.start()
+            await_that('the start stalls', member.seam.fired)
+
+            assert member.stop() == 0
+
+            member.seam.disarm()
+            cluster.start()
+            cluster.expect_whole()
+
+
+def test_a_slow_stop_asks_the_service_manager_for_time(run: Run) -> None:
+    with Cluster(run, 1, seam=True) as cluster, socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as manager:
+        member, = cluster.members
+        member.environment['NOTIFY_SOCKET'] = os.fspath(cluster.folder / 'notify')
+        manager.bind(member.environment['NOTIFY_SOCKET'])
+        manager.settimeout(30)
+        cluster.start()
+        member.seam.arm(1, 'stall', 'sync:root%data%state')
+        cluster.put('k')
+
+        member.send(signal.SIGTERM)
+
+        await_that('it says that it stops', lambda: b'STOPPING=1' in manager.recv(1000))
+        await_that('it asks for time', lambda: b'EXTEND_TIMEOUT_USEC' in manager.recv(1000))
+        member.seam.disarm()
+        assert member.wait() == 0

@@ -1,0 +1,279 @@
+"""Members as processes, each on a disk of its own, and the record of what they acknowledged."""
+import http.client
+import json
+import os
+import random
+import re
+import shutil
+import signal
+import subprocess
+import tempfile
+import time
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+from ports import free_ports, give_back
+from seam import Seam
+
+MIB = 1 << 20
+
+
+@dataclass
+class Run:
+    """What the command line asked for."""
+    programs: Path
+    chance: random.Random
+    long: bool
+    seconds: float
+
+
+@dataclass
+class Answer:
+    status: int = 0  # 0: none came.
+    body: bytes = b''
+    etag: str = ''
+
+    @property
+    def ok(self) -> bool:
+        return 200 <= self.status < 300
+
+    def json(self) -> Any:
+        assert self.status, 'no answer'
+        return json.loads(self.body)
+
+
+def await_that(what: str, holds: Callable[[], object], seconds: float = 60) -> None:
+    end = time.monotonic() + seconds
+    while not holds():
+        assert time.monotonic() < end, f'waited in vain until {what}'
+        time.sleep(0.02)
+
+
+def ask(connection: http.client.HTTPConnection, method: str, target: str, body: bytes = b'',
+        headers: dict[str, str] | None = None) -> Answer:
+    try:
+        connection.request(method, target, body or None, headers or {})
+        response = connection.getresponse()
+        return Answer(response.status, response.read(), response.headers.get('ETag', ''))
+    except (OSError, http.client.HTTPException):
+        connection.close()
+        return Answer()
+
+
+class Member:
+    def __init__(self, name: str, programs: Path, folder: Path) -> None:
+        self.name = name
+        self.gaveld = programs / 'gaveld'
+        self.port, self.peer_port = free_ports(2)
+        self.volume = folder / name
+        self.volume.mkdir()
+        self.directory = self.volume / 'data'
+        self.log_file = folder / f'{name}.log'
+        self.log_file.touch()
+        self.seam = Seam(programs / 'disk-seam.so', self.volume, folder / f'{name}.seam')
+        self.environment: dict[str, str] = {}
+        self.options: list[str] = []
+        self.process: subprocess.Popen[bytes] | None = None
+
+    def start(self) -> None:
+        assert not self.runs()
+        with open(self.log_file, 'ab') as log:
+            self.process = subprocess.Popen(
+                [self.gaveld, f'--name={self.name}', f'--data-dir={self.directory}', '--log-format=text',
+                 f'--listen=127.0.0.1:{self.port}', f'--peer-listen=127.0.0.1:{self.peer_port}',
+                 *self.options],
+                env={**os.environ, **self.environment}, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+
+    def runs(self) -> bool:
+        return self.process is not None and self.process.poll() is None
+
+    def send(self, number: int) -> None:
+        if self.process:
+            self.process.send_signal(number)
+
+    def wait(self) -> int:
+        return self.process.wait(60) if self.process else 0
+
+    def stop(self, number: int = signal.SIGTERM) -> int:
+        self.send(number)
+        return self.wait()
+
+    def kill(self) -> None:
+        self.stop(signal.SIGKILL)
+
+    def connect(self, seconds: float = 30) -> http.client.HTTPConnection:
+        return http.client.HTTPConnection('127.0.0.1', self.port, timeout=seconds)
+
+    def ask(self, method: str, target: str, body: bytes = b'',
+            headers: dict[str, str] | None = None) -> Answer:
+        connection = self.connect()
+        answer = ask(connection, method, target, body, headers)
+        connection.close()
+        return answer
+
+    def comes_to(self, target: str) -> bool:
+        """Waits until it answers that well. False: it has ended instead."""
+        await_that(f'{self.name} answers {target}', lambda: not self.runs() or self.ask('GET', target).ok)
+        return self.runs()
+
+    def serves(self) -> bool:
+        return self.comes_to('/readyz') and self.comes_to('/v1/config?prefix=none/')
+
+    def status(self) -> Any:
+        return self.ask('GET', '/v1/status').json()
+
+    def has_alarm(self, words: str) -> bool:
+        return any(words in alarm for alarm in self.status()['alarms'])
+
+    def metric(self, name: str) -> int:
+        return int(re.findall(rf'^{name} (\d+)', self.ask('GET', '/metrics').body.decode(), re.M)[0])
+
+    def log(self) -> str:
+        return self.log_file.read_text(errors='replace')
+
+    def file_bytes(self, environment: str) -> int:
+        return (self.directory / environment / 'data.mdb').stat().st_size
+
+    def fill_volume(self) -> None:
+        """As another program would, to the last block."""
+        assert self.volume.is_mount()
+        with open(self.volume / 'filler', 'ab', buffering=0) as filler:
+            try:
+                while True:
+                    filler.write(bytes(MIB))
+            except OSError:
+                pass
+
+    def free_volume(self) -> None:
+        (self.volume / 'filler').unlink(missing_ok=True)
+
+
+class Cluster:
+    """Owns processes, mounts and files: all are gone when its `with` ends."""
+
+    def __init__(self, run: Run, size: int = 3, options: Sequence[str] = (), seam: bool = False,
+                 volume_mib: int = 0) -> None:
+        self.run, self.options, self.seam, self.volume_mib = run, options, seam, volume_mib
+        self.folder = Path(tempfile.mkdtemp(prefix='gavel-disks-')).resolve()
+        self.made: list[Member] = []
+        self.members = [self.make_member() for _ in range(size)]
+        founders = ','.join(f'{each.name}=127.0.0.1:{each.peer_port}' for each in self.members)
+        for member in self.members:
+            member.options.append(f'--initial-cluster={founders}')
+        # By key, the value that was acknowledged last and those whose outcome is not known.
+        self.written: dict[str, bytes] = {}
+        self.revisions: dict[bytes, int] = {}
+        self.unsure: dict[str, set[bytes]] = {}
+
+    def __enter__(self) -> 'Cluster':
+        return self
+
+    def __exit__(self, failure: object, *_: object) -> None:
+        for member in self.made:
+            member.kill()
+        for member in self.made:
+            if failure:
+                print(f'---- {member.name} {member.seam.fired()}\n{member.log()[-2500:]}')
+            if member.volume.is_mount():
+                subprocess.run(['umount', member.volume], check=True)
+            give_back([member.port, member.peer_port])
+        shutil.rmtree(self.folder)
+
+    def make_member(self) -> Member:
+        member = Member(f'n{len(self.made) + 1}', self.run.programs, self.folder)
+        self.made.append(member)
+        member.options = [*self.options]
+        if self.seam:
+            member.environment = member.seam.environment
+        if self.volume_mib:
+            subprocess.run(['mount', '-t', 'tmpfs', '-o', f'size={self.volume_mib}m', 'none', member.volume],
+                           check=True)
+        return member
+
+    def add(self, role: str = 'voter') -> Member:
+        """A member that joins when it is started."""
+        member = self.make_member()
+        member.options += [f'--join=http://127.0.0.1:{self.members[0].port}', f'--join-as={role}']
+        self.members.append(member)
+        return member
+
+    def start(self) -> None:
+        """Starts those that do not run, and waits until all serve."""
+        for member in self.members:
+            if not member.runs():
+                member.start()
+        for member in self.members:
+            assert member.serves(), f'{member.name} ended with {member.wait()}'
+
+    def leader(self) -> Member:
+        found: list[Member] = []
+
+        def is_found() -> bool:
+            found.extend(each for each in self.members if each.status()['role'] == 'leader')
+            return bool(found)
+
+        await_that('one leads', is_found)
+        return found[0]
+
+    def stop(self, number: int = signal.SIGTERM) -> None:
+        for member in self.members:
+            member.send(number)
+        for member in self.members:
+            member.wait()
+
+    def lose_power(self) -> None:
+        self.stop(signal.SIGKILL)
+        for member in self.members:
+            member.seam.lose_power(self.run.chance)
+
+    def put(self, key: str, size: int = 16, through: Member | None = None) -> Answer:
+        """One thread at a time for each key."""
+        value = os.urandom(8).hex().encode().ljust(size, b'.')
+        answer = (through or self.members[0]).ask('PUT', f'/v1/config/{key}', value)
+        if answer.ok:
+            self.written[key] = value
+            self.revisions[value[:16]] = answer.json()['revision']
+        elif answer.status in (0, 504):
+            self.unsure.setdefault(key, set()).add(value)
+        return answer
+
+    def write(self, key: str, size: int = 16, through: Member | None = None) -> None:
+        await_that(f'{key} is written', lambda: self.put(key, size, through).ok)
+
+    def expect_whole(self) -> None:
+        """Every member runs, has every acknowledged write, and takes another one."""
+        for member in self.members:
+            assert member.serves(), f'{member.name} ended with {member.wait()}'
+            for key, value in self.written.items():
+                found = member.ask('GET', f'/v1/config/{key}')
+                if found.status in (503, 504) and member.serves():
+                    found = member.ask('GET', f'/v1/config/{key}')
+                is_right = found.body == value or (found.body in self.unsure.get(key, ())
+                                                   and int(found.etag[1:-1]) > self.revisions[value[:16]])
+                assert is_right, f'{member.name} has lost {key}: {found.status} {found.body[:200]!r}'
+            self.write('whole', through=member)
+
+    def replace(self, member: Member) -> None:
+        """What the pages advise for a member whose directory is refused."""
+        member.kill()
+        self.members.remove(member)
+        gavel = [str(self.run.programs / 'gavel'), f'--endpoint=http://127.0.0.1:{self.members[0].port}']
+        await_that(f'{member.name} is removed', lambda: subprocess.run(
+            [*gavel, 'member', 'rm', member.name], capture_output=True).returncode == 0)
+        newcomer = self.add()
+        self.start()
+        await_that('the newcomer votes', lambda: newcomer.status()['role'] != 'learner')
+
+    def recover(self, directories: Sequence[Path], into: Member | None = None) -> tuple[int, Any]:
+        """Exit code and report of `gaveld recover`. With `into` it makes that member's directory."""
+        command = [str(self.run.programs / 'gaveld'), 'recover', '-o', 'json']
+        command += [f'--data-dir={each}' for each in directories]
+        if into:
+            cluster = self.recover(directories)[1]['directories'][0]['cluster_id']
+            command += [f'--make-cluster={into.directory}', f'--peer-address=127.0.0.1:{into.peer_port}',
+                        f'--name={into.name}', f'--accept-loss={cluster}']
+        ran = subprocess.run(command, capture_output=True, timeout=60,
+                             env={**os.environ, **(into.environment if into else {})})
+        return ran.returncode, json.loads(ran.stdout or 'null')

@@ -1,0 +1,146 @@
+"""Small file systems fill up and are freed. No member ends."""
+from rig import MIB, Cluster, Run, await_that
+
+
+def grow_until_refused(cluster: Cluster) -> None:
+    warned = False
+    for number in range(2000):
+        answer = cluster.put(f'grown/{number}', MIB // 2)
+        if answer.status == 507:
+            assert answer.json()['code'] == 'storage-full'
+            assert warned, 'no alarm came before the refusal'
+            return
+        assert all(member.runs() for member in cluster.members)
+        warned = warned or any(member.has_alarm('the volume') for member in cluster.members)
+    raise AssertionError('nothing is refused')
+
+
+def delete_what_has_grown(cluster: Cluster) -> None:
+    await_that('it is deleted',
+               lambda: cluster.members[0].ask('DELETE', '/v1/config/grown?recursive=true').ok)
+    cluster.written = {key: value for key, value in cluster.written.items() if not key.startswith('grown/')}
+
+
+def test_the_log_keeps_to_the_volume(run: Run) -> None:
+    with Cluster(run, volume_mib=200) as cluster:
+        cluster.start()
+        cluster.expect_whole()
+        for number in range(3000 if run.long else 500):
+            cluster.write(f'k{number % 8}', 500_000)
+        cluster.expect_whole()
+        for member in cluster.members:
+            assert member.file_bytes('log') <= 50 * MIB
+            assert 'waits for room' not in member.log()
+
+
+def test_a_state_that_fills_the_volumes_is_refused_and_can_be_deleted(run: Run) -> None:
+    with Cluster(run, volume_mib=200) as cluster:
+        cluster.start()
+        for _ in range(5 if run.long else 1):
+            grow_until_refused(cluster)
+            delete_what_has_grown(cluster)
+            cluster.write('grown/again', MIB)
+        cluster.expect_whole()
+
+
+def test_a_member_that_was_away_returns_to_a_full_state(run: Run) -> None:
+    with Cluster(run, volume_mib=200) as cluster:
+        cluster.start()
+        cluster.expect_whole()
+        grow_until_refused(cluster)
+        away = cluster.members[2]
+        away.stop()
+        for number in range(100):
+            cluster.write(f'grown/{number % 8}', MIB // 2)
+
+        cluster.start()
+
+        cluster.expect_whole()
+        assert away.metric('gavel_snapshots_installed_total') >= 1
+
+
+def test_one_full_volume_stops_only_its_member_until_there_is_room(run: Run) -> None:
+    with Cluster(run, options=['--request-timeout=3s'], volume_mib=512) as cluster:
+        cluster.start()
+        full = cluster.leader()
+        other = next(member for member in cluster.members if member is not full)
+        assert not full.has_alarm('the volume')
+        connection = full.connect(5)
+        connection.request('GET', '/v1/watch?key=w')
+        watcher = connection.getresponse()
+        full.fill_volume()
+        await_that('it raises an alarm', lambda: full.has_alarm('is filling up'))
+        assert full.metric('gavel_volume_free_bytes') < 64 * MIB
+
+        for number in range(75):
+            cluster.write(f'k{number}', MIB, other)
+
+        await_that('it waits', lambda: full.has_alarm('waits for room'))
+        assert full.ask('GET', '/readyz').status == 503
+        assert cluster.put('refused', through=full).status == 503
+        cluster.write('missed', through=other)
+        await_that('it sends watchers on', lambda: full.ask('GET', '/v1/watch?key=w&wait=5s').status == 503)
+        assert watcher.read().startswith(b'event: bookmark'), 'the stream has ended'
+        await_that('the others know', lambda: other.has_alarm('cannot write to its disk'))
+        assert other.ask('DELETE', f'/v1/members/{other.status()["member_id"]}').status == 409
+        elections, full_id = full.metric('gavel_elections_total'), full.status()['member_id']
+        assert other.ask('POST', '/v1/leader?force=true', b'{"member_id":%d}' % full_id).status > 500
+        assert full.metric('gavel_elections_total') == elections
+        assert full.ask('GET', '/v1/backup?consistency=stale').ok
+        await_that('others grant locks', lambda: other.ask('PUT', '/v1/locks/deploy?ttl=60s').ok)
+        full.free_volume()
+        cluster.expect_whole()
+        await_that('the alarm ends', lambda: not full.has_alarm('the volume'))
+
+
+def test_members_go_on_in_their_reserves_when_others_fill_all_volumes(run: Run) -> None:
+    with Cluster(run, volume_mib=300) as cluster:
+        cluster.start()
+        cluster.expect_whole()
+        for member in cluster.members:
+            member.fill_volume()
+        grow_until_refused(cluster)
+        cluster.stop()
+        cluster.start()
+        cluster.expect_whole()
+
+        for member in cluster.members:
+            member.free_volume()
+
+        cluster.write('more', MIB)
+        cluster.expect_whole()
+
+
+def test_the_reserve_holds_what_a_delete_writes(run: Run) -> None:
+    with Cluster(run, 1, volume_mib=1024) as cluster:
+        member, = cluster.members
+        cluster.start()
+        for number in range(130):
+            cluster.write(f'grown/{number}', MIB)
+        cluster.stop()
+        cluster.start()
+        member.fill_volume()
+
+        delete_what_has_grown(cluster)
+
+        assert member.stop() == 0, 'the state has found no room'
+
+
+def test_members_that_can_write_nothing_wait_and_heed_a_stop(run: Run) -> None:
+    with Cluster(run, options=['--request-timeout=1s'], seam=True) as cluster:
+        cluster.start()
+        cluster.write('before')
+        for member in cluster.members:
+            member.seam.set_full(True)
+        assert not cluster.put('meanwhile').ok
+        await_that('all wait', lambda: all(each.has_alarm('waits for room') for each in cluster.members))
+        assert cluster.members[0].stop() == 70
+        cluster.members[0].seam.set_full(False)
+        cluster.members[0].start()
+        await_that('its start cannot be noted', lambda: 'no room on its volume' in cluster.members[1].log())
+        assert cluster.members[1].ask('GET', '/livez').ok
+
+        for member in cluster.members[1:]:
+            member.seam.set_full(False)
+
+        cluster.expect_whole()
