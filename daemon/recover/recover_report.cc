@@ -333,6 +333,8 @@ Balance balance_of(const Recovery& recovery) {
     if (recovery.nothing_chosen_is_lost) {
         lost.emplace_back(
             "nothing that was acknowledged: every majority has one of these directories in it");
+        if (!recovery.unused_copies.empty())
+            lost.back() += ", unless an older copy ran as a member";
     } else if (!recovery.lost.empty()) {
         lost.push_back("what only " + names_of(recovery.lost) + " knew: commands after slot " +
                        std::to_string(carried.last.number) +
@@ -345,6 +347,10 @@ Balance balance_of(const Recovery& recovery) {
                        std::to_string(carried.sure.number) +
                        " was chosen, but too few directories have it, so one is an older copy. "
                        "Later commands may have been acknowledged");
+    }
+    for (const auto& copy : recovery.unused_copies) {
+        lost.push_back("what the older copy " + copy.string() +
+                       " acknowledged if it was ever started: nothing is taken from it");
     }
     if (!recovery.skipped.empty()) {
         lost.push_back(commands_in(recovery.skipped) +

@@ -197,8 +197,10 @@ bool has_unknown_copy(std::span<const Witness> witnesses, const Recovery& recove
     paxos::Votes may_have_voted;
     for (const auto voter : epoch.voters) {
         const auto denies = [&](const Witness& witness) {
+            const paxos::Durable& log = witness.log.durable;
             return witness.identity.member == voter.number && witness.tells_all() &&
-                   witness.log.durable.faulty.empty() && witness.highest_accepted() < chosen;
+                   chosen > std::max(log.chosen_prefix, log.cut) && !log.log.contains(chosen) &&
+                   !log.faulty.contains(chosen);
         };
         if (std::ranges::none_of(witnesses, denies)) may_have_voted.add(voter);
     }
@@ -318,6 +320,10 @@ Result<Recovery, ConfigError> recover_from(std::span<const Witness> witnesses, b
     }
     if (const auto error = skip(recovery, named)) return *error;
     execute(recovery);
+    for (const Witness& witness : witnesses) {
+        if (witness.is_set_aside && witness.log.durable.promised)
+            recovery.unused_copies.push_back(witness.folder);
+    }
     recovery.newcomers = newcomers_of(witnesses, carried.sure);
 
     const auto base = first_revision_beyond(std::max(carried.highest, Slot{above}));

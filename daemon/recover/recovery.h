@@ -82,6 +82,7 @@ struct Recovery {
     bool nothing_chosen_is_lost{};
     // So many of them lack a chosen slot that one must be an older copy. Nothing tells which.
     bool has_unknown_copy{};
+    std::vector<std::filesystem::path> unused_copies{};
 
     // Who was to be added by changes of members that are only accepted, executed here or not: they
     // may have been chosen, and govern. Addresses as given.

@@ -106,10 +106,25 @@ paxos::Slot highest_of(const Party& party) {
     return highest;
 }
 
+// The slot that a recovery from them leads to, without a gap.
+paxos::Slot reach_of(const Party& party) {
+    std::vector<paxos::Durable> logs;
+    paxos::Slot applied;
+    for (const Witness* witness : party) {
+        if (!witness->log.marks.diverged) applied = std::max(applied, witness->applied());
+        if (witness->has_log()) logs.push_back(witness->log.durable);
+    }
+    return core::carry_over(logs, applied, std::nullopt).last;
+}
+
 std::string holdings_of(const Party& party) {
     const Witness& best = **std::ranges::max_element(party, {}, &Witness::applied);
+    if (!best.state_trouble.empty()) {
+        return "a log up to slot " + std::to_string(highest_of(party).number) +
+               " without its state";
+    }
     const std::string commands =
-        "the commands up to slot " + std::to_string(highest_of(party).number);
+        "the commands up to slot " + std::to_string(reach_of(party).number);
     if (best.globals.founded_at == 0) return commands + " of a cluster whose founding is not known";
     return commands + " of the cluster founded " + api::format_time(best.globals.founded_at) +
            ", whose state is of " + api::format_time(best.globals.time);
@@ -139,14 +154,16 @@ std::optional<Dispute> dispute_of_foundings(const Party& all) {
     return dispute;
 }
 
-Dispute::Choice choice_without(const Party& all, const Witness& left_out) {
-    Party rest = all;
-    std::erase(rest, &left_out);
-    const paxos::Slot highest = left_out.highest_accepted();
-    std::string gives_up = "what only " + left_out.folder.string() + " knows: ";
-    gives_up += highest > highest_of(rest) ? "it goes on to slot " : "it ends at slot ";
-    gives_up += std::to_string(highest.number);
-    return {rest, holdings_of(rest), gives_up, highest.number};
+Dispute::Choice choice_without(const Party& all, const Party& left_out) {
+    Dispute::Choice choice{.directories = all, .above = highest_of(left_out).number};
+    for (const Witness* each : left_out) {
+        std::erase(choice.directories, each);
+        choice.gives_up += (choice.gives_up.empty() ? "what only " : "; what only ") +
+                           each->folder.string() + " knows, which has commands up to slot " +
+                           std::to_string(each->highest_accepted().number);
+    }
+    choice.keeps = holdings_of(choice.directories);
+    return choice;
 }
 
 std::optional<Dispute> dispute_of_copies(const Party& all) {
@@ -159,20 +176,69 @@ std::optional<Dispute> dispute_of_copies(const Party& all) {
         return Dispute{.what = (*one)->folder.string() + " and " + (*same)->folder.string() +
                                " are both of member " + std::to_string(member) +
                                ": give one of them",
-                       .choices = {choice_without(all, **same), choice_without(all, **one)}};
+                       .choices = {choice_without(all, {*same}), choice_without(all, {*one})}};
     }
     return std::nullopt;
 }
 
+// Of a copy that `one` exposes. A copy of an even earlier start may have run unnoticed.
+bool has_run_again(const Witness& copy, const Witness& one) {
+    const proto::Acquaintance& met = one.log.others.at(copy.identity.member);
+    const auto& marks = copy.log.marks;
+    return marks.boot >= met.boot && marks.runs.back().id != met.run;
+}
+
+// They met two runs of one number: of a member, and of a copy of it.
+bool met_twins(const Witness& one, const Witness& other) {
+    return std::ranges::any_of(one.log.others, [&](const auto& met) {
+        const auto same = other.log.others.find(met.first);
+        return same != other.log.others.end() &&
+               same->second.incarnation == met.second.incarnation &&
+               same->second.boot == met.second.boot && same->second.run != met.second.run;
+    });
+}
+
+// Empty: nothing shows that. `reach` is that of the directories which are used. One of these may
+// have run with the copy, so the copy is held against the directory that exposes it, too.
+std::string why_histories_differ(const Witness& first, const Witness& second, paxos::Slot reach) {
+    if (exposes(second, first)) {
+        if (has_run_again(first, second))
+            return "the first is an older copy that was started again";
+        if (first.highest_accepted() > std::min(reach, second.highest_accepted())) {
+            return "the first is an older copy, and yet goes further";
+        }
+    }
+    return met_twins(first, second) ? "one has met a member, the other a copy of it" : "";
+}
+
 std::optional<Dispute> dispute_of_histories(const Party& all) {
-    for (const Witness* copy : all) {
-        for (const Witness* one : all) {
-            const bool has_more = copy->highest_accepted() > one->highest_accepted();
-            if (!exposes(*one, *copy) || !(has_more || exposes(*copy, *one))) continue;
-            return Dispute{.what = copy->folder.string() + " is an older copy, and yet has what " +
-                                   one->folder.string() +
-                                   " lacks: they may hold different histories; leave one out",
-                           .choices = {choice_without(all, *copy), choice_without(all, *one)}};
+    Party used = all;
+    std::erase_if(used, [](const Witness* witness) { return witness->is_set_aside; });
+    const paxos::Slot reach = reach_of(used);
+    const auto choice_of = [&](const Witness& kept) {
+        Party rivals = all;
+        std::erase_if(rivals, [&](const Witness* other) {
+            return why_histories_differ(kept, *other, reach).empty() &&
+                   why_histories_differ(*other, kept, reach).empty();
+        });
+        // One that goes further, and takes such a copy for the member, may have run with it.
+        for (const Witness* other : all) {
+            const auto ran_with = [&](const Witness* rival) {
+                return exposes(kept, *rival) && !heard_more_of(*other, *rival) &&
+                       other->highest_accepted() > kept.highest_accepted();
+            };
+            if (std::ranges::count(rivals, other) == 0 && std::ranges::any_of(rivals, ran_with))
+                rivals.push_back(other);
+        }
+        return choice_without(all, rivals);
+    };
+    for (const Witness* first : all) {
+        for (const Witness* second : all) {
+            const std::string why = why_histories_differ(*first, *second, reach);
+            if (why.empty()) continue;
+            return Dispute{.what = first->folder.string() + " and " + second->folder.string() +
+                                   " may hold different histories: " + why + "; leave one out",
+                           .choices = {choice_of(*second), choice_of(*first)}};
         }
     }
     return std::nullopt;

@@ -300,7 +300,24 @@ TEST_F(RecoveryTest, TakesNothingFromACopyOverTheDirectoryThatExposesIt) {
     log_of({.member = 3}).remember(1, {.incarnation = 101, .boot = 2});
 
     EXPECT_EQ(recovered(look({copy, as_far})).best, 1U);
-    EXPECT_THAT(refusal({copy, behind}), HasSubstr("may hold different histories"));
+    EXPECT_THAT(refusal({copy, behind}), HasSubstr("and yet goes further"));
+    EXPECT_THAT(refusal({copy, behind, as_far}), HasSubstr("and yet goes further"));
+
+    log_of({.member = 3})
+        .commit(std::vector<paxos::Record>{
+            paxos::AcceptRecord{{9}, {{.round = 1, .member = {1}}, {}}}});
+    EXPECT_THAT(refusal({copy, behind}), HasSubstr("and yet goes further")) << "than the gap";
+}
+
+TEST_F(RecoveryTest, LetsTheOperatorChooseWhereACopyHasRun) {
+    const auto copy = leave({.member = 1});
+    const auto two = leave({.member = 2});
+    const auto three = leave({.member = 3});
+    log_of({.member = 2}).remember(1, {.incarnation = 101, .boot = 1, .run = 7});
+    log_of({.member = 3}).remember(1, {.incarnation = 101, .boot = 1, .run = 8});
+
+    EXPECT_THAT(refusal({copy, two}), HasSubstr("an older copy that was started again"));
+    EXPECT_THAT(refusal({two, three}), HasSubstr("the other a copy of it"));
 }
 
 TEST_F(RecoveryTest, IsNeededWhereTooFewHaveWhatWasChosen) {
