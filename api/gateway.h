@@ -100,7 +100,7 @@ struct MemberView {
     std::optional<std::uint64_t> lag{};      // Slots behind this member, when it reported.
     std::optional<std::chrono::milliseconds> last_contact{};  // Since; none: never heard from.
     std::string version{};
-    bool stands_still{};  // Its disk is full or stalls: it answers, but votes for nothing.
+    bool stands_still{};  // It cannot write to its disk: it answers, but votes for nothing.
 };
 
 // A snapshot of what the member knows of itself and the others.

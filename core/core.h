@@ -20,6 +20,7 @@
 #include "core/hash_book.h"
 #include "core/lease_book.h"
 #include "core/snapshot_sink.h"
+#include "core/volume_state.h"
 #include "paxos/options.h"
 #include "paxos/replica.h"
 #include "proto/peer_message.h"
@@ -182,6 +183,8 @@ public:
     // This member's disk has no room for a larger state: while it leads, or the leader hears of it,
     // what would add to the state is refused.
     void spare_room(bool spared) { spares_room_ = spared; }
+    // The others are told, and a leader without room lets a member lead that is better off.
+    void on_volume(VolumeState state);
     // A quorum of the other voters has said lately that it has room: it can go on without this one.
     bool others_have_room() const;
 
@@ -286,10 +289,7 @@ private:
         paxos::Tick at{};
         // Behind this member when it said so: by now both are further.
         std::uint64_t lag{};
-        // When it last had room, had everything on its disk, or had more there than before.
-        paxos::Tick moved_at{};
-
-        bool stands_still() const;
+        VolumeState volume{};
     };
     // What is common to the commands that may wait for locks.
     struct Acquire {
@@ -417,6 +417,7 @@ private:
     bool spares_room_ = false;
     std::optional<paxos::Tick> held_back_since_;
     bool overloaded_ = false;
+    VolumeState volume_ = VolumeState::roomy;
     paxos::Tick led_since_{};
     paxos::Tick left_leading_at_{};
     std::optional<statemachine::RequestId> leader_start_;  // Proposed at this ballot.

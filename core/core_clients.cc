@@ -359,10 +359,11 @@ std::optional<paxos::MemberId> Core::successor(Fitness fitness) const {
     for (const auto voter : epoch.voters) {
         if (voter == config_.self || !replica_.executed_by(voter) || !in_touch(voter)) continue;
         const auto report = reports_.find(voter);
+        if (report != reports_.end() && report->second.volume == VolumeState::unwritable) continue;
         const bool full = report != reports_.end() && report->second.report.lacks_room;
         if (fitness == Fitness::near_with_room && full) continue;
         if (fitness != Fitness::any && !is_near(voter)) continue;
-        const std::pair rank(!full, *replica_.executed_by(voter));
+        const std::pair rank(!full && is_near(voter), *replica_.executed_by(voter));
         if (best && rank <= best_rank) continue;
         best = voter;
         best_rank = rank;

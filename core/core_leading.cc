@@ -119,6 +119,11 @@ void Core::on_overload(bool overloaded) {
     if (overloaded) leave_leading();
 }
 
+void Core::on_volume(VolumeState state) {
+    if (std::exchange(volume_, state) != state) report_soon();
+    if (state != VolumeState::roomy) leave_leading();
+}
+
 // Logs fill alike, and disks are slow alike: where nobody has room another leader would be no
 // better off, and one that is far behind would learn first, while nobody leads.
 void Core::leave_leading() {
@@ -127,7 +132,10 @@ void Core::leave_leading() {
         return;
     }
     left_leading_at_ = now_;
-    if (const auto best = successor(Fitness::near_with_room)) step(paxos::Transfer{*best});
+    // But one that is short of room can still lead deletes and releases.
+    const auto fitness =
+        volume_ == VolumeState::unwritable ? Fitness::near : Fitness::near_with_room;
+    if (const auto best = successor(fitness)) step(paxos::Transfer{*best});
 }
 
 bool Core::may_open_more() {

@@ -14,6 +14,8 @@ using statemachine::Role;
 
 constexpr std::uint64_t tend_again_ms = 500;  // What was proposed may be lost with a ballot.
 constexpr std::uint64_t promote_within_slots = 1'024;
+// So far ahead of its leader, a member has the state of another founding.
+constexpr std::uint64_t foreign_beyond_slots = 50'000;
 constexpr std::uint64_t in_touch_ms = 1'000;
 
 const statemachine::Epoch& newest(const statemachine::Machine& machine) {
@@ -68,6 +70,7 @@ void Core::promote_who_caught_up() {
             replica_.chosen_prefix() - *executed > promote_within_slots) {
             continue;
         }
+        if (*executed - replica_.chosen_prefix() > foreign_beyond_slots) continue;
         promoted_at_ = now_;
         promoted_from_epoch_ = newest(machine_).number;
         propose_own(statemachine::ChangeMembers{newest(machine_).number,

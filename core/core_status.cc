@@ -54,37 +54,32 @@ void Core::report_to_others() {
 }
 
 proto::MemberReport Core::own_report() const {
-    // The wait for one commit is nothing that others should act on.
-    const bool is_held_long = held_back_since_ && now_ - *held_back_since_ >= held_back_ms_max / 3;
-    return {.applied = machine_.applied(),
-            .client_address = config_.client_address,
-            .version = config_.version,
-            .hashes = hashes_.latest(),
-            .durable = durable_applied_,
-            .lacks_room = is_held_long || overloaded_,
-            .spares_room = spares_room_};
+    proto::MemberReport report{
+        .applied = machine_.applied(),
+        .client_address = config_.client_address,
+        .version = config_.version,
+        .hashes = hashes_.latest(),
+        .durable = durable_applied_,
+        .lacks_room = held_back_since_.has_value() || overloaded_ || volume_ != VolumeState::roomy,
+        .spares_room = spares_room_};
+    add_to(report, volume_);
+    return report;
 }
 
 void Core::on(MemberId from, proto::MemberReport report) {
+    const VolumeState volume = take_volume_state(report);
     hashes_.note(from, report.hashes);
     check_for_divergence();
     const auto before = reports_.find(from);
     const bool lately = before != reports_.end() && now_ - before->second.at < report_every_ms / 2;
     const std::uint64_t lag =
         machine_.applied() - std::min<Revision>(machine_.applied(), report.applied);
-    const bool moved = before == reports_.end() || !report.lacks_room ||
-                       report.durable >= machine_.applied() ||
-                       report.durable > before->second.report.durable;
-    const Tick moved_at = moved ? now_ : before->second.moved_at;
-    reports_[from] = {std::move(report), now_, lag, moved_at};
+    reports_[from] = {std::move(report), now_, lag, volume};
     // One that was removed waits to hear that it is needed no more; nobody tells it by himself. Now
     // and then, for two that both were removed would answer each other without end.
     const auto everyone = replica_.membership().everyone();
     if (!lately && !std::ranges::binary_search(everyone, from)) send(from, own_report());
 }
-
-// A state is written every two seconds.
-bool Core::Report::stands_still() const { return at - moved_at >= 4 * report_every_ms; }
 
 bool Core::others_have_room() const {
     const auto& membership = replica_.membership();
@@ -93,7 +88,8 @@ bool Core::others_have_room() const {
     for (const MemberId voter : epoch.voters) {
         const auto report = reports_.find(voter);
         const bool was_heard = report != reports_.end();
-        if (voter == config_.self || (was_heard && report->second.report.lacks_room)) continue;
+        if (voter == config_.self || (was_heard && report->second.volume != VolumeState::roomy))
+            continue;
         const Tick since = was_heard ? report->second.at : started_at_;
         if (now_ - since <= 3 * report_every_ms) with_room.add(voter);
     }
@@ -128,7 +124,7 @@ std::vector<std::string> Core::alarms() const {
     std::vector<std::string> alarms = alarms_of_silence();
     for (auto& alarm : alarms_of_bounds()) alarms.push_back(std::move(alarm));
     for (const auto& [member, report] : reports_) {
-        if (report.stands_still() && now_ - report.at < silence_ms) {
+        if (report.volume == VolumeState::unwritable && now_ - report.at < silence_ms) {
             alarms.push_back("member " + std::to_string(member.number) +
                              " cannot write to its disk");
         }
@@ -225,7 +221,7 @@ api::Status Core::status() const {
                 view.client_address = report->second.report.client_address;
                 view.applied = report->second.report.applied;
                 view.lag = report->second.lag;
-                view.stands_still = report->second.stands_still();
+                view.stands_still = report->second.volume == VolumeState::unwritable;
                 view.version = report->second.report.version;
             }
             if (const auto contact = contact_.find({member.id}); contact != contact_.end()) {

@@ -59,9 +59,9 @@ void Node::Impl::tick() {
     go_on_founding();
     lobby_.call_up(!is_beginning());
     if (core_) {
-        // What it proposes itself has to be recorded, too, and the others' votes may suffice.
-        core_->on_overload(disk_.is_overloaded() || cannot_write() || was_short_);
         tell_time();
+        // What it proposes itself has to be recorded, too, and the others' votes may suffice.
+        core_->on_overload(disk_.is_overloaded());
         turn();
     }
     if (core_) {
@@ -156,7 +156,9 @@ void Node::Impl::turn() {
     for (const auto& [from, ask] : turn.snapshot_asks) {
         source_.on_ask(from, ask, monotonic_now());
     }
-    if (turn.snapshot && !leaving_) return begin_anew_from(std::move(*turn.snapshot));
+    if (turn.snapshot && !leaving_ && may_take(*turn.snapshot)) {
+        return begin_anew_from(std::move(*turn.snapshot));
+    }
     const bool many_bytes = core_->dirty_bytes() >= disk_.room().for_a_commit() / 2;
     if (many_bytes || core_->dirty_rows() >= options_.state_commit_rows) hand_state_over(true);
 }
@@ -201,7 +203,7 @@ void Node::Impl::hand_state_over(bool now) {
 // ---- The doors, on the core thread --------------------------------------------------------------
 
 void Node::Impl::submit(api::Submission submission, std::function<void(api::SubmitResult)> done) {
-    if (is_beginning()) {
+    if (holds_requests()) {
         const auto timeout = submission.timeout;
         return lobby_.hold(timeout, [this, submission = std::move(submission),
                                      done = std::move(done)](auto left) mutable {
@@ -217,8 +219,9 @@ void Node::Impl::submit(api::Submission submission, std::function<void(api::Subm
 
 void Node::Impl::read(const api::ReadOptions& options, api::Query query) {
     // Only a read that is content with any state is served from one that is empty or stands still.
-    const bool takes_any = options.stale && options.min_revision == 0 && !options.watches;
-    if (is_beginning() && !takes_any) {
+    const bool takes_any =
+        options.stale && options.min_revision <= globals().applied && !options.watches;
+    if (holds_requests() && !takes_any) {
         return lobby_.hold(options.timeout,
                            [this, later = options, query = std::move(query)](auto left) mutable {
                                if (!left) return query(nullptr, api::Failure{unavailable()});
@@ -259,6 +262,11 @@ void Node::Impl::hand_over(api::HandOverWish wish, std::chrono::milliseconds tim
 api::Failure::Kind Node::Impl::unavailable() const {
     if (leaving_) return api::Failure::Kind::shutting_down;
     return cannot_write() ? api::Failure::Kind::overloaded : api::Failure::Kind::no_leader;
+}
+
+// A founding or an installation that takes longer than a moment sends clients on at once.
+bool Node::Impl::holds_requests() const {
+    return is_beginning() && (core_ || Clock::now() - began_at_ < std::chrono::seconds(1));
 }
 
 std::string Node::Impl::why_beginning() const {

@@ -80,6 +80,7 @@ private:
     bool is_beginning() const {
         return !leaving_ && !cannot_write() && (!core_ || globals().leader_start == 0);
     }
+    bool holds_requests() const;
     std::string why_beginning() const;
 
     void note_history();
@@ -138,6 +139,7 @@ private:
     bool hears_of_founding(paxos::MemberId from, const proto::MemberReport& report);
     void tell_founder(paxos::MemberId to, core::FoundingWord word);
     void make_core();
+    bool may_take(const statemachine::Machine& snapshot) const;
     void begin_anew_from(statemachine::Machine snapshot);
     void begin_anew(Disk::Fresh fresh);
     void retire(const std::string& reason);
@@ -173,7 +175,7 @@ private:
     std::set<paxos::Slot> undecodable_{};  // In the log, when the core began.
     std::pair<std::uint64_t, std::uint64_t> followed_epochs_{1, 1};
     VolumeIs volume_ = VolumeIs::roomy;
-    bool was_short_ = false;
+    bool was_told_directories_ = false;  // When it joined, in this run.
     bool spares_room_ = false;
     bool was_left_behind_ = false;
     bool could_remember_ = true;  // False: the volume had no room for what a Hello told.
@@ -189,7 +191,10 @@ private:
     Clock::time_point told_time_at_{};
     Clock::time_point alive_at_{};
     Clock::time_point looked_at_{};
+    Clock::time_point filling_until_{};
     Clock::time_point wished_at_{};
+    Clock::time_point began_at_ = Clock::now();  // Its start, founding or latest installation.
+    Clock::time_point full_until_{};  // After a Hello that found no room; its sender dials again.
     Clock::time_point state_handed_at_{};
     Clock::time_point noted_at_ = Clock::now();
 

@@ -3,6 +3,7 @@
 #include <boost/asio/post.hpp>
 #include <cstdlib>
 
+#include "core/roster.h"
 #include "daemon/bootstrap.h"
 #include "daemon/log.h"
 #include "daemon/node/clock.h"
@@ -76,6 +77,7 @@ Node::Impl::Impl(Options options, persistence::LogStore log, persistence::StateS
               [this](std::uint16_t member, const proto::Acquaintance& acquaintance) {
                   // The core thread must not wait for room.
                   could_remember_ = disk_.log().try_to_remember(member, acquaintance);
+                  full_until_ = Clock::now() + std::chrono::seconds(could_remember_ ? 0 : 5);
               }),
       timer_(io_) {
     disk_.released = [this](std::vector<core::Outgoing> messages) { release(std::move(messages)); };
@@ -101,6 +103,7 @@ void Node::Impl::begin() {
     const bool took_part = machine_->applied() != 0 || durable_.promised || durable_.attempted ||
                            !durable_.log.empty();
     if (took_part || !identity_.contacts.empty()) return make_core();
+    began_at_ = Clock::now();
     founding_.emplace(paxos::MemberId{identity_.member}, options_.initial_members.size(),
                       options_.begins_by_clock ? core::base_at(wall_now(), random_number()) : 0);
     go_on_founding();
@@ -171,10 +174,28 @@ void Node::Impl::make_core() {
     core_.emplace(std::move(config), std::move(*machine_), durable_, monotonic_now(), wall_now());
     machine_.reset();
     durable_ = {};
-    for (const auto& [member, known] : others_.known()) core_->met({member}, known.incarnation);
+    for (const auto& [member, known] : others_.known()) {
+        // Of one that it was only told of it does not know whether it lives.
+        if (known.boot == 0) {
+            was_told_directories_ = true;
+        } else {
+            core_->met({member}, known.incarnation);
+        }
+    }
 }
 
 // ---- From the state of another member -----------------------------------------------------------
+
+// A newcomer that joined through an older member cannot tell who is of another founding. It takes
+// only a state that knows all members it was told of, and no other directory under its own number.
+bool Node::Impl::may_take(const statemachine::Machine& snapshot) const {
+    const auto contacts = core::parse_contacts(identity_.contacts);
+    if (was_told_directories_ || globals().applied != 0 || !contacts || contacts->empty())
+        return true;
+    const auto pinned = core::recorded_incarnation(snapshot.globals(), identity_.member);
+    return contacts->rbegin()->first.number < snapshot.globals().next_member &&
+           (pinned == 0 || pinned == identity_.incarnation);
+}
 
 // As if the process ended here and started again from that state; a crash before it is durable
 // leaves the old one. The others see a new boot, so nothing that was said to the old core
@@ -183,6 +204,7 @@ void Node::Impl::begin_anew_from(statemachine::Machine snapshot) {
     log::info("installing a snapshot",
               {{"slot", snapshot.applied()}, {"instead_of", core_->machine().applied()}});
     installing_ = true;
+    began_at_ = Clock::now();
     received_bytes_ += core_->snapshot_sink().bytes();
     refused_ += core_->snapshot_sink().reached().refused;
     clients_.fail(api::Failure::Kind::no_leader);

@@ -35,15 +35,15 @@ Node::Impl::VolumeIs Node::Impl::judge_volume() const {
     const Room& room = disk_.room();
     // The process goes on, for it may have the last copy of the state: a backup can still be taken.
     if (room.space.lost_a_file) return VolumeIs::without_a_file;
-    if (disk_.waits_for_room()) return VolumeIs::full;
+    if (disk_.waits_for_room() || Clock::now() < full_until_) return VolumeIs::full;
     if (room.is_short()) return VolumeIs::short_of_room;
-    return room.is_filling() ? VolumeIs::filling : VolumeIs::roomy;
+    return room.is_filling() || Clock::now() < filling_until_ ? VolumeIs::filling : VolumeIs::roomy;
 }
 
-// It takes no values, and the others go on.
+// It takes no values, and the others go on, or may without its knowing.
 bool Node::Impl::is_left_behind() const {
-    return cannot_write() && core_ &&
-           core_->replica().known_chosen() > core_->replica().chosen_prefix();
+    if (!cannot_write() || !core_) return false;
+    return !core_->serves() || core_->replica().known_chosen() > core_->replica().chosen_prefix();
 }
 
 void Node::Impl::watch_volume() {
@@ -68,7 +68,6 @@ void Node::Impl::watch_volume() {
         end_backups();
         source_.let_go();
     }
-    if (core_) core_->report_soon();
 }
 
 // Only while some of the log can go soon: what it must hold it is given, come what may, or the
@@ -86,13 +85,16 @@ void Node::Impl::tell_room() {
     if (!core_) return;
     Room to_be = disk_.room();
     to_be.state_bytes += disk_.state_bytes_coming() + core_->dirty_bytes();
-    if (std::exchange(was_short_, to_be.is_short()) != to_be.is_short()) core_->report_soon();
+    // What is on its way comes and goes with each commit; the alarm should not.
+    if (to_be.is_filling()) filling_until_ = Clock::now() + std::chrono::seconds(3);
+    using enum core::VolumeState;
+    core_->on_volume(cannot_write() ? unwritable : to_be.is_short() ? short_of_room : roomy);
     // The rest of the map is for pages that a commit writes anew before those they replace are
     // free, and for a snapshot beside the state that it takes the place of.
     const bool map_is_full = to_be.state_bytes >= state_bytes_allowed();
     // One machine's full volume must not keep everybody from locks: a minority falls behind
     // instead.
-    const bool volumes_are_full = was_short_ && !core_->others_have_room();
+    const bool volumes_are_full = to_be.is_short() && !core_->others_have_room();
     // The history alone may fill a small room, and only new changes push it out. Where there is
     // nothing to delete, a refusal would be for ever.
     const bool is_only_history =

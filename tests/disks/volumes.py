@@ -5,13 +5,13 @@ from rig import MIB, Cluster, Run, await_that
 def grow_until_refused(cluster: Cluster) -> None:
     warned = False
     for number in range(2000):
+        warned = warned or any(member.has_alarm('the volume') for member in cluster.members)
         answer = cluster.put(f'grown/{number}', MIB // 2)
         if answer.status == 507:
             assert answer.json()['code'] == 'storage-full'
             assert warned, 'no alarm came before the refusal'
             return
         assert all(member.runs() for member in cluster.members)
-        warned = warned or any(member.has_alarm('the volume') for member in cluster.members)
     raise AssertionError('nothing is refused')
 
 

@@ -51,7 +51,7 @@ TEST_F(MembersOverHttp, AddsALearnerAndTellsItAllThatItNeeds) {
     EXPECT_EQ(call->field("Location"), "/v1/members/5");
     EXPECT_EQ(call->json(), json::parse(R"({"member_id":5,"name":"n5","role":"learner",
         "wants_vote":true,"epoch":2,"from_slot":65,"cluster_id":"c1","alpha":64,"format_level":1,
-        "initial_cluster":"n1=127.0.0.1:7500,n2=127.0.0.1:7501","members":[
+        "initial_cluster":"n1=127.0.0.1:7500,n2=127.0.0.1:7501","directories":[],"members":[
         {"member_id":1,"name":"n1","peer_address":"127.0.0.1:7500","role":"voter","wants_vote":false},
         {"member_id":2,"name":"n2","peer_address":"127.0.0.1:7501","role":"voter","wants_vote":false},
         {"member_id":3,"name":"n3","peer_address":"127.0.0.1:7502","role":"voter","wants_vote":false},

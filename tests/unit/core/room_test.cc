@@ -167,7 +167,10 @@ TEST(Room, OfTheOthersIsThatOfAQuorumThatWasHeardLately) {
     EXPECT_TRUE(cluster.core(1).others_have_room());
 
     cluster.core(2).on_overload(true);
-    cluster.core(2).report_soon();
+    cluster.run_for(1'500);
+    EXPECT_TRUE(cluster.core(1).others_have_room()) << "a busy disk is no full one";
+
+    cluster.core(2).on_volume(VolumeState::short_of_room);
     cluster.run_for(10);
     EXPECT_FALSE(cluster.core(1).others_have_room());
     EXPECT_TRUE(cluster.core(2).others_have_room());
@@ -191,6 +194,21 @@ TEST(Room, BoundsTheBytesThatALeaderHasOpen) {
     EXPECT_EQ(leader.replica().open_slots(), 2U);
     cluster.run_for(500);
     EXPECT_EQ(leader.machine().key("k")->version, 6U);
+}
+
+TEST(Room, ThatIsShortIsEnoughToSucceedALeaderThatCannotWrite) {
+    CoreCluster cluster(3);
+    const auto leader = cluster.leader();
+    for (std::uint16_t id = 1; id <= 3; ++id)
+        cluster.core(id).on_volume(VolumeState::short_of_room);
+    cluster.run_for(3'000);
+    ASSERT_EQ(cluster.leader(), leader);
+
+    cluster.core(leader).on_volume(VolumeState::unwritable);
+    cluster.run_for(100);
+
+    EXPECT_NE(cluster.leader(), leader);
+    EXPECT_TRUE(cluster.core(cluster.leader()).status().members.at(leader - 1U).stands_still);
 }
 
 }  // namespace
