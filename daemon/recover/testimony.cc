@@ -130,15 +130,23 @@ std::string holdings_of(const Party& party) {
            ", whose state is of " + api::format_time(best.globals.time);
 }
 
-std::optional<Dispute> dispute_of_foundings(const Party& all) {
+std::vector<Party> parties_among(const Party& all,
+                                 bool (*go_together)(const Witness&, const Witness&)) {
     std::vector<Party> parties;
     for (const Witness* witness : all) {
         const auto own = std::ranges::find_if(parties, [&](const Party& party) {
-            return std::ranges::none_of(
-                party, [&](const Witness* other) { return are_founded_apart(*witness, *other); });
+            return std::ranges::all_of(
+                party, [&](const Witness* other) { return go_together(*witness, *other); });
         });
         (own == parties.end() ? parties.emplace_back() : *own).push_back(witness);
     }
+    return parties;
+}
+
+std::optional<Dispute> dispute_of_foundings(const Party& all) {
+    const auto parties = parties_among(all, [](const Witness& one, const Witness& other) {
+        return !are_founded_apart(one, other);
+    });
     if (parties.size() < 2) return std::nullopt;
     Dispute dispute{.what = "the directories are of " + std::to_string(parties.size()) +
                             " clusters that were founded from the same list: give those of one"};
@@ -211,34 +219,47 @@ std::string why_histories_differ(const Witness& first, const Witness& second, pa
     return met_twins(first, second) ? "one has met a member, the other a copy of it" : "";
 }
 
+// Their logs show it: the one that went further still has the last value that the other knows
+// chosen, and no chosen value differs.
+bool share_a_history(const Witness& one, const Witness& other) {
+    const auto& first = one.log.chosen;
+    const auto& second = other.log.chosen;
+    if (one.is_set_aside || other.is_set_aside || first.empty() || second.empty() ||
+        met_twins(one, other))
+        return false;
+    const paxos::Slot last = std::min(first.rbegin()->first, second.rbegin()->first);
+    return first.contains(last) && second.contains(last) &&
+           std::ranges::all_of(first, [&](const auto& value) {
+               const auto same = second.find(value.first);
+               return same == second.end() || same->second == value.second;
+           });
+}
+
+// Any directory may have run with a copy, and leaving the copy out would hide that. So a choice has
+// several directories only where they prove that they go together. Known copies come last.
+std::vector<Dispute::Choice> histories_among(Party all) {
+    std::ranges::stable_sort(all, {}, &Witness::is_set_aside);
+    std::vector<Dispute::Choice> choices;
+    for (const Party& party : parties_among(all, share_a_history)) {
+        Party others = all;
+        for (const Witness* each : party) std::erase(others, each);
+        choices.push_back(choice_without(all, others));
+    }
+    return choices;
+}
+
 std::optional<Dispute> dispute_of_histories(const Party& all) {
     Party used = all;
     std::erase_if(used, [](const Witness* witness) { return witness->is_set_aside; });
     const paxos::Slot reach = reach_of(used);
-    const auto choice_of = [&](const Witness& kept) {
-        Party rivals = all;
-        std::erase_if(rivals, [&](const Witness* other) {
-            return why_histories_differ(kept, *other, reach).empty() &&
-                   why_histories_differ(*other, kept, reach).empty();
-        });
-        // One that goes further, and takes such a copy for the member, may have run with it.
-        for (const Witness* other : all) {
-            const auto ran_with = [&](const Witness* rival) {
-                return exposes(kept, *rival) && !heard_more_of(*other, *rival) &&
-                       other->highest_accepted() > kept.highest_accepted();
-            };
-            if (std::ranges::count(rivals, other) == 0 && std::ranges::any_of(rivals, ran_with))
-                rivals.push_back(other);
-        }
-        return choice_without(all, rivals);
-    };
     for (const Witness* first : all) {
         for (const Witness* second : all) {
             const std::string why = why_histories_differ(*first, *second, reach);
             if (why.empty()) continue;
             return Dispute{.what = first->folder.string() + " and " + second->folder.string() +
-                                   " may hold different histories: " + why + "; leave one out",
-                           .choices = {choice_of(*second), choice_of(*first)}};
+                                   " may hold different histories: " + why +
+                                   "; give the directories of one",
+                           .choices = histories_among(all)};
         }
     }
     return std::nullopt;

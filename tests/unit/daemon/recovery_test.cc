@@ -320,6 +320,25 @@ TEST_F(RecoveryTest, LetsTheOperatorChooseWhereACopyHasRun) {
     EXPECT_THAT(refusal({two, three}), HasSubstr("the other a copy of it"));
 }
 
+TEST_F(RecoveryTest, OffersTogetherOnlyWhatProvesToBeOneHistory) {
+    auto forked = history();
+    forked[3] = put("a", "with the copy");
+    const auto copy = leave({.member = 1}, forked);
+    const auto sound = leave({.member = 2});
+    const auto partner = leave({.member = 3, .accepted = 4, .chosen = 4, .executed = 4}, forked);
+    const auto lagging = leave({.member = 4, .accepted = 5, .chosen = 5, .executed = 5});
+    log_of({.member = 2}).remember(1, {.incarnation = 101, .boot = 1, .run = 7});
+    const auto given = look({copy, sound, partner, lagging});
+
+    const auto choices = dispute_among(given).value().choices;
+
+    ASSERT_EQ(choices.size(), 3U);
+    EXPECT_THAT(choices[0].directories, ElementsAre(&given[1], &given[3]));
+    EXPECT_THAT(choices[0].gives_up, HasSubstr(partner.string()));
+    EXPECT_THAT(choices[1].directories, ElementsAre(&given[2]));
+    EXPECT_THAT(choices[2].directories, ElementsAre(&given[0]));
+}
+
 TEST_F(RecoveryTest, IsNeededWhereTooFewHaveWhatWasChosen) {
     const auto knows = leave({.member = 1});
     const auto two = leave({.member = 2, .accepted = 4, .chosen = 4, .executed = 4});
