@@ -1,9 +1,11 @@
 #include "daemon/recover/testimony.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "api/durations.h"
+#include "base/hash.h"
 #include "core/acquaintances.h"
 #include "core/roster.h"
 
@@ -121,7 +123,7 @@ std::string holdings_of(const Party& party) {
     const Witness& best = **std::ranges::max_element(party, {}, &Witness::applied);
     if (!best.state_trouble.empty()) {
         return "a log up to slot " + std::to_string(highest_of(party).number) +
-               " without its state";
+               ", of use only beside another directory's state";
     }
     const std::string commands =
         "the commands up to slot " + std::to_string(reach_of(party).number);
@@ -219,14 +221,21 @@ std::string why_histories_differ(const Witness& first, const Witness& second, pa
     return met_twins(first, second) ? "one has met a member, the other a copy of it" : "";
 }
 
-// Their logs show it: the one that went further still has the last value that the other knows
-// chosen, and no chosen value differs.
+// Hashes by slot. After a crash the last acknowledged write may stand there only as accepted.
+std::map<paxos::Slot, std::uint64_t> values_of(const Witness& witness) {
+    auto values = witness.log.chosen;
+    for (const auto& [slot, entry] : witness.log.durable.log) {
+        values.emplace(slot, hash64(entry.proposal.value.command.view(), 0));
+    }
+    return values;
+}
+
+// Their logs show it: the one that went further still has the other's last value, and none differs.
 bool share_a_history(const Witness& one, const Witness& other) {
-    const auto& first = one.log.chosen;
-    const auto& second = other.log.chosen;
-    if (one.is_set_aside || other.is_set_aside || first.empty() || second.empty() ||
-        met_twins(one, other))
-        return false;
+    if (one.is_set_aside || other.is_set_aside || met_twins(one, other)) return false;
+    const auto first = values_of(one);
+    const auto second = values_of(other);
+    if (first.empty() || second.empty()) return false;
     const paxos::Slot last = std::min(first.rbegin()->first, second.rbegin()->first);
     return first.contains(last) && second.contains(last) &&
            std::ranges::all_of(first, [&](const auto& value) {

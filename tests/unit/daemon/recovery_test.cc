@@ -325,7 +325,7 @@ TEST_F(RecoveryTest, OffersTogetherOnlyWhatProvesToBeOneHistory) {
     forked[3] = put("a", "with the copy");
     const auto copy = leave({.member = 1}, forked);
     const auto sound = leave({.member = 2});
-    const auto partner = leave({.member = 3, .accepted = 4, .chosen = 4, .executed = 4}, forked);
+    const auto partner = leave({.member = 3, .accepted = 4, .chosen = 3, .executed = 3}, forked);
     const auto lagging = leave({.member = 4, .accepted = 5, .chosen = 5, .executed = 5});
     log_of({.member = 2}).remember(1, {.incarnation = 101, .boot = 1, .run = 7});
     const auto given = look({copy, sound, partner, lagging});
