@@ -233,6 +233,7 @@ std::map<paxos::Slot, std::uint64_t> values_of(const Witness& witness) {
 // Their logs show it: the one that went further still has the other's last value, and none differs.
 bool share_a_history(const Witness& one, const Witness& other) {
     if (one.is_set_aside || other.is_set_aside || met_twins(one, other)) return false;
+    if (one.identity.member == other.identity.member) return false;
     const auto first = values_of(one);
     const auto second = values_of(other);
     if (first.empty() || second.empty()) return false;
@@ -299,8 +300,9 @@ std::optional<Dispute> dispute_among(std::span<const Witness> witnesses) {
     }
     std::erase_if(heard, [](const Witness* witness) { return never_took_part(*witness); });
     if (auto dispute = dispute_of_foundings(heard)) return dispute;
-    if (auto dispute = dispute_of_copies(heard)) return dispute;
-    return dispute_of_histories(heard);
+    if (auto dispute = dispute_of_histories(heard)) return dispute;
+    // Last, for leaving one of two copies out could hide that there are two histories.
+    return dispute_of_copies(heard);
 }
 
 }  // namespace gavel::daemon

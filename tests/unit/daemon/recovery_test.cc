@@ -318,6 +318,8 @@ TEST_F(RecoveryTest, LetsTheOperatorChooseWhereACopyHasRun) {
 
     EXPECT_THAT(refusal({copy, two}), HasSubstr("an older copy that was started again"));
     EXPECT_THAT(refusal({two, three}), HasSubstr("the other a copy of it"));
+    fs::copy(copy, scratch.path() / "again", fs::copy_options::recursive);
+    EXPECT_THAT(refusal({scratch.path() / "again", copy, two}), HasSubstr("different histories"));
 }
 
 TEST_F(RecoveryTest, OffersTogetherOnlyWhatProvesToBeOneHistory) {
