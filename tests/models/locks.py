@@ -27,6 +27,7 @@ LAPSES = 'A session does not end before its TTL'
 DELAY = 'how long nobody gets a lock that this session lost by lapsing'
 STILL_SO = 'By the cluster\'s word a lock has one holder, or some that share it'
 ONE_CALL = 'Without a session in the body, `?ttl=` makes one in the same command'
+NEVER_HEARD = 'So is the repeat of an acquire with `?ttl=` whose session ended while it waited.'
 
 NEW = 'new'  # Stands for a session that an acquire makes.
 LONG = '100s'
@@ -37,6 +38,7 @@ LONG_S = 100
 class Waiting:
     ask: Ask
     waiter: Waiter
+    maker: Request | None = None  # The waiting request, if it has made the session.
 
 
 @dataclass(frozen=True)
@@ -198,7 +200,8 @@ class LockUsers(Model):
 
     def wait_in_queue(self, ask: Ask, request: Request) -> None:
         """Goes on once the service has it in the queue, so that all that comes later is behind it."""
-        waiter = Waiter(self.client, request)
+        maker = request.under(self.client.fresh_key()) if ask.session == NEW else None
+        waiter = Waiter(self.client, maker or request)
         end = time.monotonic() + PATIENCE_S
         name = ask.wants[0].name
         place = len(self.table.lock(name).queue)
@@ -214,7 +217,7 @@ class LockUsers(Model):
             self.table.sessions[ask.session] = Session(ends_with_locks=True)
         same(ask.session, queue[place]['session'], NEXT)
         self.table.enqueue(ask)
-        self.waiting.append(Waiting(ask, waiter))
+        self.waiting.append(Waiting(ask, waiter, maker))
 
     def ask_again(self) -> None:
         """Keeps the place. Who waited by the first request would ask again himself when a member dies."""
@@ -226,7 +229,7 @@ class LockUsers(Model):
         answer = self.judged(old.waiter.answer(AGAIN))
         self.refusal(answer, 409, 'lock-held', AGAIN)
         expect(answer.json['position'] in positions, f'position in {positions}', answer, AGAIN)
-        old.waiter = waiter
+        old.waiter, old.maker = waiter, None
 
     def repeat(self) -> None:
         """What was granted under a key is told again, but never that a lock is held which is not."""
@@ -332,10 +335,20 @@ class LockUsers(Model):
         for name in self.table.awaited(session):
             waiting = self.table.lock(name).waits(session)
             if waiting:
-                self.stop_waiting(waiting, {'session-not-found', 'lock-held'}, ENDED)
+                self.end_wait(waiting)
         gone = self.table.let_go_of_all(session, 'ended')
         self.ended = session
         self.freed(None, self.events('released', gone))
+
+    def end_wait(self, ask: Ask) -> None:
+        """Its session has ended."""
+        codes = {'session-not-found', 'lock-held'}
+        maker = next(each.maker for each in self.waiting if each.ask == ask)
+        if maker and self.client.disturbed:
+            codes.add('stale-token')  # Its member may have died: then the answer is a repeat's.
+        self.stop_waiting(ask, codes, ENDED)
+        if maker:
+            self.refusal(self.judged(self.client.send(maker)), 409, 'stale-token', NEVER_HEARD)
 
     def lapse(self) -> None:
         """A session that is kept for a while, and then by nobody, and who waits for its lock."""
