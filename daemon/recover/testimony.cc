@@ -176,6 +176,13 @@ Dispute::Choice choice_without(const Party& all, const Party& left_out) {
     return choice;
 }
 
+// The choice of one of two copies. Beside the directory that exposes it, it would not be used.
+Dispute::Choice choice_of(const Witness* copy, const Witness* other, const Party& all) {
+    Party left_out = copy->is_set_aside ? all : Party{other};
+    std::erase(left_out, copy);
+    return choice_without(all, left_out);
+}
+
 std::optional<Dispute> dispute_of_copies(const Party& all) {
     for (auto one = all.begin(); one != all.end(); ++one) {
         const MemberNumber member = (*one)->identity.member;
@@ -186,7 +193,7 @@ std::optional<Dispute> dispute_of_copies(const Party& all) {
         return Dispute{.what = (*one)->folder.string() + " and " + (*same)->folder.string() +
                                " are both of member " + std::to_string(member) +
                                ": give one of them",
-                       .choices = {choice_without(all, {*same}), choice_without(all, {*one})}};
+                       .choices = {choice_of(*one, *same, all), choice_of(*same, *one, all)}};
     }
     return std::nullopt;
 }
@@ -208,6 +215,17 @@ bool met_twins(const Witness& one, const Witness& other) {
     });
 }
 
+// They were one directory once, and each has been started since.
+bool are_twins(const Witness& one, const Witness& other) {
+    if (one.identity != other.identity || !one.has_log() || !other.has_log()) return false;
+    const auto& earlier = one.log.marks;
+    const auto& later = other.log.marks;
+    if (earlier.runs.empty() || earlier.boot > later.boot) return false;
+    const std::uint64_t back = later.boot - earlier.boot;
+    return back < later.runs.size() &&
+           later.runs[later.runs.size() - 1 - back].id != earlier.runs.back().id;
+}
+
 // Empty: nothing shows that. `reach` is that of the directories which are used. One of these may
 // have run with the copy, so the copy is held against the directory that exposes it, too.
 std::string why_histories_differ(const Witness& first, const Witness& second, paxos::Slot reach) {
@@ -218,6 +236,7 @@ std::string why_histories_differ(const Witness& first, const Witness& second, pa
             return "the first is an older copy, and yet goes further";
         }
     }
+    if (are_twins(first, second)) return "one is a copy of the other, and both have run since";
     return met_twins(first, second) ? "one has met a member, the other a copy of it" : "";
 }
 

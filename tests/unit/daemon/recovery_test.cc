@@ -322,6 +322,34 @@ TEST_F(RecoveryTest, LetsTheOperatorChooseWhereACopyHasRun) {
     EXPECT_THAT(refusal({scratch.path() / "again", copy, two}), HasSubstr("different histories"));
 }
 
+TEST_F(RecoveryTest, TakesTwoCopiesThatBothRanForTwoHistories) {
+    const auto one = leave({.member = 1});
+    const auto twin = scratch.path() / "twin";
+    fs::copy(one, twin, fs::copy_options::recursive);
+    log_of({}).next_boot();
+    EXPECT_THAT(refusal({one, twin}), HasSubstr("are both of member 1"));
+
+    ASSERT_TRUE(LogStore::open({twin, small_map}, identity_of({})));
+
+    EXPECT_THAT(refusal({one, twin}), HasSubstr("both have run since"));
+}
+
+TEST_F(RecoveryTest, OffersACopyWithoutTheDirectoryThatExposesIt) {
+    const auto one = leave({.member = 1});
+    const auto two = leave({.member = 2});
+    const auto copy = scratch.path() / "copy";
+    fs::copy(one, copy, fs::copy_options::recursive);
+    const auto run = log_of({}).runs().back().id;
+    log_of({.member = 2}).remember(1, {.incarnation = 101, .boot = 2, .run = run});
+    const auto given = look({one, copy, two});
+
+    const auto choices = dispute_among(given).value().choices;
+
+    ASSERT_EQ(choices.size(), 2U);
+    EXPECT_THAT(choices[0].directories, ElementsAre(&given[0], &given[2]));
+    EXPECT_THAT(choices[1].directories, ElementsAre(&given[1]));
+}
+
 TEST_F(RecoveryTest, OffersTogetherOnlyWhatProvesToBeOneHistory) {
     auto forked = history();
     forked[3] = put("a", "with the copy");
