@@ -27,9 +27,6 @@ void Elector::on_leader_dead(Tick now) {
     deadline_ = now + prng_.below(heartbeat_ms_ / 2 + 1);
 }
 
-void Elector::on_defeat(Tick now) {
-    // While the leader is known dead the others find out within moments: ask again soon.
-    deadline_ = now + (dead_ ? prng_.between(heartbeat_ms_ / 2, heartbeat_ms_) : randomised());
-}
+void Elector::on_defeat(Tick now) { deadline_ = now + randomised(); }
 
 }  // namespace gavel::paxos

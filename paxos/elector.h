@@ -27,6 +27,8 @@ public:
     void hurry(Tick now) { deadline_ = now; }
 
     bool due(Tick now) const { return now >= deadline_; }
+    // How often an open canvass is repeated. Of a dead leader the others find out within moments.
+    std::uint64_t ask_again_ms() const { return dead_ ? heartbeat_ms_ / 2 : heartbeat_ms_; }
     bool would_promise(Tick now) const { return !heard_ || now - last_heard_ >= timeout_ms_; }
 
 private:

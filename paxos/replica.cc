@@ -215,6 +215,8 @@ Effects Replica::on(const TimePassed& time) {
             append(effects, stand());
         } else if (!learns_first_until_ && config_.elections && elector_.due(now_)) {
             append(effects, canvass());
+        } else if (canvass_ && now_ - canvassed_at_ >= elector_.ask_again_ms()) {
+            append(effects, ask_in_canvass());  // A cut may have healed since.
         }
         if (leader_ && now_ - asked_read_index_ >= retransmit_ms) {
             if (const auto ask = reader_.ask(true)) {
@@ -224,8 +226,11 @@ Effects Replica::on(const TimePassed& time) {
         }
     } else if (has_lost_touch()) {
         if (own_disk_stalls()) own_disk_is_slow_ = true;
+        const bool was_cut_off = is_cut_off();
         step_down();
         elector_.on_defeat(now_);
+        // When the cut heals, its last heartbeat or its ballot may keep the others from standing.
+        if (was_cut_off) elector_.hurry(now_);
     }
     // A quorum has voted and what for has not arrived by now: it is asked for.
     const Slot missing = learner_.chosen_prefix().next();
@@ -275,8 +280,14 @@ Effects Replica::canvass() {
     if (membership_.may_stand(config_.self)) canvass_.emplace();
     ahead_.reset();
     ahead_prefix_ = learner_.chosen_prefix();
+    return ask_in_canvass();
+}
+
+Effects Replica::ask_in_canvass() {
+    canvassed_at_ = now_;
     Effects effects;
     for (const MemberId member : membership_.everyone()) {
+        if (canvass_ && canvass_->has(member)) continue;
         effects.at_once.push_back({member, Canvass{canvass_number_, learner_.chosen_prefix()}});
     }
     return effects;
@@ -285,7 +296,8 @@ Effects Replica::canvass() {
 Effects Replica::on_message(MemberId from, const Canvass& canvass) {
     hear_of(from, canvass.chosen_prefix);
     const bool leads = proposer_.leads() && from != config_.self;
-    const bool would = !leads && elector_.would_promise(now_);
+    // A leader that canvasses leads no more.
+    const bool would = !leads && (elector_.would_promise(now_) || from == leader_);
     return {.at_once = {{from, CanvassAnswer{canvass.number, would, acceptor_.promised(),
                                              learner_.chosen_prefix()}}}};
 }

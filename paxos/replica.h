@@ -162,9 +162,11 @@ private:
     Effects notify_others();
     Effects ask_to_learn(bool again);
     Effects canvass();
+    Effects ask_in_canvass();
     Effects stand();
     Effects lead();
     bool has_lost_touch() const;
+    bool is_cut_off() const;
     std::uint64_t patience_ms() const;
     bool own_disk_stalls() const;
     bool gets_nothing_chosen() const;
@@ -198,6 +200,7 @@ private:
     // Canvassing.
     std::uint64_t canvass_number_;
     std::optional<Votes> canvass_;
+    Tick canvassed_at_{};
     std::optional<MemberId> ahead_;  // The best informed of those who answered.
     Slot ahead_prefix_{};
     std::optional<Tick> learns_first_until_;

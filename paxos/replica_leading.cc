@@ -152,4 +152,13 @@ bool Replica::has_lost_touch() const {
     return now_ - leading_since_ >= patience_ms();
 }
 
+// Of one that has lost touch: for want of answers, and not because of a disk.
+bool Replica::is_cut_off() const {
+    if (own_disk_stalls()) return false;
+    if (proposer_.leads()) return !gets_nothing_chosen();
+    Votes answered;
+    for (const auto& [member, when] : contact_) answered.add(member);
+    return answered.has(config_.self) && !answered.is_quorum(governing());
+}
+
 }  // namespace gavel::paxos

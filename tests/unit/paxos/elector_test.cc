@@ -61,7 +61,8 @@ TEST(Elector, WaitsNoTimeoutForALeaderKnownDead) {
     EXPECT_TRUE(elector.would_promise(start));
     EXPECT_LE(wait_of(elector, start), heartbeat / 2);
     elector.on_defeat(start);
-    EXPECT_LE(wait_of(elector, start), heartbeat) << "the others find out within moments";
+    EXPECT_GE(wait_of(elector, start), timeout) << "answers may take longer than a heartbeat";
+    EXPECT_LT(elector.ask_again_ms(), heartbeat) << "the others find out within moments";
 }
 
 TEST(Elector, BacksOffAtRandomAfterADefeat) {

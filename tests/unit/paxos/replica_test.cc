@@ -157,6 +157,45 @@ TEST(Replica, StepsDownWhenNoMajorityAnswers) {
     EXPECT_THAT(sent<Heartbeat>(driven.pass(100)), IsEmpty());
 }
 
+TEST(Replica, CanvassesEachHeartbeatOnceItHasLostItsMajority) {
+    Driven driven;
+    driven.lead();
+    driven.pass(500);
+
+    const auto first = sent<Canvass>(driven.pass(1));
+
+    ASSERT_THAT(first, SizeIs(2));
+    EXPECT_THAT(sent<Canvass>(driven.pass(99)), IsEmpty());
+    EXPECT_EQ(sent<Canvass>(driven.pass(1)), first) << "a slow answer still counts";
+}
+
+TEST(Replica, CanvassesAtOnceWhenNobodyAnsweredItsBallot) {
+    Driven driven;
+    driven.stand();
+    while (driven.replica().role() == Role::candidate) driven.pass(100);
+
+    EXPECT_THAT(sent<Canvass>(driven.pass(1)), SizeIs(2));
+}
+
+TEST(Replica, CountsASlowAnswerAfterItsLeaderHasDied) {
+    Driven driven;
+    driven.hears(m2, Heartbeat{newer, 0, {}});
+    driven.step(PeerDied{m2});
+    const auto number = sent<Canvass>(driven.pass(50)).at(0).second.number;
+
+    for (int beat = 0; beat < 3; ++beat) driven.pass(100);
+
+    EXPECT_THAT(sent<Prepare>(driven.hears(m3, CanvassAnswer{number, true, {}, {}})), SizeIs(2));
+}
+
+TEST(Replica, SticksToItsLeaderUnlessThatOneCanvasses) {
+    Driven driven;
+    driven.hears(m2, Heartbeat{newer, 0, {}});
+
+    EXPECT_FALSE(sent<CanvassAnswer>(driven.hears(m3, Canvass{1, {}})).at(0).second.would);
+    EXPECT_TRUE(sent<CanvassAnswer>(driven.hears(m2, Canvass{1, {}})).at(0).second.would);
+}
+
 TEST(Replica, StepsDownWhenItsOwnDiskStalls) {
     Driven driven;
     const Ballot ballot = driven.lead();
