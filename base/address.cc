@@ -32,7 +32,25 @@ std::optional<in6_addr> ipv6_of(std::string_view host) {
     return ip;
 }
 
+std::weak_ordering compare_hosts(std::string_view one, std::string_view other) {
+    const auto folded = [](char c) { return c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c; };
+    return std::lexicographical_compare_three_way(
+        one.begin(), one.end(), other.begin(), other.end(),
+        [&](char left, char right) { return folded(left) <=> folded(right); });
+}
+
 }  // namespace
+
+std::weak_ordering Address::operator<=>(const Address& other) const {
+    const auto hosts = compare_hosts(host, other.host);
+    return std::is_eq(hosts) ? port <=> other.port : hosts;
+}
+
+bool same_host(std::string_view one, std::string_view other) {
+    return std::is_eq(compare_hosts(one, other));
+}
+
+bool is_numeric(const Address& address) { return ipv4_of(address.host) || ipv6_of(address.host); }
 
 Result<Address, ConfigError> parse_address(std::string_view text, std::uint16_t port_min) {
     const auto bad = [&](const std::string& why) {
@@ -66,7 +84,7 @@ std::string to_string(const Address& address) {
 }
 
 bool is_loopback(const Address& address) {
-    if (address.host == "localhost") return true;
+    if (same_host(address.host, "localhost")) return true;
     if (const auto ip = ipv4_of(address.host)) return *ip >> 24U == 127;
     const auto ip = ipv6_of(address.host);
     return ip && IN6_IS_ADDR_LOOPBACK(&*ip);

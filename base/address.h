@@ -16,7 +16,9 @@ struct Address {
     std::string host{};
     std::uint16_t port{};
 
-    auto operator<=>(const Address&) const = default;
+    // Hosts compare without case (RFC 4343), and stay as they were written.
+    std::weak_ordering operator<=>(const Address& other) const;
+    bool operator==(const Address& other) const { return std::is_eq(*this <=> other); }
 };
 
 // What is wrong with a piece of configuration, in words for the operator who wrote it.
@@ -28,6 +30,9 @@ struct ConfigError {
 Result<Address, ConfigError> parse_address(std::string_view text, std::uint16_t port_min = 1);
 std::string to_string(const Address& address);
 
+bool same_host(std::string_view one, std::string_view other);
+// Whether the host is an IP address, which needs no lookup.
+bool is_numeric(const Address& address);
 // Whether only this machine can reach it: localhost, 127.0.0.0/8 or ::1.
 bool is_loopback(const Address& address);
 // Whether it stands for all addresses of a machine, so that nobody can dial it: 0.0.0.0 or ::.

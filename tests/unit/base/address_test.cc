@@ -26,5 +26,14 @@ TEST(Address, KnowsLoopbackAndWildcardsOfBothFamilies) {
     for (const char* host : {"0.0.0.1", "::1", "n0"}) EXPECT_FALSE(is_wildcard({host, 1}));
 }
 
+TEST(Address, ComparesWithoutCaseAndStaysAsItWasWritten) {
+    const Address address = *parse_address("LocalHost:1");
+
+    EXPECT_EQ(address, (Address{"localhost", 1}));
+    EXPECT_NE(address, (Address{"localhost", 2}));
+    EXPECT_TRUE(is_loopback(address));
+    EXPECT_EQ(to_string(address), "LocalHost:1");
+}
+
 }  // namespace
 }  // namespace gavel
