@@ -6,7 +6,9 @@ import signal
 import socket
 from collections.abc import Callable
 
-from rig import MIB, Cluster, Member, Run, await_that
+from asking import await_that
+from parts import Run
+from rig import MIB, Cluster, Member
 
 FAULTS = ['eio', 'enospc', 'short', 'kill']
 # A life takes the number of the call that fails, and how. It says whether it came to that call.

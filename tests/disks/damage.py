@@ -6,7 +6,9 @@ import threading
 from collections.abc import Iterator
 from pathlib import Path
 
-from rig import MIB, Cluster, Member, Run, await_that
+from asking import await_that
+from parts import Run
+from rig import MIB, Cluster, Member
 
 
 def dump(*arguments: str | Path) -> str:

@@ -4,7 +4,9 @@ import shutil
 import signal
 from pathlib import Path
 
-from rig import Cluster, Member, Run, await_that
+from asking import await_that
+from parts import Run
+from rig import Cluster, Member
 
 # Of each member: its directory as it was left, a copy from an earlier run, the directory of another
 # founding from the same list, and one that was made anew and never took part.

@@ -2,7 +2,9 @@
 import signal
 from concurrent.futures import ThreadPoolExecutor
 
-from rig import MIB, Cluster, Run, await_that
+from asking import await_that
+from parts import Run
+from rig import MIB, Cluster
 
 
 def test_many_large_writes_at_once(run: Run) -> None:

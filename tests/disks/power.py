@@ -2,7 +2,9 @@
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
-from rig import Cluster, Run, await_that
+from asking import await_that
+from parts import Run
+from rig import Cluster
 
 
 def lose_power_under_load(cluster: Cluster) -> None:

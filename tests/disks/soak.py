@@ -9,8 +9,10 @@ from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from history import Operation, flaw_in
-from rig import MIB, Cluster, Member, Run, ask
+from asking import ask
+from history import Operation, flaw_in, operations_of
+from parts import Run
+from rig import MIB, Cluster, Member
 
 CLIENTS = 6
 KEYS = 4
@@ -38,16 +40,8 @@ class Soak:
             value = f'{client}.{number}'.encode() if chance.random() < 0.5 else b''
             asked = time.monotonic()
             answer = ask(connection, 'PUT' if value else 'GET', f'/v1/config/register/{key}', value)
-            times, history = (asked, time.monotonic()), self.histories[key]
             self.statuses[answer.status] += 1
-            if value and answer.ok:
-                history.append(Operation(True, value, answer.json()['revision'], *times))
-            elif value and answer.status in (0, 504):
-                history.append(Operation(True, value, 0, asked))
-            elif answer.ok:
-                history.append(Operation(False, answer.body, int(answer.etag.strip('"')), *times))
-            elif answer.status == 404:
-                history.append(Operation(False, b'', 0, *times))
+            self.histories[key] += operations_of(value, answer, asked)
             if not answer.ok:
                 chance.shuffle(connections)
 

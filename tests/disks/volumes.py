@@ -1,5 +1,7 @@
 """Small file systems fill up and are freed. No member ends."""
-from rig import MIB, Cluster, Run, await_that
+from asking import await_that
+from parts import Run
+from rig import MIB, Cluster
 
 
 def grow_until_refused(cluster: Cluster) -> None:

@@ -1,7 +1,10 @@
 """Whether the reads and writes of one key are linearizable. Every value is written once, and revisions
 name the order, so a history of hours needs no search."""
 import math
+import time
 from typing import NamedTuple
+
+from asking import Answer
 
 
 class Operation(NamedTuple):
@@ -10,6 +13,18 @@ class Operation(NamedTuple):
     revision: int  # 0: no key, or a write whose outcome is not known.
     asked: float
     answered: float = math.inf
+
+
+def operations_of(value: bytes, answer: Answer, asked: float) -> list[Operation]:
+    """What an answer that has just come adds to the history. Without a value it was a read."""
+    times = asked, time.monotonic()
+    if value and answer.ok:
+        return [Operation(True, value, answer.json()['revision'], *times)]
+    if value:
+        return [Operation(True, value, 0, asked)] if answer.status in (0, 504) else []
+    if answer.ok:
+        return [Operation(False, answer.body, int(answer.etag.strip('"')), *times)]
+    return [Operation(False, b'', 0, *times)] if answer.status == 404 else []
 
 
 def flaw_in(history: list[Operation]) -> str:
