@@ -65,6 +65,8 @@ public:
     struct StreamEvents {
         Task on_gone{};     // Once, later than start_stream(); nothing is called after it.
         Task on_drained{};  // All that was written has left.
+        // May stand between any two pieces and means nothing: sent to see if the client is there.
+        std::string_view idle_piece{};
     };
     virtual void start_stream(Response head, StreamEvents events) = 0;
     // False: the client has not taken what it was sent so far (ServerOptions::stream_bytes_max);

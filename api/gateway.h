@@ -94,13 +94,14 @@ struct HandOverWish {
 using Leases = std::map<statemachine::SessionId, std::chrono::milliseconds>;
 
 struct MemberView {
-    statemachine::Member member{};
+    statemachine::Member member{};           // With the address that it has now.
     std::string client_address{};            // Empty: not known yet.
     std::optional<std::uint64_t> applied{};  // Of the last report.
     std::optional<std::uint64_t> lag{};      // Slots behind this member, when it reported.
     std::optional<std::chrono::milliseconds> last_contact{};  // Since; none: never heard from.
     std::string version{};
-    bool stands_still{};  // It cannot write to its disk: it answers, but votes for nothing.
+    bool stands_still{};      // It cannot write to its disk: it answers, but votes for nothing.
+    std::uint64_t durable{};  // The slot of the state on its disk, as it last said.
 };
 
 // A snapshot of what the member knows of itself and the others.
@@ -150,7 +151,12 @@ struct Status {
     std::vector<statemachine::Epoch> epochs{};  // Of the window: the first governs, others will.
     std::string initial_cluster{};              // As the cluster was made: name=host:port,…
     std::uint64_t format_level{};
-    std::vector<MemberView> members{};  // Of any of these epochs, ordered by id.
+    std::vector<MemberView> members{};                   // Of any of these epochs, ordered by id.
+    std::vector<statemachine::RemovedMember> removed{};  // The latest, the oldest first.
+    statemachine::MemberNumber next_member{};            // Lower numbers were given out.
+    std::uint64_t settled{};  // A majority of the governing voters has this slot on its disks.
+    bool is_stopping{};
+    bool lacks_state{};  // It has joined, and what it knows of members is older than that.
 };
 
 // The state as of one slot, to be copied piece by piece (GET /v1/backup). It is closed when it is

@@ -4,6 +4,7 @@
 
 #include "api/durations.h"
 #include "api/problem.h"
+#include "base/address.h"
 #include "base/invariant.h"
 #include "statemachine/members.h"
 
@@ -35,7 +36,33 @@ std::string count(std::size_t number, std::string_view what) {
     return std::to_string(number) + ' ' + std::string(what) + (number == 1 ? "" : "s");
 }
 
+bool same_address(const std::string& one, const std::string& other) {
+    const auto first = parse_address(one);
+    const auto second = parse_address(other);
+    return first && second && *first == *second;
+}
+
+// The state machine knows where members were when they came, and compares bytes. So the newcomer's
+// address is written in the way that gives the right outcome there.
+std::string address_to_record(const Status& status, const statemachine::AddMember& add) {
+    const MemberList& present = status.epochs.back().members;
+    for (const Member& member : present) {
+        if (member.name == add.name && same_address(member.peer_address, add.peer_address))
+            return member.peer_address;
+    }
+    for (const Member& member : present) {
+        if (same_address(address_now(status, member), add.peer_address)) return member.peer_address;
+    }
+    // Whoever had it has moved away. Every release reads a port with leading zeros.
+    std::string text = add.peer_address;
+    while (std::ranges::count(present, text, &Member::peer_address) > 0 &&
+           text.size() < statemachine::address_bytes_max)
+        text.insert(text.rfind(':') + 1, "0");
+    return text;
+}
+
 struct ChangesOf {
+    const Status& status;
     const MemberList& present;
 
     std::vector<statemachine::MemberChange> operator()(const ReplaceVoters& wish) const {
@@ -50,6 +77,26 @@ struct ChangesOf {
             }
         }
         return changes;
+    }
+    std::vector<statemachine::MemberChange> operator()(statemachine::AddMember add) const {
+        add.peer_address = address_to_record(status, add);
+        // An operator repeats the addition of a member that has joined meanwhile. That gives no
+        // vote.
+        const auto founders = std::ranges::count(status.initial_cluster, '=');
+        const auto same = std::ranges::find(present, add.name, &Member::name);
+        if (add.incarnation == 0 && same != present.end() && same->id > founders &&
+            same->peer_address == add.peer_address &&
+            (!add.wants_vote || same->wants_vote || same->role == Role::voter)) {
+            add.incarnation = same->incarnation;
+        }
+        return {add};
+    }
+    std::vector<statemachine::MemberChange> operator()(
+        const statemachine::RemoveMember& wish) const {
+        const bool was_removed =
+            wish.member < status.next_member && find_member(present, wish.member) == nullptr;
+        if (was_removed) return {};
+        return {wish};
     }
     std::vector<statemachine::MemberChange> operator()(const auto& wish) const { return {wish}; }
 };
@@ -181,11 +228,11 @@ MemberPlan plan_members(const Status& status, const MemberWish& wish,
     // A newcomer does not care what the others do meanwhile.
     const bool adds = std::holds_alternative<statemachine::AddMember>(wish);
     plan.command.based_on = epoch.value_or(adds ? 0 : newest.number);
-    plan.command.changes = std::visit(ChangesOf{present}, wish);
+    plan.command.changes = std::visit(ChangesOf{status, present}, wish);
     plan.before = voters_of(planned(status, present));
 
-    // The rules of the state machine, on a copy of what they are about. The ids that were given out
-    // are not in the status; which one a newcomer gets is open.
+    // The rules of the state machine, on a copy of what they are about. Which id a newcomer gets is
+    // open.
     statemachine::Globals globals{.alpha = status.alpha, .epochs = status.epochs};
     globals.next_member = 1;
     for (const auto& member : present) {
@@ -220,6 +267,13 @@ MemberPlan plan_members(const Status& status, const MemberWish& wish,
     }
     plan.reasons.push_back(std::move(reason));
     return plan;
+}
+
+std::string address_now(const Status& status, const Member& member) {
+    for (const MemberView& view : status.members) {
+        if (view.member.id == member.id) return view.member.peer_address;
+    }
+    return member.peer_address;
 }
 
 std::optional<std::string> why_not_live(const Status& status, const Member& member) {

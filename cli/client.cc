@@ -6,6 +6,7 @@
 
 #include "base/invariant.h"
 #include "cli/text.h"
+#include "net/names.h"
 
 namespace gavel::cli {
 
@@ -16,6 +17,7 @@ using Clock = std::chrono::steady_clock;
 
 constexpr milliseconds first_pause{50};
 constexpr milliseconds longest_pause{1000};
+constexpr milliseconds brief_lookup{250};
 
 HttpRequest request_of(const Call& call, const std::string& request_id) {
     HttpRequest request{.method = call.method,
@@ -36,6 +38,7 @@ const char* code_of(HttpFailure::Kind kind) {
         case HttpFailure::Kind::refused:
             return "refused";
         case HttpFailure::Kind::timed_out:
+        case HttpFailure::Kind::lookup_late:
             return "timed-out";
         case HttpFailure::Kind::interrupted:
             return "interrupted";
@@ -93,20 +96,38 @@ Result<HttpResponse, Failure> Client::call(const Call& call) {
     }
 }
 
+// The name server may be silent by the time that another endpoint is needed. And a lookup that is
+// late is not waited for while another endpoint could answer.
+void Client::look_up_all(HttpRequest& request) const {
+    for (const Endpoint& endpoint : endpoints_) net::look_up(endpoint.address());
+    if (endpoints_.size() > 1)
+        request.lookup_limit = std::min(brief_lookup, request.time_limit / 2);
+}
+
 Result<HttpResponse, Failure> Client::attempt(const Call& call) {
     const std::string request_id = random_id();
-    return judge(http_.send(endpoints_[present_], request_of(with_key(call), request_id)),
-                 request_id);
+    HttpRequest request = request_of(with_key(call), request_id);
+    look_up_all(request);
+    return judge(http_.send(endpoints_[present_], request), request_id);
 }
 
 Result<HttpResponse, Failure> Client::stream(
     const Call& call, const std::function<bool(std::string_view)>& on_piece) {
     const std::string request_id = random_id();
-    return judge(http_.stream(endpoints_[present_], request_of(call, request_id), on_piece),
-                 request_id);
+    HttpRequest request = request_of(call, request_id);
+    look_up_all(request);
+    const auto deadline = Clock::now() + call.header_limit.value_or(call.attempt_limit);
+    for (;; use_next_endpoint()) {
+        auto answer = http_.stream(endpoints_[present_], request, on_piece);
+        const bool is_late = !answer && answer.error().kind == HttpFailure::Kind::lookup_late;
+        if (!is_late || Clock::now() >= deadline) return judge(std::move(answer), request_id);
+    }
 }
 
-void Client::use_next_endpoint() { present_ = (present_ + 1) % endpoints_.size(); }
+void Client::use_next_endpoint() {
+    http_.leave_address();
+    present_ = (present_ + 1) % endpoints_.size();
+}
 
 bool Client::pause(milliseconds duration) const {
     pollfd interrupt{.fd = interrupt_fd_, .events = POLLIN, .revents = 0};

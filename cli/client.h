@@ -46,7 +46,7 @@ public:
     // attempt goes there.
     Result<HttpResponse, Failure> attempt(const Call& call);
 
-    // One attempt, as HttpClient::stream does it.
+    // One attempt, as HttpClient::stream does it, at the first endpoint that has an address.
     Result<HttpResponse, Failure> stream(const Call& call,
                                          const std::function<bool(std::string_view)>& on_piece);
 
@@ -59,6 +59,7 @@ public:
     const std::vector<Endpoint>& endpoints() const { return endpoints_; }
 
 private:
+    void look_up_all(HttpRequest& request) const;
     Result<HttpResponse, Failure> judge(Result<HttpResponse, HttpFailure> answer,
                                         const std::string& request_id);
 

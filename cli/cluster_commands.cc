@@ -1,4 +1,5 @@
 #include <CLI/CLI.hpp>
+#include <future>
 #include <nlohmann/json.hpp>
 #include <ostream>
 
@@ -15,12 +16,17 @@ using std::chrono::milliseconds;
 
 // Every endpoint is asked, for each member only knows itself.
 int status(const Context& context) {
-    auto found = nlohmann::json::array();
-    for (const auto& endpoint : context.endpoints) {
+    const auto ask = [](const Endpoint& endpoint) {
         Client client({endpoint});
-        const auto answer = call_json(client, {.target = "/v1/status",
-                                               .attempt_limit = milliseconds{3000},
-                                               .patience = milliseconds{3000}});
+        return call_json(client, {.target = "/v1/status",
+                                  .attempt_limit = milliseconds{3000},
+                                  .patience = milliseconds{3000}});
+    };
+    std::vector<std::future<Result<nlohmann::json, Failure>>> answers;
+    for (const auto& endpoint : context.endpoints) answers.push_back(std::async(ask, endpoint));
+    auto found = nlohmann::json::array();
+    for (auto next = answers.begin(); const auto& endpoint : context.endpoints) {
+        const auto answer = next++->get();
         if (!answer) {
             context.fail(answer.error());
             continue;

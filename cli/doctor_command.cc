@@ -102,6 +102,10 @@ int doctor(const Context& context) {
     Survey survey = take_survey(context.endpoints, doctor_patience);
     if (survey.best() == nullptr) {
         for (const auto& asked : survey.asked) context.fail(asked.error);
+        if (std::ranges::any_of(survey.asked, &Asked::lacks_state)) {
+            return context.fail(
+                "only a newcomer answers; give the endpoint of another member, too");
+        }
         return context.fail("no member answers; is one running there? (gaveld, gavel playground)");
     }
     auto findings = diagnose(survey);

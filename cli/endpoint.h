@@ -4,6 +4,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/address.h"
 #include "base/result.h"
 #include "cli/complaint.h"
 
@@ -18,8 +19,11 @@ struct Endpoint {
     std::string url() const;
     // For the Host header.
     std::string authority() const;
+    Address address() const { return {host, static_cast<std::uint16_t>(std::stoi(port))}; }
 
-    friend bool operator==(const Endpoint&, const Endpoint&) = default;
+    bool operator==(const Endpoint& other) const {
+        return same_host(host, other.host) && port == other.port;
+    }
 };
 
 inline constexpr std::string_view default_endpoint = "http://127.0.0.1:7400";

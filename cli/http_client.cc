@@ -3,7 +3,6 @@
 #include <fcntl.h>
 
 #include <array>
-#include <boost/asio/connect.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>
@@ -14,6 +13,8 @@
 #include <utility>
 
 #include "cli/text.h"
+#include "net/dial.h"
+#include "net/turns.h"
 
 namespace gavel::cli {
 
@@ -27,7 +28,6 @@ namespace {
 
 constexpr std::uint64_t body_max_bytes = 256ULL << 20;
 constexpr std::size_t error_body_max_bytes = 1U << 20;
-constexpr std::chrono::milliseconds connect_limit{2000};
 
 http::request<http::string_body> to_beast(const Endpoint& endpoint, const HttpRequest& request) {
     http::request<http::string_body> message{http::string_to_verb(request.method), request.target,
@@ -47,6 +47,13 @@ HttpResponse head_of(const Message& message) {
         response.headers[lower(field.name_string())] = std::string(field.value());
     }
     return response;
+}
+
+HttpFailure failure_to_dial(const net::DialFailure& failure) {
+    using Kind = net::DialFailure::Kind;
+    if (failure.kind == Kind::lookup_late) return {HttpFailure::Kind::lookup_late, failure.why};
+    if (failure.kind == Kind::no_address) return {HttpFailure::Kind::refused, failure.why};
+    return {HttpFailure::Kind::refused, "cannot connect: " + failure.why};
 }
 
 }  // namespace
@@ -107,14 +114,18 @@ public:
         return response;
     }
 
+    void leave_address() {
+        if (!chosen_) return;
+        turns_.put_last(*std::exchange(chosen_, std::nullopt));
+        close();
+    }
+
 private:
     // Connects if need be and writes the request. Nothing in the result: go on.
     std::optional<HttpFailure> begin(const Endpoint& endpoint, const HttpRequest& request,
                                      Clock::time_point deadline) {
         if (connected_to_ != endpoint) {
-            if (auto failed = connect(endpoint, std::min(deadline, Clock::now() + connect_limit))) {
-                return failed;
-            }
+            if (auto failed = connect(endpoint, request, deadline)) return failed;
         }
         auto message = to_beast(endpoint, request);
         const auto error = wait(deadline, [&](auto handler) {
@@ -124,27 +135,29 @@ private:
         return std::nullopt;
     }
 
-    std::optional<HttpFailure> connect(const Endpoint& endpoint, Clock::time_point deadline) {
+    std::optional<HttpFailure> connect(const Endpoint& endpoint, const HttpRequest& request,
+                                       Clock::time_point deadline) {
         close();
         stream_.emplace(io_);
-        error_code error;
-        asio::ip::tcp::resolver resolver(io_);
-        const auto addresses = resolver.resolve(endpoint.host, endpoint.port, error);
-        if (error) {
-            return HttpFailure{HttpFailure::Kind::refused,
-                               "cannot resolve " + endpoint.host + ": " + error.message()};
-        }
-        error = wait(deadline,
-                     [&](auto handler) { stream_->async_connect(addresses, std::move(handler)); });
-        if (error) {
-            auto failed = fail(error, "cannot connect");
-            if (failed.kind != HttpFailure::Kind::interrupted) {
-                failed.kind = HttpFailure::Kind::refused;
-            }
-            return failed;
-        }
-        // A command that we run has no business with it.
-        ::fcntl(stream_->socket().native_handle(), F_SETFD, FD_CLOEXEC);
+        net::DialOptions options{.addresses = {endpoint.address()},
+                                 .lookup_limit = request.lookup_limit.value_or(request.time_limit),
+                                 .deadline = deadline};
+        options.stagger = std::min(options.stagger, request.time_limit / 4);
+        // An old address may be another cluster's by now, and no handshake would show it.
+        options.fresh_within = std::min(
+            {options.lookup_limit, request.time_limit / 2, std::chrono::milliseconds(1'000)});
+        options.arrange = turns_;
+        std::optional<net::DialResult> dialled;
+        wait(deadline, [&](auto handler) {
+            dialling_ = net::dial(io_, options, [&dialled, handler](net::DialResult result) {
+                dialled.emplace(std::move(result));
+                handler(error_code());
+            });
+        });
+        if (!dialled) return HttpFailure{HttpFailure::Kind::interrupted, "interrupted"};
+        if (dialled->has_error()) return failure_to_dial(dialled->error());
+        if (!is_numeric(endpoint.address())) chosen_ = (*dialled)->at;
+        stream_->socket() = std::move((*dialled)->socket);
         error_code ignored;
         stream_->socket().set_option(asio::ip::tcp::no_delay(true), ignored);
         connected_to_ = endpoint;
@@ -185,6 +198,7 @@ private:
             interrupt_.async_wait(asio::posix::descriptor_base::wait_read, [&](error_code error) {
                 if (error || done) return;
                 interrupted_ = true;
+                dialling_.reset();
                 stream_->cancel();
             });
         }
@@ -210,6 +224,9 @@ private:
     asio::io_context io_{1};
     asio::posix::stream_descriptor interrupt_{io_};
     std::optional<beast::tcp_stream> stream_{};
+    std::shared_ptr<void> dialling_{};
+    std::optional<Address> chosen_{};  // Among the addresses of a name.
+    net::Turns turns_{};
     beast::flat_buffer buffer_{};
     std::optional<Endpoint> connected_to_{};
     bool interrupted_ = false;
@@ -220,6 +237,8 @@ HttpClient::HttpClient(int interrupt_fd)
 HttpClient::~HttpClient() = default;
 HttpClient::HttpClient(HttpClient&&) noexcept = default;
 HttpClient& HttpClient::operator=(HttpClient&&) noexcept = default;
+
+void HttpClient::leave_address() { connection_->leave_address(); }
 
 Result<HttpResponse, HttpFailure> HttpClient::send(const Endpoint& endpoint,
                                                    const HttpRequest& request) {

@@ -23,6 +23,7 @@ struct HttpRequest {
     // For the whole exchange; when a body is streamed, for the header and then between two pieces.
     std::chrono::milliseconds time_limit{5000};
     std::optional<std::chrono::milliseconds> header_limit{};  // Of a streamed body; none: the same.
+    std::optional<std::chrono::milliseconds> lookup_limit{};  // A part of the time; none: all.
 };
 
 struct HttpResponse {
@@ -40,6 +41,7 @@ struct HttpFailure {
         refused,    // Nobody listens there: nothing was sent.
         broken,     // The connection failed or ended early: the request may have been carried out.
         timed_out,  // No answer within the time limit: the same.
+        lookup_late,  // Nothing was sent. The lookup goes on, so a later attempt may do better.
         interrupted,  // The interrupt descriptor became readable.
     };
     Kind kind = Kind::broken;
@@ -62,6 +64,9 @@ public:
     // server ends it. Any other answer is returned whole. Closes the connection.
     Result<HttpResponse, HttpFailure> stream(const Endpoint& endpoint, const HttpRequest& request,
                                              const std::function<bool(std::string_view)>& on_piece);
+
+    // The next request goes to another address of the endpoint's name, if it has one.
+    void leave_address();
 
 private:
     class Connection;

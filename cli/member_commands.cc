@@ -170,22 +170,36 @@ Result<json, Failure> ask_for_change(Client& client, Call call, const Terms& ter
     return call_json(client, call);
 }
 
-int change_members(const Context& context, Client& client, Call call, const Terms& terms,
-                   const std::string& done) {
-    const auto answer = ask_for_change(client, std::move(call), terms);
+std::string all_called(const json& answer, const char* list) {
+    std::string text;
+    for (const auto& member : answer.value(list, json::array()))
+        text += (text.empty() ? "" : ", ") + member_called(member);
+    return text;
+}
+
+Failure unsettled(const json& answer) {
+    const std::string behind = all_called(answer, "behind");
+    const std::string needed = all_called(answer, "still_needed");
+    return {.code = "not-settled",
+            .detail = "the change is decided, but the new voters cannot go on alone yet" +
+                      (behind.empty() ? "" : "; behind: " + behind) + "; keep " +
+                      (needed.empty() ? "all members" : needed) +
+                      " running, and repeat the command"};
+}
+
+int show_change(const Context& context, const Result<json, Failure>& answer, const Terms& terms,
+                const std::string& done) {
     if (!answer) return context.fail(answer.error());
     if (terms.dry_run) return show_plan(context, *answer, terms);
+    const bool governs = is_true(*answer, "governs");
     if (context.format == Format::value) {
         context.out << text_of(*answer, "epoch") << '\n';
     } else if (context.format != Format::table) {
         print_json(context, *answer);
-    } else if (is_true(*answer, "governs")) {
+    } else if (governs) {
         context.out << done << ": epoch " << text_of(*answer, "epoch") << " governs\n";
-    } else {
-        context.out << done << ": epoch " << text_of(*answer, "epoch") << " will govern from slot "
-                    << text_of(*answer, "from_slot") << " on\n";
     }
-    return exit_success;
+    return governs ? exit_success : context.fail(unsettled(*answer));
 }
 
 int add(const Context& context, const Newcomer& newcomer, const Terms& terms) {
@@ -226,10 +240,13 @@ Named find(const json& members, const std::string& text) {
 }
 
 // Asks who is there. An id that is not among them goes to the cluster, which says so itself.
-Result<std::vector<Named>, Failure> resolve(Client& client, const std::vector<std::string>& texts) {
+Result<std::vector<Named>, Failure> resolve(Client& client, const std::vector<std::string>& texts,
+                                            bool or_removed = false) {
     const auto answer = call_json(client, {.target = "/v1/members"});
     if (!answer) return answer.error();
-    const json members = answer->value("members", json::array());
+    json members = answer->value("members", json::array());
+    const json removed = or_removed ? answer->value("removed", json::array()) : json::array();
+    for (auto each = removed.rbegin(); each != removed.rend(); ++each) members.push_back(*each);
     std::vector<Named> named;
     for (const auto& text : texts) {
         named.push_back(find(members, text));
@@ -246,12 +263,21 @@ Result<std::vector<Named>, Failure> resolve(Client& client, const std::vector<st
 int change_one(const Context& context, const std::string& text, const Call& call,
                const Terms& terms, const std::string& verb) {
     Client client(context.endpoints);
-    const auto named = resolve(client, {text});
+    const bool removes = call.method == "DELETE";
+    const auto named = resolve(client, {text}, removes);
     if (!named) return context.fail(named.error());
     Call complete = call;
     complete.target = "/v1/members/" + percent_encode(named->at(0).id) + call.target;
-    return change_members(context, client, std::move(complete), terms,
-                          verb + ' ' + named->at(0).called);
+    const auto answer = ask_for_change(client, std::move(complete), terms);
+    // The member that told the names may have been behind.
+    const Named other =
+        answer && removes ? find(answer->value("members", json::array()), text) : Named{};
+    if (!other.id.empty() && other.id != named->at(0).id) {
+        return context.fail({.code = "epoch-mismatch",
+                             .detail = named->at(0).called + " is removed, but " + other.called +
+                                       " has that name now; to remove it, give its id"});
+    }
+    return show_change(context, answer, terms, verb + ' ' + named->at(0).called);
 }
 
 int replace(const Context& context, const std::vector<std::string>& texts, const Terms& terms) {
@@ -264,10 +290,9 @@ int replace(const Context& context, const std::vector<std::string>& texts, const
         ids += (ids.empty() ? "" : ",") + each.id;
         shown += (shown.empty() ? "" : ", ") + each.id;
     }
-    return change_members(
-        context, client,
-        {.method = "PUT", .target = "/v1/members", .body = "{\"voters\":[" + ids + "]}"}, terms,
-        "made " + shown + " the voters");
+    const Call call{.method = "PUT", .target = "/v1/members", .body = "{\"voters\":[" + ids + "]}"};
+    return show_change(context, ask_for_change(client, call, terms), terms,
+                       "made " + shown + " the voters");
 }
 
 int transfer(const Context& context, const std::string& text, bool force) {

@@ -7,6 +7,7 @@
 #include "cli/api_call.h"
 #include "cli/duration.h"
 #include "cli/rfc3339.h"
+#include "cli/text.h"
 
 namespace gavel::cli {
 
@@ -105,7 +106,11 @@ Asked ask_member(const Endpoint& endpoint, bool given, milliseconds patience, in
     }
     asked.status = status_from(*status);
     compare_clocks(*status, sent, received, asked);
-    const auto members = get("/v1/members");
+    const auto members =
+        call_json(client, {.target = "/v1/members",
+                           .attempt_limit = patience,
+                           .patience = asked.status.ready ? patience : milliseconds{0}});
+    asked.lacks_state = !members && members.error().code == "not-ready";
     if (!members || !members->is_object()) {
         asked.error = members ? "its list of members cannot be read" : describe(members.error());
         return asked;
@@ -131,9 +136,10 @@ void ask_all(const std::vector<Endpoint>& endpoints, bool given, milliseconds pa
 
 void add_unasked(const Endpoint& endpoint, const std::vector<Asked>& asked,
                  std::vector<Endpoint>& endpoints) {
-    const bool known =
-        std::ranges::find(endpoints, endpoint) != endpoints.end() ||
-        std::ranges::any_of(asked, [&](const Asked& a) { return a.url == endpoint.url(); });
+    const bool known = std::ranges::find(endpoints, endpoint) != endpoints.end() ||
+                       std::ranges::any_of(asked, [&](const Asked& a) {
+                           return lower(a.url) == lower(endpoint.url());
+                       });
     if (!known && asked.size() + endpoints.size() < asked_max) endpoints.push_back(endpoint);
 }
 
@@ -146,6 +152,7 @@ const Asked* Survey::best() const {
                          each.status.applied);
     };
     for (const auto& each : asked) {
+        if (each.lacks_state) continue;
         if (each.answered() && (best == nullptr || rank(*best) < rank(each))) best = &each;
     }
     return best;
@@ -177,6 +184,11 @@ Survey take_survey(const std::vector<Endpoint>& endpoints, milliseconds patience
         }
     }
     ask_all(named, false, patience, interrupt_fd, survey.asked);
+    // A newcomer lists no members yet. Its status is worth showing beside the list of another.
+    const bool has_list = survey.best() != nullptr;
+    for (auto& each : survey.asked) {
+        if (has_list && each.lacks_state) each.error.clear();
+    }
     return survey;
 }
 

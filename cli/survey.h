@@ -62,6 +62,7 @@ struct Asked {
     // How far its clock is ahead of ours, and how far that may be off.
     std::optional<std::chrono::milliseconds> clock_ahead{};
     std::chrono::milliseconds clock_error{};
+    bool lacks_state = false;
 
     bool answered() const { return error.empty(); }
 };

@@ -22,6 +22,10 @@ std::optional<proto::Refusal> admit(const proto::Hello& hello, const Globals& gl
 
 bool is_believed(const proto::Farewell& farewell, const Globals& globals,
                  const Acquaintances& others) {
+    if (farewell.why == proto::Farewell::Why::removed && globals.founded_at != 0 &&
+        farewell.reason.ends_with(mark_of_founding(globals))) {
+        return true;
+    }
     const statemachine::MemberNumber from = farewell.hello.member;
     const bool known = others.is_mutual(from) || recorded_incarnation(globals, from) != 0;
     return known && is_member(globals, from);

@@ -16,7 +16,8 @@ std::optional<proto::Refusal> admit(const proto::Hello& hello, const statemachin
                                     bool dismissed, Acquaintances& others);
 
 // A farewell is for good, so not everyone is believed: only a member of this one's own set, in the
-// directory that it was met in or that the state names.
+// directory that it was met in or that the state names. A removal is also believed of a stranger
+// whose state is of the same founding.
 bool is_believed(const proto::Farewell& farewell, const statemachine::Globals& globals,
                  const Acquaintances& others);
 

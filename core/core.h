@@ -145,7 +145,7 @@ public:
     void receive(paxos::MemberId from, proto::PeerMessage message);
     void peer_died(paxos::MemberId peer);
     // It can be reached.
-    void connected(paxos::MemberId peer) { step(paxos::PeerMet{peer}); }
+    void connected(paxos::MemberId peer);
     // The handshake with a member told which data directory it has.
     void met(paxos::MemberId peer, std::uint64_t incarnation);
 
@@ -196,7 +196,11 @@ public:
     void report_soon() { reported_at_ = {}; }
 
     // The state as of that slot is on the disk now.
-    void on_state_durable(statemachine::Revision applied) { durable_applied_ = applied; }
+    void on_state_durable(statemachine::Revision applied);
+    // The members have changed, and those who left wait until this state is on the disk.
+    bool owes_a_commit() const {
+        return durable_applied_ + 1 < machine_.globals().epochs.front().first_slot;
+    }
 
     // The log may be cut up to here, when so many entries are to be kept behind the durable state:
     // more of them for members that were heard from lately, and for those who `fetched` a snapshot
@@ -208,6 +212,8 @@ public:
     // That member was removed, and nobody needs it any more: a majority of those who follow have on
     // their disks what the set that it was in held.
     bool is_dismissed(statemachine::MemberNumber member) const;
+    // This member has executed its last slot. It hears of no leader again, so clients are sent on.
+    bool has_left() const;
 
     const statemachine::Machine& machine() const { return machine_; }
     const paxos::Replica& replica() const { return replica_; }
@@ -367,6 +373,7 @@ private:
     void tend_members();
     void pin_directories();
     void promote_who_caught_up();
+    statemachine::Revision settled() const;
     void expire_requests();
     void resend();
     void serve_ready_reads();

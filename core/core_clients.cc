@@ -26,7 +26,7 @@ std::uint64_t ms(std::chrono::milliseconds duration) {
 
 void Core::submit(std::uint64_t ticket, api::Submission submission) {
     const auto refuse = [&](Failure::Kind kind) { answer(ticket, Failure{kind}); };
-    if (shutting_down_) return refuse(Failure::Kind::shutting_down);
+    if (shutting_down_ || has_left()) return refuse(Failure::Kind::shutting_down);
     if (pending_.size() >= config_.limits.submissions) return refuse(Failure::Kind::overloaded);
     // The window of numbers the state remembers must span everything that is outstanding.
     if (!pending_.empty() &&
@@ -89,29 +89,38 @@ void Core::resend() {
     }
 }
 
+void Core::connected(paxos::MemberId peer) {
+    step(paxos::PeerMet{peer});
+    if (peer != replica_.leader()) return;
+    // What was sent may have gone with the last connection.
+    for (auto& [number, pending] : pending_) pending.last_sent = {};
+}
+
 void Core::expire_requests() {
-    if (now_ - expired_requests_at_ < 50) return;
+    const bool left = has_left();
+    if (!left && now_ - expired_requests_at_ < 50) return;
     expired_requests_at_ = now_;
+    const auto has_time = [&](Tick deadline) { return !left && deadline > now_; };
+    const auto unled = left ? Failure::Kind::shutting_down : Failure::Kind::no_leader;
 
     std::erase_if(pending_, [&](const auto& entry) {
         const Pending& pending = entry.second;
-        if (pending.deadline > now_) return false;
-        answer(pending.ticket,
-               Failure{pending.sent ? Failure::Kind::outcome_unknown : Failure::Kind::no_leader});
+        if (has_time(pending.deadline)) return false;
+        answer(pending.ticket, Failure{pending.sent ? Failure::Kind::outcome_unknown : unled});
         return true;
     });
     for (auto it = waits_.begin(); it != waits_.end();) {
         const auto lapsed = std::erase_if(it->second.waiting, [&](const Wait& wait) {
-            if (!wait.is_over(now_)) return false;
+            if (!left && !wait.is_over(now_)) return false;
             answer(wait.ticket, Failure{Failure::Kind::outcome_unknown});
             return true;
         });
         wait_count_ -= lapsed;
         it = it->second.waiting.empty() ? waits_.erase(it) : std::next(it);
     }
-    const Failure late{hears_leader() ? Failure::Kind::timed_out : Failure::Kind::no_leader};
+    const Failure late{hears_leader() && !left ? Failure::Kind::timed_out : unled};
     std::erase_if(reads_, [&](const auto& entry) {
-        if (entry.second.deadline > now_) return false;
+        if (has_time(entry.second.deadline)) return false;
         turn_.answers.emplace_back(Turn::ReadReady{entry.second.ticket, late});
         step(paxos::ReadGivenUp{entry.first});
         return true;
@@ -121,25 +130,25 @@ void Core::expire_requests() {
         if (entry.first <= machine_.applied()) return false;
         const Read& read = entry.second;
         // A revision that this member has not come to may never come: others can wait for it.
-        const bool is_left = shutting_down_ && read.min_revision > machine_.applied();
-        if (read.deadline > now_ && !is_left) return false;
+        const bool is_left = left || (shutting_down_ && read.min_revision > machine_.applied());
+        if (has_time(read.deadline) && !is_left) return false;
         turn_.answers.emplace_back(Turn::ReadReady{
             read.ticket,
             Failure{is_left ? Failure::Kind::shutting_down : Failure::Kind::timed_out}});
         return true;
     });
     std::erase_if(keep_alives_, [&](const auto& entry) {
-        if (entry.second.deadline > now_) return false;
+        if (has_time(entry.second.deadline)) return false;
         turn_.answers.emplace_back(Turn::KeptAlive{entry.second.ticket, late});
         return true;
     });
     std::erase_if(leases_asks_, [&](const auto& entry) {
-        if (entry.second.deadline > now_) return false;
+        if (has_time(entry.second.deadline)) return false;
         turn_.answers.emplace_back(Turn::Leases{entry.second.ticket, {}});
         return true;
     });
     std::erase_if(hand_overs_, [&](const OwnHandOver& own) {
-        if (own.deadline > now_) return false;
+        if (has_time(own.deadline)) return false;
         turn_.answers.emplace_back(Turn::HandedOver{own.ticket, late});
         return true;
     });
@@ -150,6 +159,10 @@ void Core::expire_requests() {
 void Core::read(std::uint64_t ticket, const api::ReadOptions& options) {
     if (reads_.size() + ready_at_.size() >= config_.limits.reads) {
         turn_.answers.emplace_back(Turn::ReadReady{ticket, Failure{Failure::Kind::overloaded}});
+        return;
+    }
+    if (has_left() && (!options.stale || options.watches)) {
+        turn_.answers.emplace_back(Turn::ReadReady{ticket, Failure{Failure::Kind::shutting_down}});
         return;
     }
     const Read read{ticket, options.min_revision, now_ + ms(options.timeout)};

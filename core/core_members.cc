@@ -84,15 +84,27 @@ void Core::promote_who_caught_up() {
 bool Core::is_dismissed(statemachine::MemberNumber member) const {
     const auto& globals = machine_.globals();
     if (!is_gone(globals, member)) return false;
-    const auto left = std::ranges::find(globals.removed, member, &statemachine::RemovedMember::id);
-    if (left == globals.removed.end()) return true;  // Long ago.
-    paxos::Votes have_it;
-    if (durable_applied_ + 1 >= left->first_slot) have_it.add(config_.self);
-    for (const auto& [other, report] : reports_) {
-        if (report.report.durable + 1 >= left->first_slot) have_it.add(other);
-    }
+    const auto* left = find_removed(globals, member);
+    return left == nullptr || settled() + 1 >= left->first_slot;
+}
+
+// The highest slot that a majority of the governing voters has in the state on its disk.
+statemachine::Revision Core::settled() const {
     const auto& membership = replica_.membership();
-    return have_it.is_quorum(membership.epoch_of(membership.executed().next()));
+    std::vector<statemachine::Revision> slots;
+    for (const MemberId voter : membership.epoch_of(membership.executed().next()).voters) {
+        slots.push_back(voter == config_.self ? durable_applied_ : durable_at(voter));
+    }
+    std::ranges::sort(slots, std::greater());
+    return slots.at(slots.size() / 2);
+}
+
+bool Core::has_left() const { return is_gone(machine_.globals(), config_.self.number); }
+
+void Core::on_state_durable(statemachine::Revision applied) {
+    const bool owed = owes_a_commit();
+    durable_applied_ = applied;
+    if (owed && !owes_a_commit()) report_soon();
 }
 
 }  // namespace gavel::core

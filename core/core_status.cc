@@ -4,6 +4,7 @@
 
 #include "core/alarms.h"
 #include "core/core.h"
+#include "core/roster.h"
 #include "proto/codec.h"
 #include "statemachine/idempotency.h"
 
@@ -50,6 +51,12 @@ void Core::report_to_others() {
     for (const MemberId member : everyone) {
         expected_since_.try_emplace(member, now_);
         if (member != config_.self) turn_.at_once.push_back({member, report});
+    }
+    // One that has just left waits for this.
+    for (const auto& [member, last] : reports_) {
+        if (now_ - last.at <= 2 * report_every_ms && is_gone(machine_.globals(), member.number) &&
+            !has_left())
+            send(member, report);
     }
 }
 
@@ -203,6 +210,13 @@ api::Status Core::status() const {
                        .alarms = alarms(),
                        .epochs = globals.epochs,
                        .format_level = proto::format_level};
+    // Beyond what is executed here, other voters may govern.
+    status.settled = std::min(settled(), globals.applied);
+    if (has_left()) {
+        status.ready = false;
+        status.not_ready_reason =
+            "removed from the cluster: keep it running until it ends by itself";
+    }
     for (std::size_t kind = 0; kind < sent_.size(); ++kind) {
         status.messages_sent.emplace_back(paxos::message_names.at(kind), sent_.at(kind));
     }
@@ -214,6 +228,7 @@ api::Status Core::status() const {
             view.client_address = config_.client_address;
             view.applied = globals.applied;
             view.lag = 0;
+            view.durable = durable_applied_;
             view.last_contact = std::chrono::milliseconds(0);
             view.version = config_.version;
         } else {
@@ -221,6 +236,7 @@ api::Status Core::status() const {
                 view.client_address = report->second.report.client_address;
                 view.applied = report->second.report.applied;
                 view.lag = report->second.lag;
+                view.durable = report->second.report.durable;
                 view.stands_still = report->second.volume == VolumeState::unwritable;
                 view.version = report->second.report.version;
             }

@@ -11,8 +11,9 @@ using statemachine::Globals;
 using statemachine::Member;
 using statemachine::MemberNumber;
 
-// As the newest epoch that has it says.
-const Member* find(const Globals& globals, MemberNumber id) {
+}  // namespace
+
+const Member* find_member(const Globals& globals, MemberNumber id) {
     for (auto epoch = globals.epochs.rbegin(); epoch != globals.epochs.rend(); ++epoch) {
         const auto member = std::ranges::find(epoch->members, id, &Member::id);
         if (member != epoch->members.end()) return &*member;
@@ -20,7 +21,14 @@ const Member* find(const Globals& globals, MemberNumber id) {
     return nullptr;
 }
 
-}  // namespace
+const statemachine::RemovedMember* find_removed(const Globals& globals, MemberNumber id) {
+    const auto found = std::ranges::find(globals.removed, id, &statemachine::RemovedMember::id);
+    return found == globals.removed.end() ? nullptr : &*found;
+}
+
+std::string mark_of_founding(const Globals& globals) {
+    return " (founding " + std::to_string(globals.founded_at) + ")";
+}
 
 paxos::Epoch to_paxos(const Epoch& epoch) {
     paxos::Epoch result{.number = epoch.number};
@@ -55,7 +63,7 @@ std::map<paxos::MemberId, Address> addresses_with(
 }
 
 bool is_member(const Globals& globals, MemberNumber member) {
-    return find(globals, member) != nullptr;
+    return find_member(globals, member) != nullptr;
 }
 
 bool is_gone(const Globals& globals, MemberNumber member) {
@@ -66,7 +74,8 @@ std::optional<proto::Refusal> refusal_of(const Globals& globals, const proto::He
     if (is_gone(globals, hello.member)) {
         return proto::Refusal{.reason = "member " + std::to_string(hello.member) +
                                         " was removed from this cluster: its number is never used "
-                                        "again; to take part it has to join anew, empty",
+                                        "again; to take part it has to join anew, empty" +
+                                        mark_of_founding(globals),
                               .farewell = proto::Farewell::Why::removed};
     }
     const std::uint64_t recorded = recorded_incarnation(globals, hello.member);
@@ -80,7 +89,7 @@ std::optional<proto::Refusal> refusal_of(const Globals& globals, const proto::He
 }
 
 std::uint64_t recorded_incarnation(const Globals& globals, MemberNumber id) {
-    const Member* member = find(globals, id);
+    const Member* member = find_member(globals, id);
     return member == nullptr ? 0 : member->incarnation;
 }
 

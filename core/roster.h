@@ -20,6 +20,16 @@ paxos::Epoch to_paxos(const statemachine::Epoch& epoch);
 // The peers' addresses of everyone in an epoch of the window.
 std::map<paxos::MemberId, Address> addresses_of(const statemachine::Globals& globals);
 
+// As the newest epoch that has it says; null: none has it.
+const statemachine::Member* find_member(const statemachine::Globals& globals,
+                                        statemachine::MemberNumber id);
+// Null: it was not removed, or long ago.
+const statemachine::RemovedMember* find_removed(const statemachine::Globals& globals,
+                                                statemachine::MemberNumber id);
+// Ends the reason of a farewell, which has no field for it: clusters that were founded from one
+// list have one id.
+std::string mark_of_founding(const statemachine::Globals& globals);
+
 // It is one in some slot that is still open.
 bool is_member(const statemachine::Globals& globals, statemachine::MemberNumber member);
 // It was a member, and is one in no slot that is still open.

@@ -127,6 +127,10 @@ std::string cluster_id(const std::vector<InitialMember>& members, std::uint64_t 
 }
 
 Result<Address, ConfigError> own_peer_address(const Options& options) {
+    const auto listed = options.peer_addresses.find(options.name.value_or(""));
+    if (!options.peer_advertise && is_wildcard(options.peer_listen) &&
+        listed != options.peer_addresses.end())
+        return listed->second;
     const bool advertised = options.peer_advertise.has_value();
     const Address& address = advertised ? *options.peer_advertise : options.peer_listen;
     const auto error =
@@ -157,6 +161,17 @@ Result<persistence::Identity, ConfigError> new_identity(const Options& options,
         .peer_address = to_string(own->peer_address)};
 }
 
+GivenAddresses given_addresses(const Options& options) {
+    GivenAddresses given{.listen = options.peer_listen,
+                         .advertise = options.peer_advertise,
+                         .by_name = options.peer_addresses};
+    const auto founders = parse_initial_cluster(options.initial_cluster.value_or(""));
+    if (!founders) return given;
+    for (const InitialMember& founder : *founders)
+        given.founders[founder.id.number] = founder.peer_address;
+    return given;
+}
+
 std::uint64_t random_number() {
     std::random_device device;
     return static_cast<std::uint64_t>(device()) << 32 | device();
@@ -171,13 +186,19 @@ std::optional<std::string> contradiction(const Options& options,
         return made_with("alpha", std::to_string(kept.alpha), std::to_string(*options.alpha));
     }
     if (options.initial_cluster) {
-        const std::string given = to_string(*parse_initial_cluster(*options.initial_cluster));
-        if (given != kept.initial_cluster) {
-            return made_with("initial-cluster", kept.initial_cluster, given);
+        const auto given = initial_members(options);
+        if (!given) return given.error().what;
+        if (!std::ranges::equal(*given, founders_of(kept), {}, &InitialMember::name,
+                                &statemachine::Member::name)) {
+            return made_with("initial-cluster", kept.initial_cluster, to_string(*given)) +
+                   ": only its addresses may change";
         }
     }
     if (options.peer_advertise && to_string(*options.peer_advertise) != kept.peer_address) {
-        return made_with("peer-advertise", kept.peer_address, to_string(*options.peer_advertise));
+        if (is_wildcard(*options.peer_advertise))
+            return "--peer-advertise: nobody can dial " + to_string(*options.peer_advertise);
+        if (auto error = check_peer_address(*options.peer_advertise, "--peer-advertise"))
+            return error->what;
     }
     if (options.cluster_token) {
         const auto members = parse_initial_cluster(kept.initial_cluster);

@@ -9,6 +9,7 @@
 #include "base/address.h"
 #include "base/result.h"
 #include "daemon/options.h"
+#include "daemon/peers/address_book.h"
 #include "paxos/types.h"
 #include "persistence/identity.h"
 #include "statemachine/types.h"
@@ -41,6 +42,8 @@ std::optional<ConfigError> check_peer_address(const Address& address, std::strin
 
 // Where the others reach a member of which no list tells that.
 Result<Address, ConfigError> own_peer_address(const Options& options);
+
+GivenAddresses given_addresses(const Options& options);
 
 // What a new data directory is to remember. `incarnation`: random.
 Result<persistence::Identity, ConfigError> new_identity(const Options& options,

@@ -5,6 +5,7 @@
 
 #include "base/address.h"
 #include "base/result.h"
+#include "net/turns.h"
 
 namespace gavel::daemon {
 
@@ -18,8 +19,10 @@ struct HttpSilence {
 };
 
 // One request of this member to another one's HTTP door, with a JSON body. Blocks its caller for at
-// most `within`.
+// most `within`, or until the process is asked to stop. The address that was used goes last in
+// `turns`.
 Result<HttpAnswer, HttpSilence> http_post(const Address& to, const std::string& target,
-                                          std::string body, std::chrono::milliseconds within);
+                                          std::string body, std::chrono::milliseconds within,
+                                          net::Turns& turns);
 
 }  // namespace gavel::daemon

@@ -19,6 +19,7 @@
 #include "daemon/bootstrap.h"
 #include "daemon/complaint.h"
 #include "daemon/http_post.h"
+#include "daemon/stop_request.h"
 #include "persistence/folder.h"
 #include "proto/codec.h"
 
@@ -29,7 +30,7 @@ namespace fs = std::filesystem;
 using nlohmann::json;
 
 constexpr std::chrono::milliseconds answer_within{10'000};
-constexpr long retry_after_ms = 250;
+constexpr std::chrono::milliseconds join_pause{250};
 
 fs::path registration_in(const fs::path& folder) { return folder / ".joining"; }
 
@@ -64,15 +65,6 @@ Result<std::uint64_t, ConfigError> incarnation_for(const fs::path& folder) {
     }
     if (const auto error = persistence::sync_folder(folder)) return ConfigError{error->what};
     return number;
-}
-
-// False: somebody wants this process to end.
-bool wait_before_retry() {
-    sigset_t ends;
-    sigemptyset(&ends);
-    for (const int signal : {SIGTERM, SIGINT}) sigaddset(&ends, signal);
-    const timespec patience{.tv_sec = 0, .tv_nsec = retry_after_ms * 1'000'000};
-    return sigtimedwait(&ends, nullptr, &patience) < 0;
 }
 
 // Why a cluster said no, from its RFC 9457 problem.
@@ -143,17 +135,14 @@ Result<Newcomer, ConfigError> newcomer_from(const std::string& body,
     return Newcomer{std::move(identity), std::move(incarnations)};
 }
 
-// A 4xx is the cluster's word, but for "too many requests".
+// A 4xx is the cluster's word, but for "too many requests". A proxy before a dead member says 502.
 bool is_worth_another_try(unsigned status) {
-    return status == 503 || status == 504 || status == 429;
+    return status == 502 || status == 503 || status == 504 || status == 429;
 }
 
 }  // namespace
 
 Result<Newcomer, ConfigError> join_cluster(const Options& options) {
-    // The option's form was checked when it was read.
-    const auto host = parse_address(options.join->substr(join_scheme.size()));
-    if (!host) return host.error();
     const auto peer_address = own_peer_address(options);
     if (!peer_address) return peer_address.error();
     const auto incarnation = incarnation_for(options.data_dir);
@@ -168,17 +157,22 @@ Result<Newcomer, ConfigError> join_cluster(const Options& options) {
                     {"peer_address", identity.peer_address},
                     {"role", options.join_as},
                     {"incarnation", hex(*incarnation)}};
-    for (std::string said;;) {
-        const auto response = http_post(*host, "/v1/members", wish.dump(), answer_within);
+    std::vector<std::string> said(options.join.size());
+    net::Turns turns;
+    for (std::size_t at = 0;; at = (at + 1) % said.size()) {
+        const auto response =
+            http_post(options.join[at], "/v1/members", wish.dump(), answer_within, turns);
         if (response && response->status / 100 == 2) return newcomer_from(response->body, identity);
+        const std::string url = std::string(join_scheme) + to_string(options.join[at]);
         const std::string reason = response ? reason_in(*response) : response.error().reason;
         if (response && !is_worth_another_try(response->status)) {
-            return ConfigError{"--join: " + *options.join + " says no: " + reason};
+            return ConfigError{"--join: " + url + " says no: " + reason};
         }
-        if (std::exchange(said, reason) != reason) {
-            complain("waiting to join through " + *options.join + ": " + reason);
+        if (!is_asked_to_stop() && std::exchange(said[at], reason) != reason) {
+            complain("waiting to join through " + url + ": " + reason);
         }
-        if (!wait_before_retry()) return ConfigError{"--join: ended before the cluster answered"};
+        if (is_asked_to_stop(join_pause / said.size()))
+            return ConfigError{"--join: ended before the cluster answered"};
     }
 }
 

@@ -21,8 +21,8 @@ struct Newcomer {
 // and is told its number, which was never used before, and where the others are. What it is told
 // becomes its data directory's identity; from there on it catches up like any member that was away.
 //
-// Asks again while the cluster cannot answer, for as long as it takes, and until SIGTERM or SIGINT,
-// which are blocked. A definite no is an error.
+// Asks each address in turn while the cluster cannot answer, for as long as it takes, and until
+// SIGTERM or SIGINT, which are blocked. A definite no is an error.
 //
 // What the registration is known by, the incarnation that the directory is to have, stands in
 // `.joining` in the data directory before the cluster hears of it: a start that is cut short finds

@@ -1,5 +1,6 @@
 #include "daemon/options.h"
 
+#include <fnmatch.h>
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>
@@ -85,6 +86,17 @@ Result<CommandLine, ConfigError> parse_arguments(std::span<const std::string> ar
     return line;
 }
 
+// What Kubernetes sets in every container beside a Service called gaveld, or gaveld-something.
+bool is_of_a_service(const std::string& variable, const std::string& text) {
+    const auto fits = [](const char* pattern, const std::string& subject) {
+        return ::fnmatch(pattern, subject.c_str(), FNM_EXTMATCH) == 0;
+    };
+    // GAVELD_PORT=7400 is somebody's guess at an option.
+    return (variable.ends_with("_PORT") && fits("@(tcp|udp|sctp)://*", text)) ||
+           fits("*_SERVICE_@(HOST|PORT|PORT_*)", variable) ||
+           fits("*_PORT_[0-9]*_@(TCP|UDP|SCTP)?(_PROTO|_PORT|_ADDR)", variable);
+}
+
 Result<GivenTexts, ConfigError> read_environment(const Environment& environment) {
     std::map<std::string, std::string> names{{variable_of("config"), "config"}};
     for (const auto& setting : settings()) names[variable_of(setting.name)] = setting.name;
@@ -93,6 +105,7 @@ Result<GivenTexts, ConfigError> read_environment(const Environment& environment)
     for (const auto& [variable, text] : environment) {
         if (!variable.starts_with(variable_prefix) || text.empty()) continue;
         const auto known = names.find(variable);
+        if (known == names.end() && is_of_a_service(variable, text)) continue;
         if (known == names.end()) return ConfigError{variable + ": no option has this name"};
         given[known->second] = {text, variable};
     }
@@ -165,7 +178,8 @@ Result<void, ConfigError> check_together(const Options& options) {
     if (options.protocol.election_timeout_ms < 2 * options.protocol.heartbeat_ms) {
         return ConfigError{"--election-timeout: at least twice --heartbeat, or no leader lasts"};
     }
-    if (options.join && (options.initial_cluster || options.alpha || options.cluster_token)) {
+    if (!options.join.empty() &&
+        (options.initial_cluster || options.alpha || options.cluster_token)) {
         return ConfigError{
             "--join goes without --initial-cluster, --alpha and --cluster-token: a cluster that "
             "runs has them already"};

@@ -22,13 +22,12 @@ namespace gavel::daemon {
 // What an operator may set. docs/operating.md has the table.
 struct Options {
     // Who this member is. Kept in the data directory when that is made; what is given later must
-    // agree with it. None: not given.
+    // agree with it, but for addresses. None: not given.
     std::optional<std::string> name{};
     std::optional<std::string> initial_cluster{};
     std::optional<std::string> cluster_token{};
     std::optional<std::uint64_t> alpha{};
-    std::optional<Address> peer_advertise{};
-    std::optional<std::string> join{};  // A member of a running cluster: http://HOST:PORT
+    std::vector<Address> join{};  // Members of a running cluster, where they serve clients.
     std::string join_as = "voter";
     bool begins_by_clock = true;  // A cluster that this member founds; false: at revision 1.
 
@@ -36,6 +35,8 @@ struct Options {
     Address listen{"127.0.0.1", 7400};
     Address peer_listen{"127.0.0.1", 7500};
     std::string advertise{};
+    std::optional<Address> peer_advertise{};
+    std::map<std::string, Address> peer_addresses{};  // By name.
     bool insecure_listen = false;
 
     std::optional<log::Format> log_format{};  // None: what suits stderr.

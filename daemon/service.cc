@@ -16,11 +16,11 @@
 #include "daemon/bootstrap.h"
 #include "daemon/complaint.h"
 #include "daemon/join.h"
+#include "daemon/listening.h"
 #include "daemon/log.h"
 #include "daemon/manager_patience.h"
 #include "daemon/node/node.h"
 #include "daemon/notify.h"
-#include "daemon/peers/peers.h"
 #include "daemon/version.h"
 #include "persistence/failure.h"
 #include "persistence/log_store.h"
@@ -114,6 +114,13 @@ void make_room_for_connections(api::ServerOptions& http) {
     http.connections_max = std::min(http.connections_max, files - own_descriptors);
 }
 
+void allow_own_names(Options& options) {
+    options.http.hosts.push_back(options.listen.host);
+    if (options.advertise.empty()) return;
+    const auto advertised = parse_address(options.advertise.substr(join_scheme.size()));
+    if (advertised) options.http.hosts.push_back(advertised->host);
+}
+
 void log_access(const api::AccessRecord& access) {
     if (log::level() > log::Level::debug) return;
     log::debug("request", {{"method", access.method},
@@ -149,7 +156,7 @@ private:
 using StorageResult = Result<persistence::LogStore, persistence::StorageError>;
 
 Result<Newcomer, ConfigError> newcomer_for(const Options& options) {
-    if (options.join) return join_cluster(options);
+    if (!options.join.empty()) return join_cluster(options);
     if (is_joining(options.data_dir)) {
         return ConfigError{options.data_dir.string() +
                            ": a start of this member that was to join a cluster was cut short; "
@@ -188,7 +195,7 @@ StorageResult open_log(const Options& options) {
 
 Node::Options node_options(const Options& options, const persistence::Identity& identity) {
     return {.initial_members = founders_of(identity),
-            .peer_listen = options.peer_listen,
+            .given = given_addresses(options),
             .client_address = options.advertise,
             .version = std::string(version()),
             .protocol = options.protocol,
@@ -204,7 +211,7 @@ Node::Options node_options(const Options& options, const persistence::Identity& 
 using NodeResult = Result<std::unique_ptr<Node>, persistence::StorageError>;
 
 // Recovery: from nothing to a member that listens for its peers.
-NodeResult open_node(const Options& options) {
+NodeResult open_node(const Options& options, const std::vector<Address>& peer_listen) {
     const ManagerPatience patience;
     const DamageWatch watch;
     auto log = open_log(options);
@@ -217,6 +224,7 @@ NodeResult open_node(const Options& options) {
                                                 .beyond_bytes = bytes_beyond_a_map(options)});
     if (!state) return state.error();
     auto of_node = node_options(options, identity);
+    of_node.peer_listen = peer_listen;
     // Its threads would inherit that they take the signals.
     of_node.on_recovered = [&stop] { stop.reset(); };
     return Node::open(std::move(of_node), std::move(*log), std::move(*state));
@@ -273,14 +281,18 @@ int run_service(Options options, const ReadOptionsAgain& read_again) {
     std::signal(SIGBUS, end_for_want_of_a_page);
     make_room_for_connections(options.http);
     options.http.access_log = log_access;
+    allow_own_names(options);
 
-    for (const Address& address : {options.listen, options.peer_listen}) {
-        if (const auto free = can_listen(address); !free) return refuse(free.error().what);
+    const auto for_clients = addresses_to_bind(options.listen);
+    const auto for_peers = addresses_to_bind(options.peer_listen);
+    for (const auto& addresses : {for_clients, for_peers}) {
+        if (addresses.empty()) return 0;
+        if (const auto free = can_listen(addresses); !free) return refuse(free.error().what);
     }
-    auto node = open_node(options);
+    auto node = open_node(options, for_peers);
     if (!node) return refuse(node.error().what);
     api::Server server(**node, options.http);
-    const auto port = server.listen(options.listen.host, options.listen.port);
+    const auto port = server.listen(for_clients);
     if (!port) return refuse(port.error().what);
 
     // Only now: a start that fails says one line, and nothing else.
@@ -295,6 +307,8 @@ int run_service(Options options, const ReadOptionsAgain& read_again) {
                           {"applied", (*node)->applied()}});
     warn_of_a_small_map("--log-map-size", options.log_map_bytes, log_map_bytes_advised);
     warn_of_a_small_map("--state-map-size", options.state_map_bytes, state_map_bytes_advised);
+    warn_of_listener("--listen", options.listen, for_clients);
+    warn_of_listener("--peer-listen", options.peer_listen, for_peers);
     notify::ready("serving");
 
     wait_for_the_end(read_again);

@@ -157,14 +157,64 @@ Error set_initial_cluster(Options& options, const std::string& text) {
     return std::nullopt;
 }
 
-Error set_join(Options& options, const std::string& text) {
-    const std::string_view rest =
-        std::string_view(text).substr(std::min(join_scheme.size(), text.size()));
-    if (!text.starts_with(join_scheme) || parse_address(rest).has_error()) {
-        return "http://HOST:PORT";
+std::string joined(const std::vector<std::string>& names) {
+    std::string text;
+    for (const auto& name : names) text += (text.empty() ? "" : ",") + name;
+    return text;
+}
+
+// People put blanks behind commas.
+std::vector<std::string> entries_of(std::string_view text) {
+    auto entries = split(text);
+    for (std::string& entry : entries) {
+        entry.erase(entry.find_last_not_of(" \t\r\n") + 1)
+            .erase(0, entry.find_first_not_of(" \t\r\n"));
     }
-    options.join = text;
+    return entries;
+}
+
+Error set_join(Options& options, const std::string& text) {
+    constexpr const char* form = "http://HOST:PORT, or up to 32 of them with commas between";
+    options.join.clear();
+    for (const std::string& url : entries_of(text)) {
+        if (!url.starts_with(join_scheme)) return form;
+        const auto parsed = parse_address(url.substr(join_scheme.size()));
+        if (!parsed || options.join.size() == statemachine::Limits{}.members) return form;
+        options.join.push_back(*parsed);
+    }
+    return options.join.empty() ? form : Error{};
+}
+
+std::string show_join(const Options& options) {
+    std::vector<std::string> urls;
+    for (const Address& each : options.join)
+        urls.push_back(std::string(join_scheme) + to_string(each));
+    return joined(urls);
+}
+
+Error set_peer_addresses(Options& options, const std::string& text) {
+    options.peer_addresses.clear();
+    for (const std::string& entry : entries_of(text)) {
+        const auto one = parse_initial_cluster(entry);
+        if (!one) return one.error().what;
+        const auto& [id, name, at] = one->front();
+        if (const auto error = check_peer_address(at, name)) return error->what;
+        for (const auto& other : options.peer_addresses) {
+            if (other.second == at) return "two members have the address " + to_string(at);
+        }
+        if (is_wildcard(at)) return "nobody can dial " + to_string(at);
+        if (options.peer_addresses.size() == statemachine::Limits{}.members)
+            return "at most 32 members";
+        if (!options.peer_addresses.emplace(name, at).second) return "'" + name + "' stands twice";
+    }
     return std::nullopt;
+}
+
+std::string show_peer_addresses(const Options& options) {
+    std::vector<std::string> entries;
+    for (const auto& [name, at] : options.peer_addresses)
+        entries.push_back(name + '=' + to_string(at));
+    return joined(entries);
 }
 
 Error set_join_as(Options& options, const std::string& text) {
@@ -266,12 +316,6 @@ Error set_origins(Options& options, const std::string& text) {
     return std::nullopt;
 }
 
-std::string joined(const std::vector<std::string>& names) {
-    std::string text;
-    for (const auto& name : names) text += (text.empty() ? "" : ",") + name;
-    return text;
-}
-
 Error set_skip_slots(Options& options, const std::string& text) {
     const auto slots = parse_slots(text);
     if (!slots) {
@@ -307,8 +351,8 @@ std::vector<Setting> identity_settings() {
         {"initial-cluster", "NAME=HOST:PORT,…",
          "every member's name and peer address; without it this is a cluster of one",
          set_initial_cluster, [](const Options& o) { return o.initial_cluster.value_or(""); }},
-        {"join", "URL", "a member of a running cluster, which this one joins when it starts empty",
-         set_join, [](const Options& o) { return o.join.value_or(""); }},
+        {"join", "URL,…", "members of a running cluster, which this one joins when it starts empty",
+         set_join, show_join},
         {"join-as", "voter|learner", "what a member that joins is to become", set_join_as,
          [](const Options& o) { return o.join_as; }},
         {"cluster-token", "TEXT", "tells clusters with equal initial members apart",
@@ -334,6 +378,8 @@ std::vector<Setting> network_settings() {
         {"peer-advertise", "HOST:PORT",
          "how members reach this one (default: as in --initial-cluster)", set_peer_advertise,
          [](const Options& o) { return o.peer_advertise ? to_string(*o.peer_advertise) : ""; }},
+        {"peer-addresses", "NAME=HOST:PORT,…", "where members are now that have moved",
+         set_peer_addresses, show_peer_addresses},
         {"insecure-listen", "", "allow listeners that others can reach, without TLS",
          set_insecure_listen,
          [](const Options& o) { return std::string(o.insecure_listen ? "true" : "false"); }},

@@ -1126,6 +1126,10 @@ paths:
                         from_slot: {$ref: '#/components/schemas/Revision'}
                         voters: {type: array, items: {$ref: '#/components/schemas/MemberId'}}
                         learners: {type: array, items: {$ref: '#/components/schemas/MemberId'}}
+                  removed:
+                    description: The last 64 members that were removed, the oldest first.
+                    type: array
+                    items: {$ref: '#/components/schemas/MemberMention'}
         '400': {$ref: '#/components/responses/Problem'}
         default: {$ref: '#/components/responses/AnyProblem'}
     post:
@@ -1211,7 +1215,7 @@ paths:
                   - $ref: '#/components/schemas/MembersChanged'
                   - $ref: '#/components/schemas/MemberPlan'
         '202':
-          description: Decided, but it did not govern in time.
+          description: Decided, but the new voters cannot go on alone yet.
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
@@ -1272,7 +1276,7 @@ paths:
                   - $ref: '#/components/schemas/MembersChanged'
                   - $ref: '#/components/schemas/MemberPlan'
         '202':
-          description: Decided, but it did not govern in time.
+          description: Decided, but the new voters cannot go on alone yet.
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
@@ -1361,7 +1365,7 @@ paths:
                   - $ref: '#/components/schemas/MembersChanged'
                   - $ref: '#/components/schemas/MemberPlan'
         '202':
-          description: Decided, but it did not govern in time.
+          description: Decided, but the new voters cannot go on alone yet.
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
@@ -1404,7 +1408,7 @@ paths:
                   - $ref: '#/components/schemas/MembersChanged'
                   - $ref: '#/components/schemas/MemberPlan'
         '202':
-          description: Decided, but it did not govern in time.
+          description: Decided, but the new voters cannot go on alone yet.
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
@@ -2481,13 +2485,29 @@ components:
       properties:
         member_id: {$ref: '#/components/schemas/MemberId'}
         incarnation: {description: 16 hexadecimal digits., type: string}
+    MemberMention:
+      type: object
+      required: [member_id, name]
+      properties:
+        member_id: {$ref: '#/components/schemas/MemberId'}
+        name: {type: string}
     MembersChanged:
       type: object
       required: [epoch, from_slot, governs, members]
       properties:
         epoch: {type: integer}
         from_slot: {description: Where the epoch begins., allOf: [{$ref: '#/components/schemas/Revision'}]}
-        governs: {description: Whether this member has seen it govern., type: boolean}
+        governs:
+          description: Whether the new voters can go on alone, so that removed members may be stopped.
+          type: boolean
+        still_needed:
+          description: Until it governs, the removed members that must keep running.
+          type: array
+          items: {$ref: '#/components/schemas/MemberMention'}
+        behind:
+          description: Until it governs, the voters that lack a part of what the old set decided.
+          type: array
+          items: {$ref: '#/components/schemas/MemberMention'}
         members:
           description: Of the newest epoch.
           type: array

@@ -14,7 +14,7 @@ struct Identity {
     std::uint64_t alpha{};
     std::uint64_t format_level{};
     std::string initial_cluster{};  // As given at bootstrap, sorted: name=host:port,…
-    std::string peer_address{};     // Where the others reach it.
+    std::string peer_address{};     // Where the others reached it then.
     // Of a member that joined later: where others were then, number=host:port,…; else empty.
     std::string contacts{};
     bool operator==(const Identity&) const = default;

@@ -397,6 +397,16 @@ void LogStore::note(std::uint16_t member, const proto::Acquaintance& acquaintanc
     impl_->tables.note(member, acquaintance);
 }
 
+const std::string& LogStore::addresses() const { return impl_->tables.marks().addresses; }
+
+bool LogStore::try_to_keep_addresses(std::string_view text) {
+    const auto put = [&](Transaction& transaction, const MarkTable& marks) {
+        marks.put_addresses(transaction, text);
+    };
+    return or_end_process(
+        [&] { return impl_->room_wait.found_room([&] { impl_->tables.change(put); }); });
+}
+
 void LogStore::condemn(Slot slot) {
     or_end_process([&] {
         impl_->tables.change([&](Transaction& transaction, const MarkTable& marks) {

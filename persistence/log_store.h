@@ -98,6 +98,10 @@ public:
     // The same, durable with the next settle() or remember() of that member.
     void note(std::uint16_t member, const proto::Acquaintance& acquaintance);
     std::map<std::uint16_t, proto::Acquaintance> acquaintances() const;
+    // Where members are, as it stood there when the store was opened. Before any write.
+    const std::string& addresses() const;
+    // Durable when it returns; false as try_to_remember(). From any thread.
+    bool try_to_keep_addresses(std::string_view text);
 
     // This member's state at `slot` is not that of the others: no later start opens this directory.
     // Durable when it returns.

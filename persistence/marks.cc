@@ -17,6 +17,7 @@ constexpr std::string_view direct_key = "direct";
 constexpr std::string_view diverged_key = "diverged";  // There only when it happened.
 constexpr std::string_view retired_key = "retired";    // Likewise.
 constexpr std::string_view set_back_key = "set_back";  // Likewise.
+constexpr std::string_view addresses_key = "addresses";
 constexpr std::string_view peer_prefix = "peer/";
 
 StorageError unreadable(std::string_view what) {
@@ -63,6 +64,9 @@ Result<Marks, StorageError> MarkTable::read(const lmdb::Transaction& transaction
     }
     if (transaction.find(meta_, set_back_key)) {
         marks.set_back = number(transaction, set_back_key).value_or(0);
+    }
+    if (const auto stored = transaction.find(meta_, addresses_key)) {
+        marks.addresses = meta_seal_.open(addresses_key, *stored).value_or("");
     }
     return marks;
 }
@@ -138,6 +142,10 @@ void MarkTable::put_diverged(lmdb::Transaction& transaction, paxos::Slot slot) c
 
 void MarkTable::put_set_back(lmdb::Transaction& transaction, std::uint64_t boot) const {
     put(transaction, set_back_key, boot);
+}
+
+void MarkTable::put_addresses(lmdb::Transaction& transaction, std::string_view text) const {
+    meta_seal_.put(transaction, meta_, addresses_key, text);
 }
 
 void MarkTable::put_acquaintance(lmdb::Transaction& transaction, std::uint16_t member,

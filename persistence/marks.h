@@ -20,7 +20,8 @@ struct Marks {
     std::optional<paxos::Slot> retired{};   // Where it ceased to be a member.
     std::optional<paxos::Slot> diverged{};  // Where its state was found to differ from the others'.
     std::optional<std::uint64_t>
-        set_back{};  // The start at which it was found to be an older copy.
+        set_back{};           // The start at which it was found to be an older copy.
+    std::string addresses{};  // Where members are. Only hints: empty if missing or damaged.
 };
 
 class MarkTable {
@@ -43,6 +44,7 @@ public:
     void put_retired(lmdb::Transaction& transaction, paxos::Slot slot) const;
     void put_diverged(lmdb::Transaction& transaction, paxos::Slot slot) const;
     void put_set_back(lmdb::Transaction& transaction, std::uint64_t boot) const;
+    void put_addresses(lmdb::Transaction& transaction, std::string_view text) const;
 
     void put_acquaintance(lmdb::Transaction& transaction, std::uint16_t member,
                           const proto::Acquaintance& acquaintance) const;

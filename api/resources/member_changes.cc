@@ -14,11 +14,8 @@ namespace gavel::api {
 namespace {
 
 using statemachine::Machine;
-using statemachine::Member;
-using statemachine::MemberNumber;
 using statemachine::MembersChanged;
 using statemachine::Role;
-using MemberList = std::vector<Member>;
 
 constexpr std::size_t voters_listed_max = statemachine::Limits{}.members;
 
@@ -208,148 +205,76 @@ Problem unsafe(const MemberPlan& plan, std::uint64_t newest) {
     return problem;
 }
 
-void write_members(JsonWriter& json, const MemberList& members) {
-    static_assert(fields_of<statemachine::Member> == 6);
-    json.key("members").open('[');
-    for (const auto& member : members) {
-        json.open('{').number("member_id", member.id).text("name", member.name);
-        json.text("peer_address", member.peer_address).text("role", to_string(member.role));
-        json.flag("wants_vote", member.wants_vote).close('}');
-    }
-    json.close(']');
-}
-
-MemberList newest_members(const Machine& state) { return state.globals().epochs.back().members; }
-
-// Reads this member's state once it has executed `revision`.
-template <class Then, class Refused>
-void members_at(const CallPtr& call, statemachine::Revision revision, Then then, Refused refused) {
-    const ReadOptions here{
-        .stale = true, .min_revision = revision, .timeout = call->services.options.request_timeout};
-    query(call, here, newest_members, then, refused);
-}
-
-// The change is decided and was not seen to govern: sent again with its key, it is told then.
-void answer_unseen(const CallPtr& call, Failure) {
-    respond(call, to_problem(Failure{Failure::Kind::outcome_unknown},
-                             call->request.header("idempotency-key") != nullptr));
-}
-
-void answer_changed(const CallPtr& call, const MembersChanged& changed, bool governs,
-                    const MemberList& members, std::uint64_t applied) {
-    static_assert(fields_of<statemachine::MembersChanged> == 3);
-    JsonWriter json;
-    json.open('{').number("epoch", changed.epoch).number("from_slot", changed.first_slot);
-    json.flag("governs", governs);
-    write_members(json, members);
-    auto response = json_response(governs ? 200 : 202, json.close('}').take());
-    response.applied = applied;
-    call->respond(std::move(response));
-}
-
-// Answers once the set governs, or when it does not in time.
-void answer_when_it_governs(const CallPtr& call, const MembersChanged& changed) {
-    members_at(
-        call, changed.first_slot - 1,
-        [changed](const CallPtr& back, const MemberList& members, std::uint64_t applied) {
-            answer_changed(back, changed, true, members, applied);
-        },
-        [changed](const CallPtr& back, Failure) {
-            members_at(
-                back, 0,
-                [changed](const CallPtr& again, const MemberList& members, std::uint64_t applied) {
-                    answer_changed(again, changed, false, members, applied);
-                },
-                answer_unseen);
-        });
-}
-
-// All that a newcomer needs in order to come.
-Response added(const Call& call, const Status& status, const MembersChanged& changed,
-               const MemberList& members) {
-    static_assert(fields_of<MembersChanged> == 3);
-    const MemberNumber id = changed.added.at(0);
-    const auto member = std::ranges::find(members, id, &Member::id);
-    if (member == members.end()) {
-        return problem_response(call, {ProblemCode::member_not_found,
-                                       "member " + std::to_string(id) + " was removed since"});
-    }
-    JsonWriter json;
-    json.open('{').number("member_id", id).text("name", member->name);
-    json.text("role", to_string(member->role)).flag("wants_vote", member->wants_vote);
-    json.number("epoch", changed.epoch).number("from_slot", changed.first_slot);
-    json.text("cluster_id", status.cluster_id).number("alpha", status.alpha);
-    json.number("format_level", status.format_level);
-    json.text("initial_cluster", status.initial_cluster);
-    // Only a member that joins is told these, as each of its handshakes would tell it.
-    if (member->incarnation != 0) {
-        json.key("directories").open('[');
-        for (const Member& other : members) {
-            if (other.id == id || other.incarnation == 0) continue;
-            json.open('{').number("member_id", other.id);
-            json.text("incarnation", hex(other.incarnation)).close('}');
-        }
-        json.close(']');
-    }
-    write_members(json, members);
-    auto response = json_response(202, json.close('}').take());
-    response.add("Location", "/v1/members/" + std::to_string(id));
-    return response;
-}
-
-void answer_added(const CallPtr& call, const Status& status, const MembersChanged& changed) {
-    members_at(
-        call, 0,
-        [status, changed](const CallPtr& back, const MemberList& members, std::uint64_t applied) {
-            auto response = added(*back, status, changed, members);
-            response.applied = applied;
-            back->respond(std::move(response));
-        },
-        answer_unseen);
-}
-
 // The way of a change.
 
-using Then = std::function<void(const CallPtr& call, const Status& status)>;
+// The newest epoch, if a wish other than an addition is fulfilled in it.
+std::optional<MembersChanged> fulfilled_in(const Status& status, const MemberWish& wish,
+                                           const Terms& terms) {
+    if (status.lacks_state || std::holds_alternative<statemachine::AddMember>(wish))
+        return std::nullopt;
+    const MemberPlan plan = plan_members(status, wish, terms.epoch);
+    if (!plan.has("nothing-to-do")) return std::nullopt;
+    return MembersChanged{.epoch = plan.epoch, .first_slot = plan.from_slot};
+}
 
-void look(const CallPtr& call, Then then) {
-    call->services.gateway.status([call, then = std::move(then)](Status status) {
-        call->services.mailbox.post(
-            [call, then, status = std::move(status)] { then(call, status); });
+// Looks when this member knows what was decided before the call. Nobody can confirm that while new
+// voters cannot go on. Whoever repeats the change just then must hear again who is still needed.
+void look_at_members_again(const CallPtr& call, const MemberWish& wish, const Terms& terms,
+                           StatusThen then) {
+    const ReadOptions now{
+        .stale = false, .min_revision = 0, .timeout = call->services.options.request_timeout};
+    const auto unconfirmed = [wish, terms, since = std::chrono::steady_clock::now()](
+                                 const CallPtr& back, Failure failure) {
+        look_at_status(back, [=](const CallPtr& again, const Status& status) {
+            const auto changed = fulfilled_in(status, wish, terms);
+            const bool is_stuck = changed && status.applied < changed->first_slot &&
+                                  status.settled + 1 < changed->first_slot;
+            if (is_stuck) return answer_once_settled(again, *changed, since);
+            respond(again, to_problem(failure, false));
+        });
+    };
+    query(
+        call, now, [](const Machine&) { return true; },
+        [then = std::move(then)](const CallPtr& back, bool, std::uint64_t) {
+            look_at_status(back, then);
+        },
+        unconfirmed);
+}
+
+// What came between may be an earlier try of the same change.
+void answer_overtaken(const CallPtr& call, const MemberWish& wish, const Executed& executed) {
+    look_at_status(call, [wish, executed](const CallPtr& back, const Status& status) {
+        if (const auto changed = fulfilled_in(status, wish, {}))
+            return answer_once_settled(back, *changed);
+        respond(back, refusal(*back, executed));
     });
 }
 
-// Looks when this member knows what was decided before the call.
-void look_at_members_again(const CallPtr& call, Then then) {
-    const ReadOptions now{
-        .stale = false, .min_revision = 0, .timeout = call->services.options.request_timeout};
-    query(
-        call, now, [](const Machine&) { return true; },
-        [then = std::move(then)](const CallPtr& back, bool, std::uint64_t) { look(back, then); },
-        [](const CallPtr& back, Failure failure) { respond(back, to_problem(failure, false)); });
-}
-
 void show_plan(const CallPtr& call, const Status& status, const MemberPlan& plan) {
+    if (status.lacks_state) return respond(call, lack_of_state());
     if (std::holds_alternative<statemachine::EpochMismatch>(plan.expected)) {
         return respond(call, to_problem(plan.expected));
     }
     call->respond(json_response(200, plan_json(plan, status.epochs.back().number)));
 }
 
-void carry_out(const CallPtr& call, const Status& status, const MemberPlan& plan, bool force) {
+void carry_out(const CallPtr& call, const Status& status, const MemberWish& wish,
+               const Terms& terms) {
+    const MemberPlan plan = plan_members(status, wish, terms.epoch);
     const auto newest = status.epochs.back().number;
     // An epoch that was: the state machine says so, or knows the Idempotency-Key. One that is not
     // known here was not looked at, either.
     if (plan.command.based_on > newest) return respond(call, to_problem(plan.expected));
-    const bool adds = !plan.command.changes.empty() &&
-                      std::holds_alternative<statemachine::AddMember>(plan.command.changes[0]);
-    const auto finish = [adds, status](const CallPtr& back, const Executed& executed) {
+    const auto finish = [wish, terms](const CallPtr& back, const Executed& executed) {
+        if (!terms.epoch && std::holds_alternative<statemachine::EpochMismatch>(executed.outcome))
+            return answer_overtaken(back, wish, executed);
         const auto* changed = std::get_if<MembersChanged>(&executed.outcome);
         if (changed == nullptr) return respond(back, refusal(*back, executed));
-        if (adds) return answer_added(back, status, *changed);
-        answer_when_it_governs(back, *changed);
+        const auto* add = std::get_if<statemachine::AddMember>(&wish);
+        if (add != nullptr) return answer_added(back, *changed, add->incarnation != 0);
+        answer_once_settled(back, *changed);
     };
-    if (plan.verdict == MemberPlan::Verdict::unsafe && !force) {
+    if (plan.verdict == MemberPlan::Verdict::unsafe && !terms.force) {
         return answer_if_repeated(call, finish, [plan, newest](const CallPtr& back) {
             respond(back, unsafe(plan, newest));
         });
@@ -362,18 +287,12 @@ void change(const CallPtr& call, const Result<MemberWish, Problem>& wish) {
     const auto terms = terms_of(*call);
     if (!terms) return respond(call, terms.error());
     if (const auto problem = bad_idempotency_key(*call)) return respond(call, *problem);
-    const auto plan = [wish = *wish, epoch = terms->epoch](const Status& status) {
-        return plan_members(status, wish, epoch);
+    const auto go_on = [wish = *wish, terms = *terms](const CallPtr& back, const Status& status) {
+        if (terms.dry_run) return show_plan(back, status, plan_members(status, wish, terms.epoch));
+        carry_out(back, status, wish, terms);
     };
-    if (terms->dry_run) {
-        return look(call, [plan](const CallPtr& back, const Status& status) {
-            show_plan(back, status, plan(status));
-        });
-    }
-    look_at_members_again(call,
-                          [plan, force = terms->force](const CallPtr& back, const Status& status) {
-                              carry_out(back, status, plan(status), force);
-                          });
+    if (terms->dry_run) return look_at_status(call, go_on);
+    look_at_members_again(call, *wish, *terms, go_on);
 }
 
 void set_role(const CallPtr& call, Role role) {

@@ -84,6 +84,10 @@ Response members(const Status& status) {
     for (const auto& member : status.members) write_member_view(json, member, status);
     json.close(']');
     write_pending(json, status.epochs);
+    json.key("removed").open('[');
+    for (const auto& each : status.removed)
+        json.open('{').number("member_id", each.id).text("name", each.name).close('}');
+    json.close(']');
     return json_response(200, json.close('}').take());
 }
 
@@ -97,14 +101,21 @@ std::optional<MemberNumber> member_of(const CallPtr& call) {
     return id;
 }
 
+Problem lack_of_state() {
+    return {ProblemCode::not_ready, "this member has joined and waits for its first state"};
+}
+
 void list_members(const CallPtr& call) {
-    with_status(call, [](const Call&, const Status& status) { return members(status); });
+    with_status(call, [](const Call& back, const Status& status) {
+        return status.lacks_state ? problem_response(back, lack_of_state()) : members(status);
+    });
 }
 
 void get_member(const CallPtr& call) {
     const auto id = member_of(call);
     if (!id) return;
     with_status(call, [id = *id](const Call& back, const Status& status) {
+        if (status.lacks_state) return problem_response(back, lack_of_state());
         const auto view = std::ranges::find(status.members, id,
                                             [](const MemberView& each) { return each.member.id; });
         if (view == status.members.end()) {

@@ -65,6 +65,12 @@ void get_member(const CallPtr& call);
 std::string_view to_string(statemachine::Role role);
 // The number in the path. What is no number at all names no member, and is answered so.
 std::optional<statemachine::MemberNumber> member_of(const CallPtr& call);
+Problem lack_of_state();
+// member_answers.cc: to a change that is decided.
+void answer_added(const CallPtr& call, const statemachine::MembersChanged& changed, bool joins);
+void answer_once_settled(
+    const CallPtr& call, const statemachine::MembersChanged& changed,
+    std::chrono::steady_clock::time_point since = std::chrono::steady_clock::now());
 
 // member_changes.cc
 void add_member(const CallPtr& call);
@@ -210,6 +216,9 @@ void read_with_leases(const CallPtr& call, Take take, SessionsOf sessions_of, Re
         [](const CallPtr& back, Failure failure) { respond(back, to_problem(failure, false)); });
 }
 
+// Calls `then` with the member's status, on the HTTP thread.
+using StatusThen = std::function<void(const CallPtr& call, const Status& status)>;
+void look_at_status(const CallPtr& call, StatusThen then);
 // Answers with what `render` makes of the member's status.
 void with_status(const CallPtr& call, std::function<Response(const Call&, const Status&)> render);
 

@@ -59,13 +59,18 @@ std::string checks(const Status& status) {
 
 }  // namespace
 
-void with_status(const CallPtr& call, std::function<Response(const Call&, const Status&)> render) {
-    call->services.gateway.status([call, render = std::move(render)](Status status) mutable {
-        auto& mailbox = call->services.mailbox;
-        mailbox.post([call, render = std::move(render), status = std::move(status)] {
+void look_at_status(const CallPtr& call, StatusThen then) {
+    call->services.gateway.status([call, then = std::move(then)](Status status) {
+        call->services.mailbox.post([call, then, status = std::move(status)] {
             call->revision = status.applied;
-            call->respond(render(*call, status));
+            then(call, status);
         });
+    });
+}
+
+void with_status(const CallPtr& call, std::function<Response(const Call&, const Status&)> render) {
+    look_at_status(call, [render = std::move(render)](const CallPtr& back, const Status& status) {
+        back->respond(render(*back, status));
     });
 }
 

@@ -1,4 +1,5 @@
 #include <array>
+#include <bit>
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/write.hpp>
@@ -35,6 +36,12 @@ void shut_down_sending(Worker::Socket& socket) {
     error_code ignored;
     socket.shutdown(asio::socket_base::shutdown_send, ignored);
 }
+std::size_t send_if_there_is_room(Worker::Socket& socket, std::string_view text) {
+    error_code ignored;
+    socket.non_blocking(true, ignored);
+    return socket.write_some(asio::buffer(text), ignored);
+}
+
 void close_now(Worker::Socket& socket) {
     error_code ignored;
     socket.close(ignored);
@@ -69,6 +76,7 @@ public:
         if (now >= deadline_) return on_deadline();
         // A wait that goes on: find out if the client has gone. Short ones need not ask.
         if (phase_ != Phase::handling) return;
+        if (half_closed_) return send_ahead();
         skip_empty_lines();
         if (filled_ == 0) read();
     }
@@ -104,6 +112,7 @@ public:
         closing_ = closing_ || response.close || !request.keep_alive || worker_->draining();
         output_.clear();
         append_head(output_, response, common(response, response.streamed));
+        output_.erase(0, sent_ahead_);
         shared_output_ = {};
         const bool has_body = request.method != Method::head && !response.content().empty() &&
                               response.status != 304 && response.status != 204;
@@ -128,6 +137,7 @@ public:
         streaming_->events = std::move(events);
         auto text = std::make_shared<std::string>();
         append_head(*text, head, common(head, true));
+        text->erase(0, sent_ahead_);
         streaming_->bytes += text->size();
         streaming_->queue.push_back(std::move(text));
         flush();
@@ -204,6 +214,7 @@ private:
 
     void read() {
         if (reading_) return;
+        if (half_closed_) return owes_an_answer() ? void() : close();
         if (filled_ == input_.size()) {
             const auto least = parser_ != nullptr && parser_->header_complete() ? input_bytes_body
                                                                                 : input_bytes_idle;
@@ -222,7 +233,7 @@ private:
         if (error == asio::error::eof && phase_ == Phase::reading && parser_ != nullptr) {
             return refuse_part({ProblemCode::malformed_request, "the request ends too early"});
         }
-        // Whoever closes while an answer is owed has gone: nobody is left to be told.
+        if (error == asio::error::eof && owes_an_answer()) return on_half_close();
         if (error) return close();
         services.metrics.bytes_in.fetch_add(count, std::memory_order_relaxed);
         if (phase_ == Phase::lingering) {
@@ -232,6 +243,30 @@ private:
         if (phase_ == Phase::streaming) return read();  // Nothing more is asked on this connection.
         filled_ += count;
         if (phase_ == Phase::reading) parse();
+    }
+
+    bool owes_an_answer() const {
+        return phase_ == Phase::handling || phase_ == Phase::writing || phase_ == Phase::streaming;
+    }
+
+    // A client that sends no more may still read (RFC 9112, section 9.6). One that has gone looks
+    // the same until it is sent something: then its system resets the connection.
+    void on_half_close() {
+        half_closed_ = true;
+        stream_.async_wait(asio::socket_base::wait_error,
+                           [me = self()](error_code) { me->close(); });
+        if (phase_ == Phase::handling) {
+            send_ahead();
+        } else if (phase_ == Phase::streaming && !streaming_->events.idle_piece.empty()) {
+            write_stream(std::make_shared<const std::string>(streaming_->events.idle_piece));
+        }
+    }
+
+    // Every answer begins alike. A relay may have to be sent several bytes before it resets.
+    void send_ahead() {
+        constexpr std::string_view beginning = "HTTP/1.";
+        if (sent_ahead_ == beginning.size() || !std::has_single_bit(++probes_due_)) return;
+        sent_ahead_ += send_if_there_is_room(stream_, beginning.substr(sent_ahead_, 1));
     }
 
     // RFC 9112, section 2.2: some clients end a body with an empty line that does not belong to it.
@@ -436,9 +471,12 @@ private:
     std::shared_ptr<Worker> worker_;  // Before the stream, which needs its loop to the end.
     Stream stream_;
     bool loopback_;
-    bool reading_{};    // A read is under way; it may be ahead of its time.
-    bool closing_{};    // The connection ends with the present answer.
-    bool continued_{};  // 100 was sent for the present request.
+    bool reading_{};            // A read is under way; it may be ahead of its time.
+    bool closing_{};            // The connection ends with the present answer.
+    bool continued_{};          // 100 was sent for the present request.
+    bool half_closed_{};        // The client sends no more.
+    std::size_t sent_ahead_{};  // Bytes of the last answer that left before it was made.
+    unsigned probes_due_{};     // Ever fewer of them are sent.
     Phase phase_{Phase::reading};
     std::shared_ptr<void> place_;  // Among the bounded number of connections.
     std::unique_ptr<RequestParser> parser_{};

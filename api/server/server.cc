@@ -11,25 +11,18 @@
 #include <thread>
 
 #include "api/server/worker.h"
+#include "net/listen.h"
 
 namespace gavel::api {
 namespace {
 
 namespace asio = boost::asio;
-using asio::ip::tcp;
 using boost::system::error_code;
 using std::chrono::milliseconds;
 using std::chrono::steady_clock;
 
 // After accept() failed for want of descriptors or memory.
 constexpr milliseconds accept_pause{100};
-
-std::string without_newlines(std::string text) {
-    for (char& c : text) {
-        if (c == '\n' || c == '\r') c = ' ';
-    }
-    return text;
-}
 
 }  // namespace
 
@@ -45,31 +38,16 @@ public:
     }
     ~Impl() { stop(milliseconds(0)); }
 
-    Result<std::uint16_t, ListenError> listen(const std::string& host, std::uint16_t port) {
-        const auto text = host + ':' + std::to_string(port);
-        const auto failed = [&](const error_code& error) {
-            return ListenError{
-                without_newlines("cannot listen on " + text + ": " + error.message())};
-        };
-        error_code error;
-        tcp::resolver resolver(first().context());
-        const auto found =
-            resolver.resolve(host, std::to_string(port), tcp::resolver::passive, error);
-        if (error) return failed(error);
-        const tcp::endpoint endpoint = found.begin()->endpoint();
-
-        auto listener = std::make_unique<Listener>(first().context());
-        auto& acceptor = listener->acceptor;
-        acceptor.open(endpoint.protocol(), error);
-        if (!error) acceptor.set_option(asio::socket_base::reuse_address(true), error);
-        if (!error) acceptor.bind(endpoint, error);
-        if (!error) acceptor.listen(asio::socket_base::max_listen_connections, error);
-        if (error) return failed(error);
-        listener->loopback = endpoint.address().is_loopback();
-        const auto bound = acceptor.local_endpoint(error);
-        if (error) return failed(error);
-        listeners_.push_back(std::move(listener));
-        return bound.port();
+    Result<std::uint16_t, ConfigError> listen(const std::vector<Address>& addresses) {
+        auto bound = net::listen_on(first().context(), addresses);
+        if (!bound) return bound.error();
+        for (auto& acceptor : bound->acceptors) {
+            auto listener = std::make_unique<Listener>(first().context());
+            listener->loopback = acceptor.local_endpoint().address().is_loopback();
+            listener->acceptor = std::move(acceptor);
+            listeners_.push_back(std::move(listener));
+        }
+        return bound->port;
     }
 
     void start() {
@@ -94,7 +72,7 @@ public:
 private:
     struct Listener {
         explicit Listener(asio::io_context& context) : acceptor(context), pause(context) {}
-        asio::basic_socket_acceptor<tcp, asio::io_context::executor_type> acceptor;
+        net::Acceptor acceptor;
         asio::steady_timer pause;
         bool loopback{};
     };
@@ -161,9 +139,8 @@ Server::Server(Gateway& gateway, ServerOptions options)
     : impl_(std::make_unique<Impl>(gateway, std::move(options))) {}
 Server::~Server() = default;
 
-Result<std::uint16_t, Server::ListenError> Server::listen(const std::string& host,
-                                                          std::uint16_t port) {
-    return impl_->listen(host, port);
+Result<std::uint16_t, ConfigError> Server::listen(const std::vector<Address>& addresses) {
+    return impl_->listen(addresses);
 }
 
 void Server::start() { impl_->start(); }

@@ -8,6 +8,7 @@
 
 #include "api/gateway.h"
 #include "api/options.h"
+#include "base/address.h"
 #include "base/result.h"
 
 namespace gavel::api {
@@ -17,19 +18,13 @@ namespace gavel::api {
 // The Gateway must outlive it, and may answer late: callbacks that come after stop() go nowhere.
 class Server {
 public:
-    // Why it cannot listen, in one line.
-    struct ListenError {
-        std::string what{};
-    };
-
     Server(Gateway& gateway, ServerOptions options);
     ~Server();  // Stops, without waiting for what is under way.
     Server(const Server&) = delete;
     Server& operator=(const Server&) = delete;
 
-    // Binds and listens; port 0 picks a free one. Gives the port. May be called several times,
-    // before start().
-    Result<std::uint16_t, ListenError> listen(const std::string& host, std::uint16_t port);
+    // Listens on these numeric addresses, before start(); port 0 picks a free one. Gives the port.
+    Result<std::uint16_t, ConfigError> listen(const std::vector<Address>& addresses);
     // Starts to accept and to answer.
     void start();
     // Closes idle connections, gives watchers their position, answers waiting requests, and waits

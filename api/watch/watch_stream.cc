@@ -39,7 +39,8 @@ public:
         head.applied = given.revision;
         hub().add(filter_, self, std::move(given.attention));
         call_->start_stream(std::move(head), {.on_gone = [self] { self->leave(); },
-                                              .on_drained = [self] { self->on_drained(); }});
+                                              .on_drained = [self] { self->on_drained(); },
+                                              .idle_piece = ":\n"});
         last_bookmark_ = steady_clock::now();
         if (!given.first.empty()) send(std::move(given.first));
         if (!gone_) begin();

@@ -7,6 +7,7 @@
 
 #include "api/numbers.h"
 #include "base/hash.h"
+#include "core/roster.h"
 #include "daemon/log.h"
 #include "daemon/node/clock.h"
 #include "daemon/node/node_impl.h"
@@ -66,13 +67,14 @@ void Node::Impl::tick() {
     }
     if (core_) {
         // Of a crowded log only what the durable state holds can go.
-        hand_state_over(disk_.log().is_crowded());
+        hand_state_over(disk_.log().is_crowded() || core_->owes_a_commit());
         core_->on_state_durable(disk_.durable_applied());
         disk_.cut(core_->cut_point(options_.log_retain, source_.fetched()));
     }
     source_.tick(monotonic_now());
     serve_backups();
     note_others();
+    tend_addresses();
     if (options_.alive && Clock::now() - alive_at_ >= alive_interval) {
         alive_at_ = Clock::now();
         options_.alive(status());
@@ -153,6 +155,7 @@ void Node::Impl::turn() {
     if (!clients_.deliver(std::move(turn.answers), core_->machine(), tick_interval)) {
         schedule_turn();
     }
+    if (core_->has_left() && !std::exchange(has_left_, true)) clients_.cut_watchers();
     for (const auto& [from, ask] : turn.snapshot_asks) {
         source_.on_ask(from, ask, monotonic_now());
     }
@@ -221,6 +224,7 @@ void Node::Impl::read(const api::ReadOptions& options, api::Query query) {
     // Only a read that is content with any state is served from one that is empty or stands still.
     const bool takes_any =
         options.stale && options.min_revision <= globals().applied && !options.watches;
+    if (takes_any && lacks_state()) return query(nullptr, api::Failure{unavailable()});
     if (holds_requests() && !takes_any) {
         return lobby_.hold(options.timeout,
                            [this, later = options, query = std::move(query)](auto left) mutable {
@@ -229,7 +233,7 @@ void Node::Impl::read(const api::ReadOptions& options, api::Query query) {
                                read(later, std::move(query));
                            });
     }
-    if (!core_ || (is_left_behind() && !takes_any))
+    if (!core_ || (options.stale && lacks_state()) || (is_left_behind() && !takes_any))
         return query(nullptr, api::Failure{unavailable()});
     const std::uint64_t ticket =
         options.large
@@ -305,6 +309,15 @@ api::Status Node::Impl::status() const {
     status.log_oldest = disk_.log().oldest().number;
     status.state_bytes = disk_.state().bytes_used();
     status.state_bytes_max = disk_.state().map_bytes();
+    status.is_stopping = leaving_;
+    status.lacks_state = lacks_state();
+    // Whoever said farewell has heard more than this member.
+    const auto* removal = core::find_removed(globals(), identity_.member);
+    if (retired_ && removal != nullptr)
+        status.settled = std::max(status.settled, removal->first_slot - 1);
+    status.removed = globals().removed;
+    status.next_member = globals().next_member;
+    add_addresses_to(status);
     add_room_to(status);
     status.messages_dropped = peers_->dropped() + messages_refused_;
     status.commits = disk_.commits();

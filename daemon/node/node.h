@@ -13,6 +13,7 @@
 #include "base/address.h"
 #include "base/result.h"
 #include "core/core.h"
+#include "daemon/peers/address_book.h"
 #include "paxos/options.h"
 #include "persistence/log_store.h"
 #include "persistence/state_store.h"
@@ -29,7 +30,8 @@ class Node final : public api::Gateway {
 public:
     struct Options {
         std::vector<statemachine::Member> initial_members{};
-        Address peer_listen{};
+        std::vector<Address> peer_listen{};  // Numeric.
+        GivenAddresses given{};
         std::string client_address{};  // As told to the other members and to clients.
         std::string version{};
         paxos::Options protocol{};

@@ -36,7 +36,7 @@ private:
 
 void Node::Impl::backup(statemachine::Revision least, std::chrono::milliseconds timeout,
                         std::function<void(api::BackupResult)> done) {
-    if (!core_) return done(api::Failure{unavailable()});
+    if (!core_ || lacks_state()) return done(api::Failure{unavailable()});
     // Of a state from nothing there is no copy.
     waiting_backups_.push_back(
         {std::max<statemachine::Revision>(least, 1), Clock::now() + timeout, std::move(done)});

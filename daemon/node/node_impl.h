@@ -31,8 +31,8 @@
 namespace gavel::daemon {
 
 // What a node has and does on the core thread. Its doors and its loop are in node.cc, the other
-// members in node_peers.cc, its beginning, the one anew and the end in node_life.cc, its room on
-// the disk in node_room.cc.
+// members in node_peers.cc, where they are in node_addresses.cc, its beginning, the one anew and
+// the end in node_life.cc, its room on the disk in node_room.cc.
 class Node::Impl {
 public:
     Impl(Options options, persistence::LogStore log, persistence::StateStore state,
@@ -78,8 +78,11 @@ private:
 
     // Requests that come before it has a state with a leader's start in it wait for one.
     bool is_beginning() const {
-        return !leaving_ && !cannot_write() && (!core_ || globals().leader_start == 0);
+        return !leaving_ && !cannot_write() &&
+               (!core_ || globals().leader_start == 0 || lacks_state());
     }
+    // It has joined, and its state is older than that: nothing in it is worth telling.
+    bool lacks_state() const { return identity_.member >= globals().next_member; }
     bool holds_requests() const;
     std::string why_beginning() const;
 
@@ -110,7 +113,6 @@ private:
     // The other members.
     proto::Hello hello() const;
     void make_peers();
-    std::map<paxos::MemberId, Address> addresses() const;
     std::optional<proto::Refusal> admit(const proto::Hello& hello);
     bool left_before_it_joined(std::uint16_t member) const;
     void on_connected(const proto::Hello& hello);
@@ -120,6 +122,13 @@ private:
     bool may_vote() const;
     void follow_members();
     void note_others();
+
+    // Where they are.
+    std::map<paxos::MemberId, Address> addresses() const;
+    bool has_proved(const proto::Hello& hello) const;
+    void note_address(const proto::Hello& hello);
+    void tend_addresses();
+    void add_addresses_to(api::Status& status) const;
 
     // Backups.
     class OpenBackup;
@@ -155,6 +164,8 @@ private:
     Options options_;
     std::uint64_t boot_;
     persistence::Identity identity_;
+    std::string kept_addresses_;  // As they stand on the disk.
+    AddressBook book_;
     std::optional<statemachine::Machine> machine_;  // Until the core has it.
     paxos::Durable durable_;
     boost::asio::io_context io_{1};
@@ -172,13 +183,18 @@ private:
     core::Acquaintances others_;
     boost::asio::steady_timer timer_;
 
-    std::set<paxos::Slot> undecodable_{};  // In the log, when the core began.
+    // Of members that the state does not know yet, to be noted once it does.
+    std::map<std::uint16_t, proto::Hello> unproved_{};
+    std::set<std::uint16_t> disbelieved_{};  // Whose farewell was logged.
+    std::set<paxos::Slot> undecodable_{};    // In the log, when the core began.
     std::pair<std::uint64_t, std::uint64_t> followed_epochs_{1, 1};
     VolumeIs volume_ = VolumeIs::roomy;
     bool was_told_directories_ = false;  // When it joined, in this run.
     bool spares_room_ = false;
     bool was_left_behind_ = false;
-    bool could_remember_ = true;  // False: the volume had no room for what a Hello told.
+    bool could_remember_ = true;    // False: the volume had no room for what a Hello told.
+    bool keeps_addresses_ = false;  // They are on their way to the disk.
+    bool has_left_ = false;
     bool retired_ = false;
     std::uint64_t messages_refused_ = 0;  // While the disk could not keep up.
     bool turn_scheduled_ = false;
@@ -192,6 +208,8 @@ private:
     Clock::time_point alive_at_{};
     Clock::time_point looked_at_{};
     Clock::time_point filling_until_{};
+    Clock::time_point tend_at_{};
+    Clock::time_point call_at_{};
     Clock::time_point wished_at_{};
     Clock::time_point began_at_ = Clock::now();  // Its start, founding or latest installation.
     Clock::time_point full_until_{};  // After a Hello that found no room; its sender dials again.

@@ -50,6 +50,8 @@ Node::Impl::Impl(Options options, persistence::LogStore log, persistence::StateS
     : options_(std::move(options)),
       boot_(log.boot()),
       identity_(log.identity()),
+      kept_addresses_(log.addresses()),
+      book_(identity_, options_.given, kept_addresses_),
       machine_(std::move(machine)),
       durable_(std::move(durable)),
       clients_({.post =
@@ -88,6 +90,10 @@ Node::Impl::Impl(Options options, persistence::LogStore log, persistence::StateS
 
 void Node::Impl::start(std::uint16_t port) {
     peer_port = port;
+    if (const auto first = parse_address(identity_.peer_address); first && *first != book_.own()) {
+        log::info("this member has moved",
+                  {{"from", identity_.peer_address}, {"to", to_string(book_.own())}});
+    }
     peers_->start();
     if (may_vote()) {
         begin();
@@ -243,7 +249,7 @@ void Node::Impl::begin_anew(Disk::Fresh fresh) {
 }
 
 void Node::Impl::once_disk_is_idle(std::function<void()> then) {
-    if (disk_.idle()) return then();
+    if (disk_.idle() && !keeps_addresses_) return then();
     auto timer = std::make_shared<boost::asio::steady_timer>(io_, std::chrono::milliseconds(1));
     timer->async_wait(
         [this, timer, then = std::move(then)](const boost::system::error_code&) mutable {
@@ -304,6 +310,9 @@ void Node::Impl::finish() {
 }
 
 void Node::Impl::end_loop() {
+    // A move may follow, and what was heard last is what it needs.
+    if (!cannot_write() && book_.text() != kept_addresses_)
+        disk_.log().try_to_keep_addresses(book_.text());
     others_.note_writes(
         [this](std::uint16_t member, const auto& known) { disk_.log().remember(member, known); });
     close_backups();

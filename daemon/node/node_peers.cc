@@ -6,6 +6,7 @@
 #include "core/roster.h"
 #include "daemon/bootstrap.h"
 #include "daemon/log.h"
+#include "daemon/node/clock.h"
 #include "daemon/node/node_impl.h"
 #include "proto/codec.h"
 
@@ -48,16 +49,22 @@ proto::Hello Node::Impl::hello() const {
             .boot = boot_,
             .alpha = identity_.alpha,
             .version = options_.version,
-            .peer_address = identity_.peer_address,
+            .peer_address = to_string(book_.own()),
             .runs = disk_.log().runs()};
 }
 
 void Node::Impl::make_peers() {
-    Peers::Options options{.self = hello(),
-                           .writes = [this] { return disk_.log().writes(); },
-                           .others = addresses(),
-                           .seed = random_number()};
+    Peers::Options options{
+        .self = hello(),
+        .writes = [this] { return disk_.log().writes(); },
+        .others = addresses(),
+        .candidates =
+            [this](paxos::MemberId member) { return book_.candidates(member.number, globals()); },
+        .initial_cluster = identity_.initial_cluster,
+        .seed = random_number()};
     options.budget.bulk_bytes = options_.peer_queue_bytes;
+    options.redial = std::chrono::milliseconds(
+        std::min<std::uint64_t>(options_.protocol.election_timeout_ms / 5, 1'000));
     Peers::Callbacks callbacks{
         .admit = [this](const proto::Hello& hello) { return admit(hello); },
         .on_connected = [this](paxos::MemberId, const proto::Hello& hello) { on_connected(hello); },
@@ -71,18 +78,6 @@ void Node::Impl::make_peers() {
         .on_down = [this](paxos::MemberId member, bool refused) { on_down(member, refused); },
         .on_farewell = [this](const proto::Farewell& farewell) { on_farewell(farewell); }};
     peers_ = std::make_unique<Peers>(io_, std::move(options), std::move(callbacks));
-}
-
-// Where the others are. One that joined has to find them before the state can tell.
-std::map<paxos::MemberId, Address> Node::Impl::addresses() const {
-    const auto contacts = core::parse_contacts(identity_.contacts);
-    const bool told = identity_.member < globals().next_member;
-    auto found = told || !contacts ? core::addresses_of(globals())
-                                   : core::addresses_with(*contacts, globals());
-    found.erase({identity_.member});
-    std::erase_if(found,
-                  [this](const auto& one) { return left_before_it_joined(one.first.number); });
-    return found;
 }
 
 // Without a state a newcomer takes the founders for members. One that was removed may have founded
@@ -106,6 +101,7 @@ std::optional<proto::Refusal> Node::Impl::admit(const proto::Hello& hello) {
         return proto::Refusal{"member " + std::to_string(identity_.member) +
                               " has no room on its volume to note its start"};
     }
+    if (!refusal) note_address(hello);
     if (!refusal && core_ && hello.member < globals().next_member) {
         core_->met({hello.member}, hello.incarnation);
     }
@@ -116,6 +112,8 @@ std::optional<proto::Refusal> Node::Impl::admit(const proto::Hello& hello) {
 void Node::Impl::on_connected(const proto::Hello& hello) {
     log::info("connected to member", {{"member", hello.member}, {"boot", hello.boot}});
     others_.on_mutual(hello);
+    if (has_proved(hello)) book_.on_reached(hello.member, peers_->reached_at({hello.member}));
+    tend_at_ = {};
     if (core_) {
         core_->connected({hello.member});
         schedule_turn();
@@ -135,7 +133,11 @@ void Node::Impl::on_down(paxos::MemberId member, bool refused) {
 }
 
 void Node::Impl::on_farewell(const proto::Farewell& farewell) {
-    if (!core::is_believed(farewell, globals(), others_)) {
+    // A newcomer without a state has nothing to tell foundings apart by, and nothing to lose.
+    const bool has_nothing =
+        lacks_state() && globals().founded_at == 0 && farewell.why == proto::Farewell::Why::removed;
+    if (!has_nothing && !core::is_believed(farewell, globals(), others_)) {
+        if (!disbelieved_.insert(farewell.hello.member).second) return;
         log::warning("told by a stranger that this member must not go on",
                      {{"member", farewell.hello.member}, {"reason", farewell.reason}});
     } else if (farewell.why == proto::Farewell::Why::set_back) {
@@ -148,6 +150,9 @@ void Node::Impl::on_farewell(const proto::Farewell& farewell) {
 void Node::Impl::receive(paxos::MemberId from, proto::PeerMessage message) {
     const auto* report = std::get_if<proto::MemberReport>(&message);
     if ((report != nullptr && hears_of_founding(from, *report)) || !core_) return;
+    const auto* removal = report != nullptr ? core::find_removed(globals(), from.number) : nullptr;
+    if (removal != nullptr && report->durable + 1 >= removal->first_slot)
+        book_.on_aware(from.number);
     // Any message may be lost, and these are sent again; what was taken could not be.
     const bool must_wait = ((disk_.is_overloaded() || lacks_room()) && brings_records(message)) ||
                            (cannot_write() && leads_to_a_promise(message));
@@ -169,7 +174,9 @@ bool Node::Impl::may_vote() const {
 void Node::Impl::follow_members() {
     const auto& epochs = globals().epochs;
     const std::pair window{epochs.front().number, epochs.back().number};
-    if (std::exchange(followed_epochs_, window) != window) peers_->set_others(addresses());
+    if (std::exchange(followed_epochs_, window) == window) return;
+    book_.follow(globals(), wall_now());
+    peers_->set_others(addresses());
 }
 
 void Node::Impl::note_others() {

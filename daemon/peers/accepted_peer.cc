@@ -53,7 +53,7 @@ void AcceptedPeer::on_frame(const Frame& frame) {
         case FrameKind::farewell:
             return gone();  // Believed only where this member dialled, and knows whom.
         case FrameKind::refusal:
-            handshake_.complain(who_, "refused by a member", std::string(frame.payload));
+            handshake_.complain(who_, "refused by a member", handshake_.explain(frame.payload));
             return gone();
     }
 }
@@ -75,7 +75,10 @@ void AcceptedPeer::on_batch(const Frame& frame) {
     const auto batch = read_batch(frame.payload);
     if (batch.has_error()) return refuse(batch.error().what);
     // Only now is it clear that it took this member's hello well, too.
-    if (!std::exchange(in_use_, true)) handshake_.forget_complaints(who_);
+    if (!std::exchange(in_use_, true)) {
+        handshake_.forget_complaints(who_);
+        events_.on_in_use(*this);
+    }
     callbacks_.on_writes(hello_, batch->writes);
     for (const std::string_view bytes : batch->messages) {
         auto message = proto::decode_peer_message(bytes);

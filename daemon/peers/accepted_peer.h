@@ -18,7 +18,8 @@ public:
     struct Events {
         // It is a member; the Hello says which.
         std::function<void(AcceptedPeer&, const proto::Hello&)> on_welcome{};
-        std::function<void(AcceptedPeer&)> on_gone{};  // Closed, and not by close().
+        std::function<void(AcceptedPeer&)> on_in_use{};  // Before its first messages.
+        std::function<void(AcceptedPeer&)> on_gone{};    // Closed, and not by close().
     };
 
     AcceptedPeer(boost::asio::io_context& io, const Peers::Options& options, Handshake& handshake,
@@ -28,6 +29,8 @@ public:
     void close();
 
     paxos::MemberId member() const { return member_; }
+    std::uint64_t run() const { return hello_.runs.back().id; }
+    const std::string& host() const { return who_; }  // Where it came from.
 
 private:
     void on_frame(const Frame& frame);

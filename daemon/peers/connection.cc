@@ -35,6 +35,30 @@ void Connection::start(Events events, std::chrono::milliseconds unacknowledged) 
     read();
 }
 
+void Connection::break_if_stalled(std::chrono::milliseconds patience) {
+    stall_timer_.expires_after(patience / 2);
+    stall_timer_.async_wait([self = shared_from_this(), patience](boost::system::error_code) {
+        if (self->closed_) return;
+        if (!self->is_stalled(patience)) return self->break_if_stalled(patience);
+        // What the kernel still holds would be old news when it arrives.
+        boost::system::error_code ignored;
+        self->socket_.set_option(boost::asio::socket_base::linger(true, 0), ignored);
+        self->broken("nothing gets through");
+    });
+}
+
+bool Connection::is_stalled(std::chrono::milliseconds patience) {
+    tcp_info info{};
+    socklen_t size = sizeof info;
+    if (getsockopt(socket_.native_handle(), IPPROTO_TCP, TCP_INFO, &info, &size) != 0) return false;
+    // Probes stand for bytes that could not even leave, for want of a route.
+    const bool repeats = info.tcpi_retransmits > 0 || info.tcpi_probes > 0;
+    const bool is_silent = std::chrono::milliseconds(info.tcpi_last_ack_recv) >= patience;
+    stalled_for_ =
+        repeats && is_silent ? stalled_for_ + patience / 2 : std::chrono::milliseconds(0);
+    return stalled_for_ > patience + 2 * std::chrono::microseconds(info.tcpi_rtt);
+}
+
 void Connection::read() {
     const auto room = decoder_.room();
     socket_.async_read_some(
@@ -85,6 +109,7 @@ void Connection::written() {
 
 void Connection::close() {
     if (std::exchange(closed_, true)) return;
+    stall_timer_.cancel();
     boost::system::error_code ignored;
     socket_.shutdown(boost::asio::ip::tcp::socket::shutdown_both, ignored);
     socket_.close(ignored);

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/steady_timer.hpp>
 #include <chrono>
 #include <functional>
 #include <memory>
@@ -29,6 +30,10 @@ public:
     void start(Events events, std::chrono::milliseconds unacknowledged);
     void set_payload_max(std::size_t bytes) { decoder_.set_payload_max(bytes); }
 
+    // It breaks when the kernel has had to repeat bytes, and no answer comes for so long. TCP
+    // would try at growing intervals, long after a cut has healed. A slow line is no stall.
+    void break_if_stalled(std::chrono::milliseconds patience);
+
     // One write at a time: not while writing().
     void write(FrameKind kind, std::vector<std::string> pieces);
     bool writing() const { return !header_.empty(); }
@@ -39,12 +44,15 @@ public:
     void close_with(FrameKind kind, std::string last_words);
 
 private:
+    bool is_stalled(std::chrono::milliseconds patience);
     void read();
     void on_bytes(std::size_t count);
     void written();
     void broken(const std::string& why);
 
     boost::asio::ip::tcp::socket socket_;
+    boost::asio::steady_timer stall_timer_{socket_.get_executor()};
+    std::chrono::milliseconds stalled_for_{};
     FrameDecoder decoder_;
     Events events_{};
     std::string header_{};

@@ -1,6 +1,6 @@
 #include "daemon/peers/dialled_peer.h"
 
-#include <boost/asio/connect.hpp>
+#include <algorithm>
 #include <utility>
 
 #include "daemon/log.h"
@@ -12,58 +12,84 @@ using boost::asio::ip::tcp;
 
 DialledPeer::DialledPeer(boost::asio::io_context& io, const Peers::Options& options,
                          paxos::MemberId member, Address address, Handshake& handshake,
-                         const Peers::Callbacks& callbacks)
+                         const Peers::Callbacks& callbacks, IsTaken is_taken)
     : io_(io),
       options_(options),
       member_(member),
       address_(std::move(address)),
-      who_("member " + std::to_string(member.number) + " at " + to_string(address_)),
       handshake_(handshake),
       callbacks_(callbacks),
+      is_taken_(std::move(is_taken)),
       timer_(io),
-      resolver_(io),
-      backoff_(options.backoff_min, options.backoff_max, options.seed ^ member.number),
+      backoff_(options.backoff_min, options.redial, options.seed ^ member.number),
       queue_(options.budget) {}
 
+std::string DialledPeer::who() const {
+    return "member " + std::to_string(member_.number) + " at " + to_string(address_);
+}
+
+void DialledPeer::is_at(const Address& told, const std::string& from) {
+    std::optional<Address> source = Address{from, told.port};
+    if (is_numeric(told) || !is_numeric(*source)) source.reset();
+    if (told == address_ && source == source_) return;
+    address_ = told;
+    source_ = source;
+    if (dialling_) dial();
+}
+
 void DialledPeer::dial() {
-    const auto socket = std::make_shared<tcp::socket>(io_);
-    dialling_ = socket;
-    await(options_.handshake_timeout, &DialledPeer::give_up_attempt);
-
-    boost::system::error_code error;
-    const auto ip = boost::asio::ip::make_address(address_.host, error);
-    if (error) return resolve(socket);
-    connect(socket, tcp::resolver::results_type::create(tcp::endpoint(ip, address_.port),
-                                                        address_.host, {}));
+    std::vector<Address> addresses{address_};
+    if (source_) addresses.push_back(*source_);
+    for (Address& each : options_.candidates(member_)) addresses.push_back(std::move(each));
+    if (broke_at_) addresses.push_back(*broke_at_);
+    ++turn_;
+    dialling_ = net::dial(
+        io_,
+        {.addresses = std::move(addresses),
+         .connect_limit = options_.handshake_timeout,
+         .stagger = options_.redial,
+         .again = retired_ ? std::nullopt : std::optional(options_.redial),
+         .decisive = broke_at_,
+         .arrange = [this](std::vector<Address>& numeric) { arrange(numeric); }},
+        [this](net::DialResult dialled) { shared_from_this()->on_dialled(std::move(dialled)); });
 }
 
-void DialledPeer::resolve(const Socket& socket) {
-    resolver_.async_resolve(
-        address_.host, std::to_string(address_.port),
-        [self = shared_from_this(), socket](boost::system::error_code error,
-                                            const tcp::resolver::results_type& found) {
-            if (self->dialling_ != socket) return;
-            if (error) return self->on_connect(socket, error);
-            self->connect(socket, found);
-        });
+// Who answers wrongly must not always be the first to answer.
+void DialledPeer::arrange(std::vector<Address>& numeric) const {
+    const auto until = [this](const Address& address) {
+        const auto found = doubts_.find(address);
+        return found == doubts_.end() ? std::chrono::steady_clock::time_point()
+                                      : found->second.until;
+    };
+    const auto now = std::chrono::steady_clock::now();
+    std::erase_if(numeric, [&](const Address& address) {
+        return until(address) > now || is_taken_(address);
+    });
+    std::ranges::stable_sort(numeric, {}, [&](const Address& address) {
+        return std::pair(until(address), address != at_);
+    });
 }
 
-void DialledPeer::connect(const Socket& socket, const tcp::resolver::results_type& to) {
-    boost::asio::async_connect(
-        *socket, to,
-        [self = shared_from_this(), socket](boost::system::error_code error, const tcp::endpoint&) {
-            if (self->dialling_ == socket) self->on_connect(socket, error);
-        });
+void DialledPeer::doubt(std::chrono::milliseconds pause_max) {
+    constexpr std::size_t doubts_max = 256;
+    if (doubts_.size() >= doubts_max) doubts_.clear();
+    const Backoff fresh(options_.backoff_min, options_.backoff_max, options_.seed);
+    Doubt& kept = doubts_.try_emplace(at_, Doubt{fresh}).first->second;
+    kept.until = std::chrono::steady_clock::now() + std::min(kept.backoff.next(), pause_max);
 }
 
-void DialledPeer::on_connect(const Socket& socket, boost::system::error_code error) {
+void DialledPeer::on_dialled(net::DialResult dialled) {
     dialling_.reset();
-    if (!error) return shake_hands(std::move(*socket));
-
-    handshake_.complain(who_, "cannot reach a member", error.message());
-    const bool dead = error == boost::asio::error::connection_refused;
+    if (dialled) {
+        at_ = dialled->at;
+        await(options_.handshake_timeout, &DialledPeer::give_up_attempt);
+        return shake_hands(std::move(dialled->socket));
+    }
+    const auto [kind, why] = dialled.error();
+    if (!retired_ && !why.empty()) handshake_.complain(who(), "cannot reach a member", why);
     retry();
-    if (dead && std::exchange(broke_, false)) callbacks_.on_down(member_, true);
+    const bool dead = kind == net::DialFailure::Kind::refused;
+    if (dead && std::exchange(broke_at_, std::nullopt)) callbacks_.on_down(member_, true);
 }
 
 void DialledPeer::shake_hands(tcp::socket socket) {
@@ -75,6 +101,7 @@ void DialledPeer::shake_hands(tcp::socket socket) {
                         .on_written = [self] { self->flush(); },
                         .on_broken = [self](const std::string& why) { self->on_broken(why); }},
                        options_.unacknowledged);
+    connection_->break_if_stalled(options_.redial);
     connection_->write(FrameKind::hello, {proto::encode(handshake_.self())});
 }
 
@@ -84,8 +111,8 @@ void DialledPeer::on_frame(const Frame& frame) {
             if (!up_) return on_farewell(frame);
             return refuse({"a farewell after the hello"});
         case FrameKind::refusal:
-            handshake_.complain(who_, "refused by a member", std::string(frame.payload));
-            return on_broken("refused");
+            handshake_.complain(who(), "refused by a member", handshake_.explain(frame.payload));
+            return on_broken("refused", true);
         case FrameKind::hello:
             if (!up_) return on_hello(frame);
             return refuse({"a second hello"});
@@ -103,11 +130,12 @@ void DialledPeer::on_hello(const Frame& frame) {
     }
     ++turn_;
     timer_.cancel();
-    handshake_.forget_complaints(who_);
+    handshake_.forget_complaints(who());
+    doubts_.erase(at_);
     up_ = true;
-    broke_ = false;
+    broke_at_.reset();
     up_since_ = std::chrono::steady_clock::now();
-    log::debug("connected to a member", {{"peer", who_}, {"boot", hello->boot}});
+    log::debug("connected to a member", {{"peer", who()}, {"boot", hello->boot}});
     callbacks_.on_connected(member_, *hello);
 }
 
@@ -115,23 +143,24 @@ void DialledPeer::on_farewell(const Frame& frame) {
     const auto farewell = proto::decode_farewell(frame.payload);
     if (farewell.has_error()) return refuse({"a malformed farewell"});
     if (const auto reason = handshake_.refuse(farewell->hello)) return refuse(*reason);
-    if (farewell->hello.member != member_.number) {
-        return refuse({"member " + std::to_string(farewell->hello.member) + " answers there"});
-    }
-    on_broken("dismissed");
+    // Whoever has that address by now may know it as well.
+    on_broken("dismissed", true);
     callbacks_.on_farewell(*farewell);
 }
 
-void DialledPeer::on_broken(const std::string& why) {
+void DialledPeer::on_broken(const std::string& why, bool was_refused) {
     const auto lived = std::chrono::steady_clock::now() - up_since_;
     const bool was_up = std::exchange(up_, false);
     if (connection_) std::exchange(connection_, nullptr)->close();
     queue_.clear();
-    if (!was_up) return retry();
+    if (!was_up) {
+        doubt(was_refused ? options_.backoff_max : 2 * options_.redial);
+        return retry();
+    }
     if (retired_) return close();
 
-    log::debug("lost the connection to a member", {{"peer", who_}, {"reason", why}});
-    broke_ = true;
+    log::debug("lost the connection to a member", {{"peer", who()}, {"reason", why}});
+    broke_at_ = at_;
     if (lived >= options_.stable_after) {
         backoff_.reset();
         dial();  // At once: a refusal now tells a dead process from a slow one.
@@ -142,10 +171,10 @@ void DialledPeer::on_broken(const std::string& why) {
 }
 
 void DialledPeer::refuse(const proto::Refusal& refusal) {
-    handshake_.complain(who_, "refused a member", refusal.reason);
+    handshake_.complain(who(), "refused a member", refusal.reason);
     const auto connection = std::exchange(connection_, nullptr);
     handshake_.say_no(*connection, refusal);
-    on_broken("refused: " + refusal.reason);
+    on_broken("refused: " + refusal.reason, true);
 }
 
 void DialledPeer::set_retired(bool retired) {
@@ -159,6 +188,11 @@ void DialledPeer::retry() {
 }
 
 void DialledPeer::hurry() {
+    const auto now = std::chrono::steady_clock::now();
+    for (auto& [address, kept] : doubts_) {
+        // A pause remains, or two that refuse each other's answers would never rest.
+        kept.until = std::min(kept.until, now + options_.redial);
+    }
     if (up_ || closed_ || dialling_ || connection_) return;
     backoff_.reset();
     dial();
@@ -173,12 +207,7 @@ void DialledPeer::await(std::chrono::milliseconds delay, void (DialledPeer::*the
 }
 
 void DialledPeer::give_up_attempt() {
-    resolver_.cancel();
-    if (const auto socket = std::exchange(dialling_, nullptr)) {
-        boost::system::error_code ignored;
-        socket->close(ignored);
-    }
-    handshake_.complain(who_, "cannot reach a member", "no answer in time");
+    handshake_.complain(who(), "cannot reach a member", "no answer in time");
     on_broken("no answer in time");
 }
 
@@ -186,11 +215,7 @@ void DialledPeer::close() {
     closed_ = true;
     up_ = false;
     timer_.cancel();
-    resolver_.cancel();
-    if (const auto socket = std::exchange(dialling_, nullptr)) {
-        boost::system::error_code ignored;
-        socket->close(ignored);
-    }
+    dialling_.reset();
     if (connection_) std::exchange(connection_, nullptr)->close();
 }
 
@@ -199,7 +224,7 @@ bool DialledPeer::send(Urgency urgency, std::string_view message) {
     if (queue_.push(urgency, message)) return true;
     if (queue_.dropped() % 10'000 == 1) {
         log::warning("messages to a member are dropped",
-                     {{"peer", who_}, {"dropped", queue_.dropped()}});
+                     {{"peer", who()}, {"dropped", queue_.dropped()}});
     }
     return false;
 }

@@ -9,21 +9,33 @@
 #include "daemon/peers/connection.h"
 #include "daemon/peers/handshake.h"
 #include "daemon/peers/peers.h"
+#include "net/dial.h"
 
 namespace gavel::daemon {
 
 // The way to one other member: dials, shakes hands, sends, and begins anew when it breaks.
 class DialledPeer : public std::enable_shared_from_this<DialledPeer> {
 public:
+    // Whether another member is connected at that numeric address. One of the release at 705a2b5
+    // would drop that connection for a second one.
+    using IsTaken = std::function<bool(const Address&)>;
+
     DialledPeer(boost::asio::io_context& io, const Peers::Options& options, paxos::MemberId member,
-                Address address, Handshake& handshake, const Peers::Callbacks& callbacks);
+                Address address, Handshake& handshake, const Peers::Callbacks& callbacks,
+                IsTaken is_taken);
 
     void dial();
+    // As its Hello says, which came from that numeric host.
+    void is_at(const Address& told, const std::string& from);
     // It is there, and reached this member: no wait before the next attempt.
     void hurry();
     void close();
     // Whether it is left alone once its connection breaks.
     void set_retired(bool retired);
+    void dial_once() {
+        retired_ = true;
+        dial();
+    }
     bool gone() const { return closed_; }
 
     // False: it was dropped.
@@ -31,19 +43,26 @@ public:
     void flush();
 
     bool connected() const { return up_; }
+    std::chrono::steady_clock::time_point up_since() const { return up_since_; }
+    const Address& reached_at() const { return at_; }
+    std::string who() const;
     std::uint64_t dropped() const { return queue_.dropped(); }
 
 private:
-    using Socket = std::shared_ptr<boost::asio::ip::tcp::socket>;
+    // A numeric address at which the handshake failed. Another member may have it by now.
+    struct Doubt {
+        Backoff backoff;
+        std::chrono::steady_clock::time_point until{};
+    };
 
-    void resolve(const Socket& socket);
-    void connect(const Socket& socket, const boost::asio::ip::tcp::resolver::results_type& to);
-    void on_connect(const Socket& socket, boost::system::error_code error);
+    void arrange(std::vector<Address>& numeric) const;
+    void doubt(std::chrono::milliseconds pause_max);
+    void on_dialled(net::DialResult dialled);
     void shake_hands(boost::asio::ip::tcp::socket socket);
     void on_frame(const Frame& frame);
     void on_hello(const Frame& frame);
     void on_farewell(const Frame& frame);
-    void on_broken(const std::string& why);
+    void on_broken(const std::string& why, bool was_refused = false);
     void refuse(const proto::Refusal& refusal);
     void retry();
     void await(std::chrono::milliseconds delay, void (DialledPeer::*then)());
@@ -52,21 +71,23 @@ private:
     boost::asio::io_context& io_;
     const Peers::Options& options_;
     const paxos::MemberId member_;
-    const Address address_;
-    const std::string who_;
+    Address address_;
+    std::optional<Address> source_{};  // Where its Hello came from: good without a name server.
+    Address at_{};                     // Of the latest connection.
+    std::map<Address, Doubt> doubts_{};
     Handshake& handshake_;
     const Peers::Callbacks& callbacks_;
+    IsTaken is_taken_;
 
     boost::asio::steady_timer timer_;
     std::uint64_t turn_ = 0;  // Of the timer.
-    boost::asio::ip::tcp::resolver resolver_;
     Backoff backoff_;
     OutQueue queue_;
-    Socket dialling_{};
+    std::shared_ptr<void> dialling_{};
     std::shared_ptr<Connection> connection_{};
     std::chrono::steady_clock::time_point up_since_{};
     bool up_ = false;
-    bool broke_ = false;  // And nobody was told yet whether the process is dead.
+    std::optional<Address> broke_at_{};  // And nobody was told yet whether the process is dead.
     bool retired_ = false;
     bool closed_ = false;
 };

@@ -9,6 +9,7 @@ namespace gavel::daemon {
 namespace {
 
 constexpr std::size_t complaints_max = 256;
+constexpr std::string_view founded_from = ", founded from ";
 
 proto::Refusal differs(const std::string& what, const std::string& theirs,
                        const std::string& ours) {
@@ -30,7 +31,8 @@ std::optional<proto::Refusal> Handshake::refuse(const proto::Hello& hello) const
                        std::to_string(self_.format_level));
     }
     if (hello.cluster_id != self_.cluster_id) {
-        return differs("cluster", hello.cluster_id, self_.cluster_id);
+        return differs("cluster", hello.cluster_id,
+                       self_.cluster_id + std::string(founded_from) + initial_cluster_);
     }
     if (hello.alpha != self_.alpha) {
         return differs("alpha", std::to_string(hello.alpha), std::to_string(self_.alpha));
@@ -42,8 +44,23 @@ std::optional<proto::Refusal> Handshake::refuse(const proto::Hello& hello) const
     return admit_ ? admit_(hello) : std::nullopt;
 }
 
+std::string Handshake::explain(std::string_view refusal) const {
+    std::string text(refusal);
+    const auto at = refusal.find(founded_from);
+    if (at == std::string_view::npos) return text;
+    const std::string_view theirs = refusal.substr(at + founded_from.size());
+    if (theirs == initial_cluster_)
+        return text + "; the lists agree, so --alpha or --cluster-token differs";
+    text += "; this member's directory was made with " + initial_cluster_;
+    if (!same_host(theirs, initial_cluster_)) return text;
+    return text +
+           "; they differ only in case, but a cluster's id is made from the list as it is written: "
+           "start the founders with one list and empty directories";
+}
+
 void Handshake::say_no(Connection& connection, proto::Refusal refusal) const {
-    refusal.reason.resize(std::min(refusal.reason.size(), proto::reason_bytes_max));
+    const std::size_t room = refusal.farewell ? proto::reason_bytes_max : hello_payload_max;
+    refusal.reason.resize(std::min(refusal.reason.size(), room));
     if (refusal.farewell) {
         connection.close_with(
             FrameKind::farewell,

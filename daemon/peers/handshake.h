@@ -18,8 +18,12 @@ class Handshake {
 public:
     using Admit = std::function<std::optional<proto::Refusal>(const proto::Hello&)>;
 
-    Handshake(proto::Hello self, std::function<std::uint64_t()> writes, Admit admit)
-        : self_(std::move(self)), writes_(std::move(writes)), admit_(std::move(admit)) {}
+    Handshake(proto::Hello self, std::function<std::uint64_t()> writes, Admit admit,
+              std::string initial_cluster)
+        : self_(std::move(self)),
+          writes_(std::move(writes)),
+          admit_(std::move(admit)),
+          initial_cluster_(std::move(initial_cluster)) {}
 
     // As it is to be said now.
     proto::Hello self() const;
@@ -29,6 +33,8 @@ public:
     // Why the sender of this Hello is refused; nothing: it is welcome.
     std::optional<proto::Refusal> refuse(const proto::Hello& hello) const;
 
+    // Another member's refusal, with what only this one can add to it.
+    std::string explain(std::string_view refusal) const;
     // Closes a connection whose Hello was refused, and tells the other side why.
     void say_no(Connection& connection, proto::Refusal refusal) const;
 
@@ -41,6 +47,7 @@ private:
     proto::Hello self_;
     std::function<std::uint64_t()> writes_;
     Admit admit_;
+    std::string initial_cluster_;
     std::set<std::pair<std::string, std::string>> complaints_{};
 };
 

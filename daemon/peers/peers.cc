@@ -3,11 +3,13 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/steady_timer.hpp>
+#include <list>
 #include <utility>
 
 #include "daemon/log.h"
 #include "daemon/peers/accepted_peer.h"
 #include "daemon/peers/dialled_peer.h"
+#include "net/listen.h"
 #include "proto/codec.h"
 
 namespace gavel::daemon {
@@ -20,25 +22,6 @@ constexpr std::size_t strangers_max = 64;  // Connections that have not said hel
 constexpr std::chrono::milliseconds accept_pause{100};
 constexpr std::size_t dialled_max = 256;  // Members, and some that are unknown here yet.
 
-Result<std::uint16_t, ConfigError> bind_and_listen(tcp::acceptor& acceptor,
-                                                   const Address& address) {
-    boost::system::error_code error;
-    tcp::resolver resolver(acceptor.get_executor());
-    const auto found =
-        resolver.resolve(address.host, std::to_string(address.port), tcp::resolver::passive, error);
-    if (!error) {
-        const tcp::endpoint endpoint = found.begin()->endpoint();
-        acceptor.open(endpoint.protocol(), error);
-        if (!error) acceptor.set_option(tcp::acceptor::reuse_address(true), error);
-        if (!error) acceptor.bind(endpoint, error);
-        if (!error) acceptor.listen(tcp::acceptor::max_listen_connections, error);
-    }
-    if (!error) return acceptor.local_endpoint().port();
-    boost::system::error_code ignored;
-    acceptor.close(ignored);
-    return ConfigError{"cannot listen on " + to_string(address) + ": " + error.message()};
-}
-
 }  // namespace
 
 class Peers::Impl {
@@ -46,7 +29,7 @@ public:
     Impl(boost::asio::io_context& io, Options options, Callbacks callbacks);
     ~Impl() { stop(); }
 
-    Result<std::uint16_t, ConfigError> listen(const Address& address);
+    Result<std::uint16_t, ConfigError> listen(const std::vector<Address>& numeric);
     void start();
     void stop();
     void begin_anew(proto::Hello self, std::map<paxos::MemberId, Address> others);
@@ -54,15 +37,25 @@ public:
     bool send(paxos::MemberId to, const proto::PeerMessage& message);
     void flush();
     bool connected(paxos::MemberId member) const;
+    void call_on(paxos::MemberId member, const Address& address);
+    Address reached_at(paxos::MemberId member) const { return dialled_.at(member)->reached_at(); }
+    void complain_of_one_way_links();
     std::uint64_t dropped() const;
 
 private:
-    void accept();
+    struct Listener {
+        net::Acceptor acceptor;
+        boost::asio::steady_timer pause;
+    };
+
+    void accept(Listener& listener);
     void dial_others();
     void close_connections();
     void take(tcp::socket socket);
+    std::shared_ptr<DialledPeer> way_to(paxos::MemberId member, const Address& address);
     void dial(paxos::MemberId member, const Address& address);
     void on_welcome(AcceptedPeer& peer, const proto::Hello& hello);
+    void on_in_use(AcceptedPeer& peer);
     void on_gone(AcceptedPeer& peer);
     const std::string& encoded(const proto::PeerMessage& message);
 
@@ -70,13 +63,13 @@ private:
     Options options_;
     const Callbacks callbacks_;
     Handshake handshake_;
-    tcp::acceptor acceptor_;
+    std::list<Listener> listeners_{};
     // Refers to nothing once stop() has run: an operation that ends later finds it gone.
     std::shared_ptr<Impl*> alive_ = std::make_shared<Impl*>(this);
-    boost::asio::steady_timer accept_timer_;
     std::map<paxos::MemberId, std::shared_ptr<DialledPeer>> dialled_{};
     std::set<std::shared_ptr<AcceptedPeer>> strangers_{};
     std::map<paxos::MemberId, std::shared_ptr<AcceptedPeer>> accepted_{};
+    std::map<paxos::MemberId, std::shared_ptr<AcceptedPeer>> successors_{};  // Not in use yet.
     std::uint64_t dropped_before_ = 0;  // By connections that are closed.
 
     // An Accept goes to every member: it is encoded once per turn.
@@ -92,16 +85,18 @@ Peers::Impl::Impl(boost::asio::io_context& io, Options options, Callbacks callba
     : io_(io),
       options_(std::move(options)),
       callbacks_(std::move(callbacks)),
-      handshake_(options_.self, options_.writes, callbacks_.admit),
-      acceptor_(io),
-      accept_timer_(io) {}
+      handshake_(options_.self, options_.writes, callbacks_.admit, options_.initial_cluster) {}
 
-Result<std::uint16_t, ConfigError> Peers::Impl::listen(const Address& address) {
-    return bind_and_listen(acceptor_, address);
+Result<std::uint16_t, ConfigError> Peers::Impl::listen(const std::vector<Address>& numeric) {
+    auto bound = net::listen_on(io_, numeric);
+    if (!bound) return bound.error();
+    for (auto& acceptor : bound->acceptors)
+        listeners_.push_back({std::move(acceptor), boost::asio::steady_timer(io_)});
+    return bound->port;
 }
 
 void Peers::Impl::start() {
-    if (acceptor_.is_open()) accept();
+    for (Listener& listener : listeners_) accept(listener);
     dial_others();
 }
 
@@ -116,10 +111,20 @@ void Peers::Impl::begin_anew(proto::Hello self, std::map<paxos::MemberId, Addres
     dial_others();
 }
 
+std::shared_ptr<DialledPeer> Peers::Impl::way_to(paxos::MemberId member, const Address& address) {
+    const auto is_taken = [this](const Address& numeric) {
+        return std::ranges::any_of(dialled_, [&](const auto& one) {
+            return one.second->connected() && one.second->reached_at() == numeric;
+        });
+    };
+    return std::make_shared<DialledPeer>(io_, options_, member, address, handshake_, callbacks_,
+                                         is_taken);
+}
+
 void Peers::Impl::dial(paxos::MemberId member, const Address& address) {
     auto& peer = dialled_[member];
     if (peer && !peer->gone()) return;
-    peer = std::make_shared<DialledPeer>(io_, options_, member, address, handshake_, callbacks_);
+    peer = way_to(member, address);
     peer->dial();
 }
 
@@ -133,21 +138,22 @@ void Peers::Impl::set_others(const std::map<paxos::MemberId, Address>& others) {
     std::erase_if(dialled_, [](const auto& entry) { return entry.second->gone(); });
 }
 
-void Peers::Impl::accept() {
-    acceptor_.async_accept([alive = alive_](boost::system::error_code error, tcp::socket socket) {
-        if (*alive == nullptr) return;
-        Impl& self = **alive;
-        if (!error) {
-            self.take(std::move(socket));
-            return self.accept();
-        }
-        // Out of descriptors, most likely: others may close some.
-        self.handshake_.complain("listener", "cannot accept a connection", error.message());
-        self.accept_timer_.expires_after(accept_pause);
-        self.accept_timer_.async_wait([alive](boost::system::error_code) {
-            if (*alive != nullptr) (*alive)->accept();
+void Peers::Impl::accept(Listener& listener) {
+    listener.acceptor.async_accept(
+        [alive = alive_, &listener](boost::system::error_code error, tcp::socket socket) {
+            if (*alive == nullptr) return;
+            Impl& self = **alive;
+            if (!error) {
+                self.take(std::move(socket));
+                return self.accept(listener);
+            }
+            // Out of descriptors, most likely: others may close some.
+            self.handshake_.complain("listener", "cannot accept a connection", error.message());
+            listener.pause.expires_after(accept_pause);
+            listener.pause.async_wait([alive, &listener](boost::system::error_code) {
+                if (*alive != nullptr) (*alive)->accept(listener);
+            });
         });
-    });
 }
 
 void Peers::Impl::take(tcp::socket socket) {
@@ -160,6 +166,7 @@ void Peers::Impl::take(tcp::socket socket) {
         AcceptedPeer::Events{
             .on_welcome = [this](AcceptedPeer& it,
                                  const proto::Hello& hello) { on_welcome(it, hello); },
+            .on_in_use = [this](AcceptedPeer& it) { on_in_use(it); },
             .on_gone = [this](AcceptedPeer& it) { on_gone(it); }});
     strangers_.insert(peer);
     peer->start(std::move(socket));
@@ -167,28 +174,60 @@ void Peers::Impl::take(tcp::socket socket) {
 
 void Peers::Impl::on_welcome(AcceptedPeer& peer, const proto::Hello& hello) {
     strangers_.erase(peer.shared_from_this());
-    // The newest wins: an older connection is one whose end has not been noticed yet.
-    auto& place = accepted_[peer.member()];
+    // The newest wins: an older connection is one whose end has not been noticed yet. But within
+    // one run only once it is used: its owner may look for another member that had this address.
+    const auto present = accepted_.find(peer.member());
+    const bool is_same_run = present != accepted_.end() && present->second->run() == peer.run();
+    if (const auto waiting = successors_.extract(peer.member())) waiting.mapped()->close();
+    auto& place = (is_same_run ? successors_ : accepted_)[peer.member()];
     if (place) place->close();
     place = peer.shared_from_this();
+
     // A member that this one, having been away, does not know yet: it has to be asked, too.
-    const auto known = dialled_.find(peer.member());
-    if (known != dialled_.end()) known->second->hurry();
     const auto address = parse_address(hello.peer_address);
     if (address && dialled_.size() < dialled_max) dial(peer.member(), *address);
+    const auto known = dialled_.find(peer.member());
+    if (known == dialled_.end()) return;
+    if (address) known->second->is_at(*address, peer.host());
+    known->second->hurry();
+}
+
+void Peers::Impl::on_in_use(AcceptedPeer& peer) {
+    const auto waiting = successors_.find(peer.member());
+    if (waiting == successors_.end() || waiting->second.get() != &peer) return;
+    if (const auto older = std::exchange(accepted_[peer.member()], waiting->second)) older->close();
+    successors_.erase(waiting);
 }
 
 void Peers::Impl::on_gone(AcceptedPeer& peer) {
     strangers_.erase(peer.shared_from_this());
-    const auto found = accepted_.find(peer.member());
-    if (found != accepted_.end() && found->second.get() == &peer) accepted_.erase(found);
+    for (auto* peers : {&accepted_, &successors_}) {
+        std::erase_if(*peers, [&](const auto& one) { return one.second.get() == &peer; });
+    }
+}
+
+void Peers::Impl::call_on(paxos::MemberId member, const Address& address) {
+    auto& peer = dialled_[member];
+    if (peer && !peer->gone()) return;
+    peer = way_to(member, address);
+    peer->dial_once();
+}
+
+void Peers::Impl::complain_of_one_way_links() {
+    const auto long_ago = std::chrono::steady_clock::now() - 2 * options_.handshake_timeout;
+    for (const auto& [member, peer] : dialled_) {
+        if (!peer->connected() || peer->up_since() > long_ago || accepted_.contains(member) ||
+            successors_.contains(member))
+            continue;
+        handshake_.complain(peer->who(), "a member does not dial back",
+                            "it is told " + handshake_.self().peer_address +
+                                "; if this member is elsewhere, set --peer-advertise");
+    }
 }
 
 void Peers::Impl::stop() {
     *alive_ = nullptr;
-    boost::system::error_code ignored;
-    acceptor_.close(ignored);
-    accept_timer_.cancel();
+    listeners_.clear();
     close_connections();
 }
 
@@ -196,6 +235,7 @@ void Peers::Impl::close_connections() {
     dropped_before_ = dropped();
     for (const auto& [member, peer] : dialled_) peer->close();
     for (const auto& [member, peer] : accepted_) peer->close();
+    for (const auto& [member, peer] : std::exchange(successors_, {})) peer->close();
     for (const auto& peer : strangers_) peer->close();
     dialled_.clear();
     strangers_.clear();
@@ -238,8 +278,8 @@ Peers::Peers(boost::asio::io_context& io, Options options, Callbacks callbacks)
     : impl_(std::make_unique<Impl>(io, std::move(options), std::move(callbacks))) {}
 Peers::~Peers() = default;
 
-Result<std::uint16_t, ConfigError> Peers::listen(const Address& address) {
-    return impl_->listen(address);
+Result<std::uint16_t, ConfigError> Peers::listen(const std::vector<Address>& numeric) {
+    return impl_->listen(numeric);
 }
 void Peers::start() { impl_->start(); }
 void Peers::stop() { impl_->stop(); }
@@ -254,14 +294,11 @@ bool Peers::send(paxos::MemberId to, const proto::PeerMessage& message) {
 }
 void Peers::flush() { impl_->flush(); }
 bool Peers::connected(paxos::MemberId member) const { return impl_->connected(member); }
-std::uint64_t Peers::dropped() const { return impl_->dropped(); }
-
-Result<void, ConfigError> can_listen(const Address& address) {
-    boost::asio::io_context io;
-    tcp::acceptor acceptor(io);
-    const auto port = bind_and_listen(acceptor, address);
-    if (!port) return port.error();
-    return {};
+void Peers::call_on(paxos::MemberId member, const Address& address) {
+    impl_->call_on(member, address);
 }
+Address Peers::reached_at(paxos::MemberId member) const { return impl_->reached_at(member); }
+void Peers::complain_of_one_way_links() { impl_->complain_of_one_way_links(); }
+std::uint64_t Peers::dropped() const { return impl_->dropped(); }
 
 }  // namespace gavel::daemon

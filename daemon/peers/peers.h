@@ -7,6 +7,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "base/address.h"
 #include "base/result.h"
@@ -36,13 +37,20 @@ public:
         // How many batches of the log are durable now: said in each Hello, and with what is sent.
         std::function<std::uint64_t()> writes = [] { return std::uint64_t{0}; };
         std::map<paxos::MemberId, Address> others{};
+        // Where else a member may be; asked at each attempt.
+        std::function<std::vector<Address>(paxos::MemberId)> candidates = [](paxos::MemberId) {
+            return std::vector<Address>();
+        };
+        std::string initial_cluster{};  // Told to members of another cluster.
         OutQueue::Budget budget{};
         std::uint64_t seed{};  // For the jitter of reconnections.
         std::chrono::milliseconds backoff_min{10};
-        std::chrono::milliseconds backoff_max{1'000};
+        std::chrono::milliseconds backoff_max{1'000};  // At an address where the handshake failed.
+        // A member that cannot be reached is tried so often. After a cut has healed, messages flow
+        // again within twice that time, or TCP's first timeout if that is longer.
+        std::chrono::milliseconds redial{100};
         std::chrono::milliseconds handshake_timeout{2'000};
-        // A peer whose kernel leaves bytes unacknowledged this long is dialled anew: after a
-        // partition TCP alone would wait for longer and longer.
+        // A connection on which bytes find no taker for so long is closed.
         std::chrono::milliseconds unacknowledged{3'000};
         // One that breaks sooner was not worth an immediate reconnection.
         std::chrono::milliseconds stable_after{1'000};
@@ -73,7 +81,7 @@ public:
     Peers& operator=(const Peers&) = delete;
 
     // Gives the port that is listened on. Nothing is accepted before start().
-    Result<std::uint16_t, ConfigError> listen(const Address& address);
+    Result<std::uint16_t, ConfigError> listen(const std::vector<Address>& numeric);
     // Dials every other member, for as long as it takes, and accepts them.
     void start();
     // Closes everything; no callback follows.
@@ -87,12 +95,19 @@ public:
     // alone once its connection breaks, for it may have something to hand on still.
     void set_others(const std::map<paxos::MemberId, Address>& others);
 
+    // One attempt at a member that was removed: if it is there, it dials back and is told.
+    void call_on(paxos::MemberId member, const Address& address);
+
     // Queued until flush(). False: it was dropped, for want of a connection or of room.
     bool send(paxos::MemberId to, const proto::PeerMessage& message);
     // The end of a turn: what was queued leaves, one frame per peer.
     void flush();
 
     bool connected(paxos::MemberId member) const;
+    // The numeric address at which a connected member answered.
+    Address reached_at(paxos::MemberId member) const;
+    // Logs the members that have long been reached, and do not reach this one.
+    void complain_of_one_way_links();
     // Messages dropped for want of room in their queues.
     std::uint64_t dropped() const;
 
@@ -100,8 +115,5 @@ private:
     class Impl;
     std::unique_ptr<Impl> impl_;
 };
-
-// Whether somebody could listen there now. To be asked before anything is created on the disk.
-Result<void, ConfigError> can_listen(const Address& address);
 
 }  // namespace gavel::daemon

@@ -1,54 +1,31 @@
 #include "daemon/recover/reachability.h"
 
-#include <boost/asio/connect.hpp>
-#include <boost/asio/io_context.hpp>
-#include <boost/asio/ip/tcp.hpp>
-#include <deque>
-#include <utility>
+#include "net/dial.h"
 
 namespace gavel::daemon {
-namespace {
-
-using boost::asio::ip::tcp;
-using boost::system::error_code;
-
-class Attempt {
-public:
-    Attempt(boost::asio::io_context& io, const Address& at) : resolver_(io), socket_(io) {
-        knock_ = {.at = at, .answered = false, .said = "no answer in time"};
-        resolver_.async_resolve(
-            at.host, std::to_string(at.port),
-            [this](error_code error, const tcp::resolver::results_type& found) {
-                if (error) return end(error);
-                boost::asio::async_connect(
-                    socket_, found,
-                    [this](error_code failed, const tcp::endpoint&) { end(failed); });
-            });
-    }
-
-    Knock& knock() { return knock_; }
-
-private:
-    void end(error_code error) {
-        knock_.answered = !error;
-        knock_.said = error ? error.message() : "";
-    }
-
-    tcp::resolver resolver_;
-    tcp::socket socket_;
-    Knock knock_{};
-};
-
-}  // namespace
 
 std::vector<Knock> knock_at(const std::vector<Address>& addresses,
                             std::chrono::milliseconds within) {
+    // The resolver turns to its second name server after five seconds.
+    constexpr std::chrono::seconds lookup_limit{6};
     boost::asio::io_context io(1);
-    std::deque<Attempt> attempts;
-    for (const Address& address : addresses) attempts.emplace_back(io, address);
-    io.run_for(within);
     std::vector<Knock> knocks;
-    for (auto& attempt : attempts) knocks.push_back(std::move(attempt.knock()));
+    for (const Address& address : addresses) knocks.push_back({.at = address});
+    std::vector<std::shared_ptr<void>> attempts;
+    for (Knock& knock : knocks) {
+        const auto note = [&knock](const net::DialResult& dialled) {
+            using Kind = net::DialFailure::Kind;
+            knock.answered = dialled.has_value();
+            if (dialled) return;
+            knock.said = dialled.error().why;
+            knock.is_unknown = dialled.error().kind == Kind::no_address ||
+                               dialled.error().kind == Kind::lookup_late;
+        };
+        attempts.push_back(net::dial(
+            io, {.addresses = {knock.at}, .lookup_limit = lookup_limit, .connect_limit = within},
+            note));
+    }
+    io.run();
     return knocks;
 }
 

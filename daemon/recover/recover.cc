@@ -7,10 +7,12 @@
 #include <cstdio>
 #include <cstring>
 #include <limits>
+#include <map>
 #include <utility>
 
 #include "base/hex.h"
 #include "core/founding.h"
+#include "core/roster.h"
 #include "daemon/bootstrap.h"
 #include "daemon/complaint.h"
 #include "daemon/node/clock.h"
@@ -87,33 +89,55 @@ Refusal unfit(const RecoverOptions& options, std::span<const Witness> witnesses,
     }
     if (recovery.could_go_on) {
         return "no recovery is needed: these directories are those of a majority; start each with "
-               "its gaveld";
+               "its gaveld, and with --peer-addresses if they have moved";
     }
     return unfit_for_making(options, witnesses[recovery.best].identity.cluster_id);
 }
 
+using Whereabouts = std::multimap<statemachine::MemberNumber, Address>;
+
+// Where the directories have heard that members are, those included that the state does not know
+// yet.
+Whereabouts whereabouts_in(std::span<const Witness> witnesses, const Recovery& recovery) {
+    Whereabouts heard;
+    for (const Witness& witness : witnesses) {
+        heard.merge(AddressBook::addresses_in(witness.log.marks.addresses));
+        const auto contacts = core::parse_contacts(witness.identity.contacts);
+        if (!contacts) continue;
+        for (const auto& [member, address] : *contacts) heard.emplace(member.number, address);
+    }
+    const auto members = recovery.members();
+    std::erase_if(heard, [&](const auto& one) {
+        return core::is_gone(recovery.state.globals(), one.first) &&
+               std::ranges::count(members, one.first, &statemachine::Member::id) == 0;
+    });
+    return heard;
+}
+
 // Two clusters must not both believe that they are the one.
 Refusal still_alive(const std::vector<statemachine::Member>& members,
-                    const std::vector<std::string>& newcomers) {
+                    const std::vector<std::string>& newcomers, const Whereabouts& heard = {}) {
     std::vector<Address> addresses;
-    const auto add = [&](const std::string& text) {
-        const auto address = parse_address(text);
-        if (address && std::ranges::find(addresses, *address) == addresses.end()) {
-            addresses.push_back(*address);
-        }
+    std::map<Address, std::string> whose;
+    const auto add = [&](const Result<Address, ConfigError>& address, const std::string& who) {
+        if (address && whose.emplace(*address, who).second) addresses.push_back(*address);
     };
-    for (const auto& member : members) add(member.peer_address);
-    for (const auto& address : newcomers) add(address);
+    for (const auto& member : members) add(parse_address(member.peer_address), names_of({member}));
+    for (const auto& [member, address] : heard) add(address, "member " + std::to_string(member));
+    for (const auto& address : newcomers) add(parse_address(address), "one that was to be added");
+    Refusal unknown;
     for (const Knock& knock : knock_at(addresses, knock_patience)) {
-        if (!knock.answered) continue;
-        const std::string at = to_string(knock.at);
-        const auto whose = std::ranges::find(members, at, &statemachine::Member::peer_address);
-        const std::string who =
-            whose == members.end() ? "one that was to be added" : names_of({*whose});
-        return "the old cluster may be alive: somebody answers at " + at + ", the address of " +
-               who + "; stop it for good, or use --force if that is not a member";
+        const std::string at = to_string(knock.at) + ", the address of " + whose.at(knock.at);
+        if (knock.answered) {
+            return "the old cluster may be alive: somebody answers at " + at +
+                   "; stop it for good, or use --force if that is not a member";
+        }
+        if (!knock.is_unknown || unknown) continue;
+        unknown = "the old cluster may be alive: nobody could be asked at " + at + " (" +
+                  knock.said +
+                  "); mend the name, or use --force if that member is stopped for good";
     }
-    return std::nullopt;
+    return unknown;
 }
 
 persistence::Identity recovered_identity(const RecoverOptions& options,
@@ -176,7 +200,8 @@ int look_and_make(const RecoverOptions& options) {
     const Witness& best = witnesses[recovery->best];
     auto refusal = unfit(options, witnesses, *recovery);
     if (!refusal && !options.force) {
-        refusal = still_alive(recovery->members(), recovery->newcomers);
+        refusal = still_alive(recovery->members(), recovery->newcomers,
+                              whereabouts_in(witnesses, *recovery));
     }
     if (!refusal) {
         const auto identity = recovered_identity(options, recovery->next_member, best.identity.name,

@@ -92,7 +92,8 @@ Result<RecoverOptions, ConfigError> parse_recover_options(std::span<const std::s
     app.add_option("--skip-slots", texts.skip_slots,
                    "skip these slots if their commands cannot be decoded, as members do")
         ->type_name("N,…");
-    app.add_flag("--force", options.force, "though somebody answers at an old member's address");
+    app.add_flag("--force", options.force,
+                 "though somebody answers at an old member's address, or its name is unknown");
     try {
         parse_command_line(app, arguments);
     } catch (const CLI::CallForHelp&) {

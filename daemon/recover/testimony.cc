@@ -176,11 +176,22 @@ Dispute::Choice choice_without(const Party& all, const Party& left_out) {
     return choice;
 }
 
-// The choice of one of two copies. Beside the directory that exposes it, it would not be used.
-Dispute::Choice choice_of(const Witness* copy, const Witness* other, const Party& all) {
-    Party left_out = copy->is_set_aside ? all : Party{other};
-    std::erase(left_out, copy);
-    return choice_without(all, left_out);
+// A copy that is set aside would not be used beside the directory that exposes it. So it is offered
+// alone, behind all that is not set aside.
+std::vector<Dispute::Choice> choices_between(const Witness* one, const Witness* other,
+                                             const Party& all) {
+    if (!one->is_set_aside && !other->is_set_aside)
+        return {choice_without(all, {other}), choice_without(all, {one})};
+    Party aside = all;
+    std::erase_if(aside, [](const Witness* witness) { return !witness->is_set_aside; });
+    std::vector<Dispute::Choice> choices;
+    if (aside.size() < all.size()) choices.push_back(choice_without(all, aside));
+    for (const Witness* copy : aside) {
+        Party rest = all;
+        std::erase(rest, copy);
+        choices.push_back(choice_without(all, rest));
+    }
+    return choices;
 }
 
 std::optional<Dispute> dispute_of_copies(const Party& all) {
@@ -193,7 +204,7 @@ std::optional<Dispute> dispute_of_copies(const Party& all) {
         return Dispute{.what = (*one)->folder.string() + " and " + (*same)->folder.string() +
                                " are both of member " + std::to_string(member) +
                                ": give one of them",
-                       .choices = {choice_of(*one, *same, all), choice_of(*same, *one, all)}};
+                       .choices = choices_between(*one, *same, all)};
     }
     return std::nullopt;
 }

@@ -70,6 +70,7 @@ const std::vector<Untyped> untyped{
     {"docs/model/README.md", "docs/model/check ", "needs spin"},
     {"docs/operating.md", "scripts/setup ", "installs, as root"},
     {"docs/operating.md", "gaveld --name n1 ", "addresses of other machines"},
+    {"docs/operating.md", "gaveld --data-dir ", "addresses of other machines"},
     {"docs/operating.md", "GAVELD_NAME=n1", "a file"},
     {"docs/recipes.md", "UPDATE report ", "SQL"},
     {"docs/recovery.md", "systemctl disable ", "of a service that systemd runs, as root"},

@@ -111,8 +111,8 @@ TEST(Startup, RefusesADirectoryOfAnotherCluster) {
     cluster.signal(0, SIGTERM);
     ASSERT_EQ(cluster.wait(0, 10s), 0);
 
-    const auto arguments = with_option(cluster.arguments(0), "--initial-cluster",
-                                       "n1=127.0.0.1:" + std::to_string(free_port()));
+    const auto arguments =
+        with_option(cluster.arguments(0), "--initial-cluster", "n1=127.0.0.1:1,n2=127.0.0.1:2");
     expect_one_line(refused(cluster, arguments), "cluster");
 
     cluster.start(0);

@@ -150,11 +150,15 @@ void FakeGateway::status(std::function<void(Status)> done) {
     status.chosen = machine_.applied();
     status.epochs = machine_.globals().epochs;
     status.epoch = status.epochs.front().number;
+    status.removed = machine_.globals().removed;
+    status.next_member = machine_.globals().next_member;
+    status.settled = settled.value_or(status.applied);
     std::map<statemachine::MemberNumber, MemberView> known;
     for (const auto& epoch : status.epochs) {
         for (const auto& each : epoch.members) {
             MemberView view = views[each.id];
-            view.member = each;
+            const std::string moved_to = std::exchange(view.member, each).peer_address;
+            if (!moved_to.empty()) view.member.peer_address = moved_to;
             if (view.applied) {
                 view.lag = status.applied - std::min(status.applied, *view.applied);
             }

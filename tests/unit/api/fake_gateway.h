@@ -73,6 +73,7 @@ public:
     bool hold_submits{};               // Take them and never answer.
     bool fills = true;                 // A leader makes new sets govern, with no-ops.
     std::map<statemachine::MemberNumber, MemberView> views{};  // What is known of the members.
+    std::optional<std::uint64_t> settled{};                    // None: all that is executed.
     std::vector<Submission> submissions{};
     std::vector<ReadOptions> reads{};
     std::optional<std::chrono::milliseconds> lease{};  // Of every session; none: no leader answers.

@@ -36,7 +36,9 @@ protected:
         return ids;
     }
 
-    Desk desk{{}, {}, {a_member(1), a_member(2), a_member(3), a_member(4, Role::learner)}};
+    Desk desk{{.request_timeout = milliseconds(0)},
+              {},
+              {a_member(1), a_member(2), a_member(3), a_member(4, Role::learner)}};
 };
 
 TEST_F(MembersOverHttp, AddsALearnerAndTellsItAllThatItNeeds) {
@@ -91,8 +93,6 @@ TEST_F(MembersOverHttp, PromotesDemotesAndRemovesOnceItGoverns) {
     EXPECT_EQ(promoted->json()["epoch"], 2);
     EXPECT_EQ(promoted->json()["from_slot"], 65);
     EXPECT_EQ(promoted->json()["members"][3]["role"], "voter");
-    EXPECT_EQ(desk.gateway.reads.back().min_revision, 64U);
-    EXPECT_TRUE(desk.gateway.reads.back().stale);
     EXPECT_EQ(voters(), (json{1, 2, 3, 4}));
 
     EXPECT_EQ(desk.post("/v1/members/2/demote")->status(), 200U);
@@ -124,6 +124,44 @@ TEST_F(MembersOverHttp, AnswersAcceptedWhenItDoesNotGovernInTime) {
     EXPECT_EQ(desk.get("/v1/members")->json()["pending"][0]["voters"], (json{1, 2}));
 }
 
+TEST_F(MembersOverHttp, SaysWhoIsNeededUntilTheNewVotersHaveEverything) {
+    desk.gateway.settled = 63;
+    desk.gateway.views[1].durable = 64;
+
+    const auto call = desk.remove("/v1/members/3");
+
+    EXPECT_EQ(call->status(), 202U);
+    EXPECT_EQ(call->json()["still_needed"], json::parse(R"([{"member_id":3,"name":"n3"}])"));
+    EXPECT_EQ(call->json()["behind"], json::parse(R"([{"member_id":2,"name":"n2"}])"));
+    EXPECT_EQ(desk.remove("/v1/members/3")->status(), 202U) << "a repeat is no sooner";
+    desk.gateway.settled = 64;
+    EXPECT_EQ(desk.remove("/v1/members/3")->status(), 200U);
+    EXPECT_EQ(desk.get("/v1/members")->json()["removed"][0]["name"], "n3");
+    EXPECT_EQ(desk.remove("/v1/members/5")->code(), "member-not-found");
+}
+
+TEST_F(MembersOverHttp, GivesNoVoteByAddingAMemberThatHasJoined) {
+    desk.post("/v1/members",
+              R"({"name":"n5","peer_address":"e:1","incarnation":"00000000000000a1"})");
+
+    EXPECT_EQ(desk.post("/v1/members", R"({"name":"n5","peer_address":"e:1"})")->status(), 202U);
+    EXPECT_EQ(
+        desk.post("/v1/members", R"({"name":"n5","peer_address":"e:1","role":"voter"})")->status(),
+        409U);
+}
+
+TEST_F(MembersOverHttp, JudgesANewcomersAddressByWhereMembersAreNow) {
+    const auto add_at = [this](const std::string& address) {
+        return desk.post("/v1/members", json{{"name", "n5"}, {"peer_address", address}}.dump())
+            ->json();
+    };
+    desk.gateway.views[2].member.peer_address = "elsewhere:7500";
+
+    EXPECT_EQ(add_at("ElseWhere:7500")["reason"], "address-taken");
+    EXPECT_EQ(add_at(a_member(2).peer_address)["member_id"], 5);
+    EXPECT_EQ(add_at(a_member(2).peer_address)["member_id"], 5) << "a repeat";
+}
+
 TEST_F(MembersOverHttp, ChangesNothingTwice) {
     for (const auto* target : {"/v1/members/1/promote", "/v1/members/4/demote"}) {
         const auto call = desk.post(target);
@@ -146,7 +184,7 @@ TEST_F(MembersOverHttp, GivesARepeatTheFirstOutcome) {
     EXPECT_EQ(first->status(), 200U);
     EXPECT_EQ(again->status(), 200U);
     EXPECT_EQ(again->json(), first->json());
-    EXPECT_EQ(desk.remove("/v1/members/3")->code(), "member-not-found");
+    EXPECT_EQ(desk.remove("/v1/members/3?epoch=1")->code(), "epoch-mismatch");
 }
 
 TEST_F(MembersOverHttp, GivesARepeatTheFirstOutcomeThoughItWouldBeUnsafeByNow) {

@@ -45,7 +45,7 @@ std::vector<RfcCase> rfc_cases() {
 TEST(Rfc, IsFollowedButForTheListedDepartures) {
     testing::FakeGateway gateway;
     Server server(gateway, {});
-    const auto port = server.listen("127.0.0.1", 0);
+    const auto port = server.listen({{"127.0.0.1", 0}});
     ASSERT_TRUE(port);
     server.start();
 

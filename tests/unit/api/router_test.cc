@@ -523,7 +523,7 @@ void see_members(Rounds& rounds) {
                                                  {M::post, "/v1/members/2/demote"}};
     for (const auto& [method, target] : changes) {
         const std::string body = target != "/v1/members" ? "" : method == M::post ? n3 : one;
-        Desk desk;
+        Desk desk({.request_timeout = {}});
         rounds.see(desk, method, target + "?dry_run", body);
         rounds.see(desk, method, target + "?epoch=9", body);
         rounds.see_failures(desk, method, target, body);
@@ -548,7 +548,8 @@ void see_members(Rounds& rounds) {
     rounds.see(desk, M::post, "/v1/leader", "{}", {{"content-encoding", "gzip"}});
     rounds.see_failures(desk, M::post, "/v1/leader");
     // Promoting changes something, too.
-    Desk learner({}, {}, {testing::a_member(1), testing::a_member(2, statemachine::Role::learner)});
+    Desk learner({.request_timeout = {}}, {},
+                 {testing::a_member(1), testing::a_member(2, statemachine::Role::learner)});
     learner.gateway.fills = false;
     rounds.see(learner, M::post, "/v1/members/2/promote?force");
     // Added, removed, and asked for once more.

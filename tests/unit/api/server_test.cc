@@ -29,7 +29,7 @@ using ::testing::StartsWith;
 
 struct Running {
     explicit Running(ServerOptions options = {}) : server(gateway, std::move(options)) {
-        const auto bound = server.listen("127.0.0.1", 0);
+        const auto bound = server.listen({{"127.0.0.1", 0}});
         EXPECT_TRUE(bound);
         port = bound ? *bound : std::uint16_t{0};
         server.start();
@@ -710,14 +710,32 @@ TEST(Server, NoticesThatAClientHasGoneBehindAnEmptyLine) {
     EXPECT_TRUE(eventually([&] { return metric(running, "gavel_http_waiting") == "0"; }));
 }
 
+TEST(Server, AnswersWaitsAndWatchesOfAClientThatSendsNoMore) {
+    Running running({.idle_time = milliseconds(400)});
+    auto waiter = running.client();
+    waiter.send(get("/v1/watch?prefix=&wait=60s"));
+    waiter.send_no_more();
+    auto watcher = running.client();
+    watcher.send(get("/v1/watch?prefix="));
+    watcher.send_no_more();
+    ASSERT_EQ(waiter.read_until("H"), "H") << "the server has seen the end";
+    ASSERT_THAT(watcher.read_until("\n:\n"), ::testing::EndsWith("\n:\n"));
+
+    running.client().ask(put("/v1/config/a", "x"));
+
+    EXPECT_THAT("H" + waiter.read_to_end(),
+                ::testing::MatchesRegex("HTTP/1.1 200 .*\"key\":\"a\".*"));
+    EXPECT_THAT(watcher.read_until("event: put"), ::testing::EndsWith("event: put"));
+}
+
 TEST(Server, SaysWhyItCannotListen) {
     Running running;
     Server other(running.gateway, {});
-    const auto bound = other.listen("127.0.0.1", running.port);
+    const auto bound = other.listen({{"127.0.0.1", running.port}});
     ASSERT_FALSE(bound);
     EXPECT_EQ(bound.error().what, "cannot listen on 127.0.0.1:" + std::to_string(running.port) +
                                       ": Address already in use");
-    EXPECT_FALSE(other.listen("192.0.2.1", 0));
+    EXPECT_FALSE(other.listen({}));
 }
 
 TEST(Server, FinishesWhatIsUnderWayWhenItStops) {

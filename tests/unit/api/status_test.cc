@@ -42,7 +42,7 @@ TEST(MembersResource, TellsWhatIsKnownAndWhatIsNot) {
          "version":"0.1.0"},
         {"member_id":2,"name":"n2","role":"voter","wants_vote":false,"peer_address":"127.0.0.1:7501",
          "client_address":null,"applied":null,"lag":null,"last_contact":null,"version":null}],
-        "pending":[]})"));
+        "pending":[],"removed":[]})"));
 }
 
 TEST(Probes, TellAliveFromReady) {

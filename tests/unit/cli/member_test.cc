@@ -103,8 +103,19 @@ TEST(Member, IsToldWhenAChangeDoesNotGovernYet) {
                          .body = R"({"epoch":4,"from_slot":1900,"governs":false,"members":[]})"};
     });
 
-    EXPECT_EQ(run({"member", "rm", "n4"}, {server.endpoint()}).out,
-              "removed member 7 (n4): epoch 4 will govern from slot 1900 on\n");
+    const auto ran = run({"member", "rm", "n4"}, {server.endpoint()});
+
+    EXPECT_EQ(ran.code, exit_error);
+    EXPECT_THAT(ran.err, HasSubstr("keep all members running"));
+}
+
+TEST(Member, IsNotCalledRemovedWhileAnotherHasItsName) {
+    auto server = cluster(R"({"epoch":9,"governs":true,"members":[{"member_id":8,"name":"n4"}]})");
+
+    const auto ran = run({"member", "rm", "n4"}, {server.endpoint()});
+
+    EXPECT_EQ(ran.code, exit_error);
+    EXPECT_THAT(ran.err, HasSubstr("member 8 (n4) has that name now"));
 }
 
 TEST(Member, GetsTheServersRefusalInOneLine) {

@@ -78,5 +78,15 @@ TEST_F(Admission, LetsAFounderVoteOnceItHasMetAll) {
     EXPECT_TRUE(founder_may_vote(2, globals, others)) << "it did once";
 }
 
+TEST_F(Admission, BelievesARemovalOfAStrangerOfTheSameFoundingAlone) {
+    globals.founded_at = 1'234;
+    Farewell told{hello(9, 19), Farewell::Why::removed,
+                  admit(hello(3, 13), globals, true, others)->reason};
+
+    EXPECT_TRUE(is_believed(told, globals, others));
+    globals.founded_at = 234;
+    EXPECT_FALSE(is_believed(told, globals, others));
+}
+
 }  // namespace
 }  // namespace gavel::core

@@ -267,5 +267,35 @@ TEST(Address, IsRefusedWhenItIsNone) {
     EXPECT_TRUE(parse_address("127.0.0.1:0", 0).has_value());
 }
 
+TEST(Options, IgnoreWhatKubernetesSetsForAServiceAndNothingElse) {
+    const auto with = [](const std::string& name, const std::string& value) {
+        return error_of({"--data-dir=d"}, {{"GAVELD_" + name, value}});
+    };
+    for (const std::string service : {"", "PEERS_"}) {
+        for (const char* name :
+             {"SERVICE_HOST", "SERVICE_PORT", "SERVICE_PORT_HTTP_API", "PORT_7400_TCP",
+              "PORT_7400_TCP_PROTO", "PORT_7400_TCP_PORT", "PORT_53_UDP_ADDR"}) {
+            EXPECT_EQ(with(service + name, "1"), "no error");
+        }
+        EXPECT_EQ(with(service + "PORT", "tcp://10.0.0.9:7400"), "no error");
+    }
+    for (const char* name :
+         {"PORT", "PEER_PORT", "INSECURE_LISTN", "SERVICE_TOKEN", "PORT_7400_TLS"}) {
+        EXPECT_THAT(with(name, "7400"), HasSubstr("no option has this name")) << name;
+    }
+}
+
+TEST(Options, TakeListsOfMembers) {
+    const ConfigFile file(
+        "join = ['http://a:1', 'http://[::1]:2']\npeer-addresses = 'n1=a:3, n2=b:4'");
+    const Options options = parse({"--config", file.path()})->options;
+
+    EXPECT_EQ(options.join, (std::vector<Address>{{"a", 1}, {"::1", 2}}));
+    EXPECT_EQ(options.peer_addresses.at("n2"), (Address{"b", 4}));
+    EXPECT_THAT(error_of({"--join", "http://a:1,b:1"}), HasSubstr("with commas between"));
+    EXPECT_THAT(error_of({"--peer-addresses", "n1=a:1,n1=b:1"}), HasSubstr("'n1' stands twice"));
+    EXPECT_THAT(error_of({"--peer-addresses", "n1=0.0.0.0:1"}), HasSubstr("nobody can dial"));
+}
+
 }  // namespace
 }  // namespace gavel::daemon

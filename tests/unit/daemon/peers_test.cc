@@ -8,6 +8,7 @@
 #include <boost/asio/read.hpp>
 #include <boost/asio/write.hpp>
 
+#include "daemon/listening.h"
 #include "daemon/peers/frame.h"
 #include "proto/codec.h"
 #include "tests/support/process.h"
@@ -57,7 +58,11 @@ struct Peer {
         peers = std::make_unique<Peers>(
             io, options,
             Peers::Callbacks{
-                .admit = [this](const Hello&) { return refusal; },
+                .admit =
+                    [this](const Hello&) {
+                        ++hellos;
+                        return refusal;
+                    },
                 .on_connected = [this](MemberId,
                                        const Hello& hello) { connected.push_back(hello); },
                 .on_message =
@@ -82,6 +87,7 @@ struct Peer {
     std::vector<std::tuple<int, std::uint64_t, std::size_t>> writes{};  // After so many messages.
     std::vector<proto::Farewell> farewells{};
     int reads = 0;
+    int hellos = 0;
     std::unique_ptr<Peers> peers{};
 };
 
@@ -108,14 +114,14 @@ protected:
         port2 = free_port();
         first = std::make_unique<Peer>(io, m1, std::map<MemberId, Address>{{m2, at(port2)}},
                                        adjust_first);
-        ASSERT_TRUE(first->peers->listen(at(port1)));
+        ASSERT_TRUE(first->peers->listen({at(port1)}));
         first->peers->start();
         start_second(adjust_second);
     }
     void start_second(std::function<void(Peers::Options&)> adjust = {}) {
         second =
             std::make_unique<Peer>(io, m2, std::map<MemberId, Address>{{m1, at(port1)}}, adjust);
-        ASSERT_TRUE(second->peers->listen(at(port2)));
+        ASSERT_TRUE(second->peers->listen({at(port2)}));
         second->peers->start();
     }
     bool until_connected() {
@@ -317,7 +323,7 @@ TEST_F(PeersTest, DialANewMember) {
     start_pair();
     Peer third(io, m3, {});
     const std::uint16_t port3 = free_port();
-    ASSERT_TRUE(third.peers->listen(at(port3)));
+    ASSERT_TRUE(third.peers->listen({at(port3)}));
     third.peers->start();
     ASSERT_TRUE(until_connected());
 
@@ -332,10 +338,21 @@ TEST_F(PeersTest, DialWhomTheyDidNotKnowWhereItSaysThatItIs) {
     start_pair();
     Peer third(io, m3, {{m1, at(port1)}},
                [&](Peers::Options& options) { options.self.peer_address = to_string(at(port3)); });
-    ASSERT_TRUE(third.peers->listen(at(port3)));
+    ASSERT_TRUE(third.peers->listen({at(port3)}));
     third.peers->start();
 
     EXPECT_TRUE(until([&] { return first->peers->connected(m3); }));
+}
+
+TEST_F(PeersTest, KeepAConnectionWhileTheyLookForAnotherMemberAtItsAddress) {
+    start_pair();
+    ASSERT_TRUE(until_connected());
+    const int before = second->hellos;
+
+    first->peers->set_others({{m2, at(port2)}, {m3, {"0.0.0.0", port2}}});  // Loopback, too.
+
+    ASSERT_TRUE(until([&] { return second->hellos >= before + 3; }));
+    EXPECT_THAT(first->downs, IsEmpty());
 }
 
 TEST_F(PeersTest, LeaveAMemberThatIsGoneAloneOnceItsConnectionBreaks) {
@@ -500,7 +517,7 @@ TEST_F(PeersTest, SayInOneLineThatAPortIsTaken) {
     const std::uint16_t port = taken.local_endpoint().port();
     Peer member(io, m1, {});
 
-    const auto listening = member.peers->listen(at(port));
+    const auto listening = member.peers->listen({at(port)});
 
     ASSERT_TRUE(listening.has_error());
     EXPECT_EQ(listening.error().what,
@@ -512,10 +529,10 @@ TEST_F(PeersTest, FindOutBeforehandWhetherAPortIsTaken) {
                                        tcp::endpoint(boost::asio::ip::address_v4::loopback(), 0));
     const Address address = at(taken->local_endpoint().port());
 
-    EXPECT_THAT(can_listen(address).error().what, HasSubstr("Address already in use"));
+    EXPECT_THAT(can_listen({address}).error().what, HasSubstr("Address already in use"));
     taken.reset();
-    EXPECT_TRUE(can_listen(address).has_value());
-    EXPECT_TRUE(can_listen(address).has_value()) << "and it is let go again";
+    EXPECT_TRUE(can_listen({address}).has_value());
+    EXPECT_TRUE(can_listen({address}).has_value()) << "and it is let go again";
 }
 
 TEST_F(PeersTest, AreSilentOnceStopped) {

@@ -348,6 +348,9 @@ TEST_F(RecoveryTest, OffersACopyWithoutTheDirectoryThatExposesIt) {
     ASSERT_EQ(choices.size(), 2U);
     EXPECT_THAT(choices[0].directories, ElementsAre(&given[0], &given[2]));
     EXPECT_THAT(choices[1].directories, ElementsAre(&given[1]));
+    fs::copy(copy, scratch.path() / "again", fs::copy_options::recursive);
+    const auto copies = look({copy, scratch.path() / "again", two});
+    EXPECT_THAT(dispute_among(copies).value().choices.at(0).directories, ElementsAre(&copies[2]));
 }
 
 TEST_F(RecoveryTest, OffersTogetherOnlyWhatProvesToBeOneHistory) {

@@ -1,0 +1,122 @@
+// What a client is told of a change of members that is decided.
+#include <algorithm>
+#include <chrono>
+
+#include "api/member_plan.h"
+#include "api/resources/resources.h"
+#include "base/complete.h"
+#include "base/hex.h"
+
+namespace gavel::api {
+namespace {
+
+using statemachine::Member;
+using statemachine::MemberNumber;
+using statemachine::MembersChanged;
+
+constexpr std::chrono::milliseconds settle_interval{10};
+
+void write_members(JsonWriter& json, const Status& status) {
+    static_assert(fields_of<Member> == 6);
+    json.key("members").open('[');
+    for (const Member& member : status.epochs.back().members) {
+        json.open('{').number("member_id", member.id).text("name", member.name);
+        json.text("peer_address", address_now(status, member)).text("role", to_string(member.role));
+        json.flag("wants_vote", member.wants_vote).close('}');
+    }
+    json.close(']');
+}
+
+// All that a newcomer needs in order to come.
+Response added(const Call& call, const Status& status, const MembersChanged& changed, bool joins) {
+    const auto& members = status.epochs.back().members;
+    static_assert(fields_of<MembersChanged> == 3);
+    const MemberNumber id = changed.added.at(0);
+    const auto member = std::ranges::find(members, id, &Member::id);
+    if (member == members.end()) {
+        return problem_response(call, {ProblemCode::member_not_found,
+                                       "member " + std::to_string(id) + " was removed since"});
+    }
+    JsonWriter json;
+    json.open('{').number("member_id", id).text("name", member->name);
+    json.text("role", to_string(member->role)).flag("wants_vote", member->wants_vote);
+    json.number("epoch", changed.epoch).number("from_slot", changed.first_slot);
+    json.text("cluster_id", status.cluster_id).number("alpha", status.alpha);
+    json.number("format_level", status.format_level);
+    json.text("initial_cluster", status.initial_cluster);
+    // Only a member that joins is told these, as each of its handshakes would tell it.
+    if (joins) {
+        json.key("directories").open('[');
+        for (const Member& other : members) {
+            if (other.id == id || other.incarnation == 0) continue;
+            json.open('{').number("member_id", other.id);
+            json.text("incarnation", hex(other.incarnation)).close('}');
+        }
+        json.close(']');
+    }
+    write_members(json, status);
+    auto response = json_response(202, json.close('}').take());
+    response.add("Location", "/v1/members/" + std::to_string(id));
+    return response;
+}
+
+bool is_settled(const Status& status, statemachine::Revision first_slot) {
+    return status.settled + 1 >= first_slot;
+}
+
+void write_who_is_awaited(JsonWriter& json, const Status& status, const MembersChanged& changed) {
+    json.key("still_needed").open('[');
+    for (const auto& removed : status.removed) {
+        if (is_settled(status, removed.first_slot)) continue;
+        json.open('{').number("member_id", removed.id).text("name", removed.name).close('}');
+    }
+    json.close(']').key("behind").open('[');
+    for (const Member& member : status.epochs.back().members) {
+        const bool has_it = std::ranges::any_of(status.members, [&](const MemberView& view) {
+            return view.member.id == member.id && view.durable + 1 >= changed.first_slot;
+        });
+        if (has_it || member.role != statemachine::Role::voter) continue;
+        json.open('{').number("member_id", member.id).text("name", member.name).close('}');
+    }
+    json.close(']');
+}
+
+Response members_changed(const Status& status, const MembersChanged& changed) {
+    const bool governs = is_settled(status, changed.first_slot);
+    JsonWriter json;
+    json.open('{').number("epoch", changed.epoch).number("from_slot", changed.first_slot);
+    json.flag("governs", governs);
+    write_members(json, status);
+    if (!governs) write_who_is_awaited(json, status, changed);
+    return json_response(governs ? 200 : 202, json.close('}').take());
+}
+
+void await_settling(const CallPtr& call, const MembersChanged& changed,
+                    std::chrono::steady_clock::time_point deadline) {
+    look_at_status(call, [changed, deadline](const CallPtr& back, const Status& status) {
+        if (is_settled(status, changed.first_slot) || status.is_stopping ||
+            std::chrono::steady_clock::now() >= deadline) {
+            return back->respond(members_changed(status, changed));
+        }
+        back->watching = back->services.mailbox.after(
+            settle_interval, [weak = std::weak_ptr(back), changed, deadline] {
+                if (const auto again = weak.lock()) await_settling(again, changed, deadline);
+            });
+    });
+}
+
+}  // namespace
+
+void answer_added(const CallPtr& call, const MembersChanged& changed, bool joins) {
+    with_status(call, [changed, joins](const Call& back, const Status& status) {
+        return added(back, status, changed, joins);
+    });
+}
+
+// What the old set chose stands with its quorum alone, until a majority of the new set has it.
+void answer_once_settled(const CallPtr& call, const MembersChanged& changed,
+                         std::chrono::steady_clock::time_point since) {
+    await_settling(call, changed, since + call->services.options.request_timeout);
+}
+
+}  // namespace gavel::api

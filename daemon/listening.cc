@@ -1,0 +1,62 @@
+#include "daemon/listening.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "daemon/complaint.h"
+#include "daemon/log.h"
+#include "daemon/manager_patience.h"
+#include "daemon/stop_request.h"
+#include "net/listen.h"
+#include "net/names.h"
+
+namespace gavel::daemon {
+namespace {
+
+std::string why_not_here(const net::Known& known) {
+    if (!known.addresses.empty()) return "the name leads to no address of this machine";
+    return known.trouble.empty() ? "the name server does not answer" : known.trouble;
+}
+
+}  // namespace
+
+// After a move a name may still lead to the old machine. Bound there, nobody would ever be served.
+std::vector<Address> addresses_to_bind(const Address& given) {
+    if (is_numeric(given)) return {given};
+    const ManagerPatience patience;
+    const auto silent_from = std::chrono::steady_clock::now() + std::chrono::seconds(1);
+    for (std::string said;;) {
+        net::look_up(given);
+        if (is_asked_to_stop(std::chrono::milliseconds(said.empty() ? 2 : 100))) return {};
+        const net::Known known = net::known_of(given);
+        if (std::ranges::any_of(known.addresses, net::is_here)) return known.addresses;
+        if (known.is_pending && std::chrono::steady_clock::now() < silent_from) continue;
+        // A mistyped address would be waited for in vain. Binding it fails, and says so.
+        if (given.host.find_first_not_of("0123456789.") == std::string::npos) return {given};
+        const std::string why = why_not_here(known);
+        if (std::exchange(said, why) != why)
+            complain("waiting to listen on " + to_string(given) + ": " + why);
+    }
+}
+
+Result<void, ConfigError> can_listen(const std::vector<Address>& addresses) {
+    boost::asio::io_context io(1);
+    const auto listeners = net::listen_on(io, addresses);
+    if (!listeners) return listeners.error();
+    return {};
+}
+
+void warn_of_listener(std::string_view option, const Address& given,
+                      const std::vector<Address>& bound) {
+    const auto warn = [&](const char* what) {
+        log::warning(what, {{"option", option}, {"address", to_string(bound.front())}});
+    };
+    if (std::ranges::none_of(bound, net::is_here)) {
+        warn("this machine does not have the address yet: nobody is served there until it does");
+    } else if (!is_loopback(given) && std::ranges::all_of(bound, is_loopback)) {
+        warn("the name stands for loopback here: only this machine reaches it");
+    }
+}
+
+}  // namespace gavel::daemon

@@ -1,0 +1,181 @@
+#include "daemon/peers/address_book.h"
+
+#include <algorithm>
+#include <sstream>
+#include <utility>
+
+#include "core/roster.h"
+#include "statemachine/limits.h"
+
+namespace gavel::daemon {
+namespace {
+
+std::optional<Address> address_in(const std::string& text) {
+    const auto address = parse_address(text, 0);
+    return address ? std::optional(*address) : std::nullopt;
+}
+
+template <class Key>
+std::optional<Address> entry_of(const std::map<Key, Address>& addresses, const Key& key) {
+    const auto found = addresses.find(key);
+    return found == addresses.end() ? std::nullopt : std::optional(found->second);
+}
+
+void add_once(std::vector<Address>& addresses, const std::optional<Address>& address) {
+    if (address && std::ranges::count(addresses, *address) == 0) addresses.push_back(*address);
+}
+
+}  // namespace
+
+AddressBook::AddressBook(const persistence::Identity& self, GivenAddresses given,
+                         const std::string& kept)
+    : self_(self.member), given_(std::move(given)), notes_(notes_in(kept)) {
+    const Address first = address_in(self.peer_address).value_or(Address{});
+    Note& lists = notes_[of_lists];
+    if (!lists.reached) lists.reached = first;
+    const auto named = entry_of(given_.by_name, self.name);
+    // A directory that was just made for this listener: the entry is that of a predecessor.
+    if (kept.empty() && given_.listen == first) lists.told = named;
+    own_ = find_own(named, first);
+    lists = {.told = named, .reached = entry_of(given_.founders, self_).value_or(*lists.reached)};
+    notes_[self_] = {.told = own_, .reached = given_.listen};
+    const auto contacts = core::parse_contacts(self.contacts);
+    if (!contacts) return;
+    for (const auto& [member, address] : *contacts) contacts_[member.number] = address;
+    // They may be removed before its first state.
+    if (kept.empty()) followed_ = contacts_;
+}
+
+// Lists stay in the options long after a move, so only what has changed since the last start
+// counts.
+Address AddressBook::find_own(const std::optional<Address>& named, const Address& first) const {
+    if (given_.advertise) return *given_.advertise;
+    const Note& lists = notes_.at(of_lists);
+    if (named && named != lists.told) return *named;
+    const auto listed = entry_of(given_.founders, self_);
+    if (listed && listed != lists.reached) return *listed;
+
+    const Note last = notes_.contains(self_) ? notes_.at(self_) : Note{};
+    const Address& listen = given_.listen;
+    // Behind a proxy or a forwarded port the listener says nothing of where others dial.
+    const bool was_dialled_there =
+        last.told && last.told == last.reached && (!is_loopback(listen) || is_loopback(*last.told));
+    const bool is_back = listen == first && listen != last.reached;
+    const bool can_be_told =
+        !is_wildcard(listen) && to_string(listen).size() <= statemachine::address_bytes_max;
+    return can_be_told && (was_dialled_there || is_back) ? listen : last.told.value_or(first);
+}
+
+std::string AddressBook::text() const {
+    std::ostringstream lines;
+    const auto word = [](const std::optional<Address>& at) { return at ? to_string(*at) : "-"; };
+    for (const auto& [member, note] : notes_) {
+        lines << member << ' ' << word(note.told) << ' ' << word(note.reached) << ' '
+              << note.left_at << '\n';
+    }
+    return lines.str();
+}
+
+std::map<AddressBook::Number, AddressBook::Note> AddressBook::notes_in(const std::string& kept) {
+    std::map<Number, Note> notes;
+    std::istringstream lines(kept);
+    for (std::string line; std::getline(lines, line);) {
+        Number member = 0;
+        std::string told;
+        std::string reached;
+        statemachine::TimeMs left_at = 0;
+        if (std::istringstream(line) >> member >> told >> reached >> left_at) {
+            notes[member] = {address_in(told), address_in(reached), left_at};
+        }
+    }
+    return notes;
+}
+
+std::multimap<AddressBook::Number, Address> AddressBook::addresses_in(const std::string& kept) {
+    std::multimap<Number, Address> addresses;
+    for (const auto& [member, note] : notes_in(kept)) {
+        for (const auto& address : {note.told, note.reached}) {
+            if (member != of_lists && address && !is_wildcard(*address))
+                addresses.emplace(member, *address);
+        }
+    }
+    return addresses;
+}
+
+std::vector<Address> AddressBook::named_for(Number member,
+                                            const statemachine::Globals& globals) const {
+    std::vector<Address> found;
+    const statemachine::Member* recorded = core::find_member(globals, member);
+    if (notes_.contains(member)) add_once(found, notes_.at(member).told);
+    if (recorded != nullptr) add_once(found, entry_of(given_.by_name, recorded->name));
+    add_once(found, entry_of(given_.founders, member));
+    add_once(found, entry_of(contacts_, member));
+    if (recorded != nullptr) add_once(found, address_in(recorded->peer_address));
+    return found;
+}
+
+std::optional<Address> AddressBook::present(Number member,
+                                            const statemachine::Globals& globals) const {
+    const auto found = named_for(member, globals);
+    return found.empty() ? std::nullopt : std::optional(found.front());
+}
+
+std::vector<Address> AddressBook::candidates(Number member,
+                                             const statemachine::Globals& globals) const {
+    std::vector<Address> found;
+    if (notes_.contains(member)) add_once(found, notes_.at(member).reached);
+    if (core::is_gone(globals, member)) return found;
+    for (const Address& address : named_for(member, globals)) add_once(found, address);
+    // Members that came while this one was away. Whoever answers there dials back, or says
+    // farewell.
+    for (const auto& [name, address] : given_.by_name) {
+        if (std::ranges::count(globals.epochs.back().members, name, &statemachine::Member::name) ==
+            0)
+            add_once(found, address);
+    }
+    std::erase(found, own_);
+    return found;
+}
+
+bool AddressBook::has_left(Number member, const statemachine::Globals& globals) const {
+    return member != of_lists && member != self_ && core::is_gone(globals, member);
+}
+
+void AddressBook::follow(const statemachine::Globals& globals, statemachine::TimeMs now) {
+    for (const auto& [member, recorded] : core::addresses_of(globals)) {
+        followed_[member.number] = present(member.number, globals).value_or(recorded);
+    }
+    std::erase_if(followed_, [&](const auto& one) {
+        if (!core::is_gone(globals, one.first)) return false;
+        auto& told = notes_[one.first].told;
+        if (!told) told = one.second;
+        return true;
+    });
+    for (auto& [member, note] : notes_) {
+        if (note.left_at == 0 && has_left(member, globals)) note.left_at = now;
+    }
+    std::erase_if(notes_, [&](const auto& one) {
+        return has_left(one.first, globals) && (now - one.second.left_at > call_on_ms ||
+                                                core::find_removed(globals, one.first) == nullptr);
+    });
+}
+
+std::map<AddressBook::Number, Address> AddressBook::to_call_on(
+    const statemachine::Globals& globals) const {
+    std::map<Number, Address> absent;
+    for (const auto& [member, note] : notes_) {
+        if (!note.told || !has_left(member, globals)) continue;
+        const auto is_there = [&told = *note.told](const auto& other) {
+            return other.second == told;
+        };
+        if (std::ranges::none_of(followed_, is_there)) absent[member] = *note.told;
+    }
+    return absent;
+}
+
+void AddressBook::on_aware(Number member) {
+    notes_.erase(member);
+    followed_.erase(member);
+}
+
+}  // namespace gavel::daemon

@@ -1,0 +1,80 @@
+#include "daemon/peers/address_book.h"
+
+#include <gmock/gmock.h>
+
+namespace gavel::daemon {
+namespace {
+
+class AddressBookTest : public testing::Test {
+protected:
+    static Address on(const char* host) { return {host, 1}; }
+    // Gives the host that the member then tells the others.
+    std::string restart(GivenAddresses given) {
+        book = AddressBook(self, std::move(given), book.text());
+        return book.own().host;
+    }
+    void remove_the_second() {
+        book.follow(globals, 1);
+        globals.epochs[0].members.pop_back();
+        globals.removed.push_back({.id = 2});
+        book.follow(globals, 1);
+    }
+
+    persistence::Identity self{.name = "n1", .member = 1, .peer_address = "a:1"};
+    statemachine::Globals globals{.epochs = {{.members = {{1, "n1", "a:1"}, {2, "n2", "b:1"}}}},
+                                  .next_member = 3};
+    AddressBook book{self, {.listen = on("a")}, ""};
+};
+
+TEST_F(AddressBookTest, FollowsTheListenerOnlyIfTheMemberWasDialledThere) {
+    EXPECT_EQ(restart({.listen = on("c"), .founders = {{1, on("a")}}}), "c");
+    EXPECT_EQ(restart({.listen = on("0.0.0.0")}), "c");
+    EXPECT_EQ(restart({.listen = on("inner"), .advertise = on("outer")}), "outer");
+    EXPECT_EQ(restart({.listen = on("other")}), "outer");
+}
+
+TEST_F(AddressBookTest, PrefersWhatAMemberSaidAndKeepsTheRestToTry) {
+    book.on_told(2, on("told"));
+    book.on_reached(2, on("::2"));
+
+    restart({.listen = on("a"), .by_name = {{"n2", on("given")}}});
+
+    EXPECT_EQ(book.present(2, globals), on("told"));
+    EXPECT_THAT(book.candidates(2, globals),
+                testing::ElementsAre(on("::2"), on("told"), on("given"), on("b")));
+}
+
+TEST_F(AddressBookTest, CallsOnARemovedMemberForAWeek) {
+    remove_the_second();
+    restart({.listen = on("a")});
+
+    book.follow(globals, 1 + AddressBook::call_on_ms);
+    EXPECT_EQ(book.to_call_on(globals).at(2), on("b"));
+    book.follow(globals, 2 + AddressBook::call_on_ms);
+    EXPECT_TRUE(book.to_call_on(globals).empty());
+}
+
+TEST_F(AddressBookTest, CallsOnNobodyWhoKnowsOfItsRemoval) {
+    remove_the_second();
+
+    book.on_aware(2);
+
+    book.follow(globals, 2);
+    EXPECT_TRUE(book.to_call_on(globals).empty());
+}
+
+TEST_F(AddressBookTest, TakesFromListsOnlyWhatHasChanged) {
+    GivenAddresses given{
+        .listen = on("0.0.0.0"), .by_name = {{"n1", on("c")}}, .founders = {{1, on("a")}}};
+    EXPECT_EQ(restart(given), "c");
+    given.by_name.clear();
+    EXPECT_EQ(restart(given), "c");
+    given.listen = given.founders[1] = on("d");
+    EXPECT_EQ(restart(given), "d");
+    given.listen = on("e");
+    EXPECT_EQ(restart(given), "e");
+    EXPECT_EQ(restart(given), "e");
+}
+
+}  // namespace
+}  // namespace gavel::daemon
