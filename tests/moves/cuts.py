@@ -1,0 +1,40 @@
+"""Service is back within an election timeout and a half after a cut has healed."""
+import itertools
+import random
+import time
+
+from fleet import Fleet, Member
+from network import Host
+from parts import Run
+
+SHAPES = ['all', 'leader', 'follower', 'one way', 'some']
+
+
+def links_of(shape: str, members: list[Member], chance: random.Random) -> list[tuple[Host, Host]]:
+    links = [(one.host, other.host) for one, other in itertools.permutations(members, 2)]
+    if shape in ('all', 'some'):
+        return [link for link in links if shape == 'all' or chance.random() < 0.5]
+    hosts = [each.host for each in sorted(members, key=lambda one: bool(one.status()['role'] != 'leader'))]
+    host = hosts[-1 if shape == 'follower' else 0]
+    return [link for link in links if host in (link[:1] if shape == 'one way' else link)]
+
+
+def test_service_is_back_soon_whatever_the_length_of_the_cut(run: Run) -> None:
+    # The short run shares its processors with other tests, so its members are slower to judge.
+    timeout_s = 0.5 if run.long else 1
+    cuts = [('all', 0.9), ('all', 1.9), ('all', 4.2), ('leader', 1.7), ('follower', 1.7), ('one way', 1.9)]
+    if run.long:
+        lengths = [tenths / 10 for tenths in (*range(1, 12), 15, 17, 20, 25, 33, 45)]
+        cuts = [*itertools.product(SHAPES, lengths), ('all', 20), ('all', 70)]
+    with Fleet(run, election_timeout=f'{timeout_s * 1000:.0f}ms') as fleet:
+        fleet.start()
+        waits = []
+        for shape, seconds in cuts:
+            how = run.chance.choice(['blackhole', 'blackhole', 'unreachable'])
+            fleet.network.cut(links_of(shape, fleet.members, run.chance), how)
+            time.sleep(seconds)
+            waits.append((round(fleet.heal_s(), 3), shape, seconds, how))
+            fleet.expect_whole()
+        waits.sort()
+    print(f'  {len(waits)} cuts: median {waits[len(waits) // 2][0]} s, longest {waits[-3:]}')
+    assert waits[-1][0] <= 1.5 * timeout_s

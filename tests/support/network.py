@@ -1,0 +1,90 @@
+"""Hosts in network namespaces of their own. The test's process is their router and their name server."""
+import itertools
+import os
+import subprocess
+import sys
+from collections.abc import Iterable
+from pathlib import Path
+
+from asking import await_that
+from name_server import NameServer
+from parts import Namespace
+
+NAMESPACE = Namespace(['--mount', '--net'],
+                      'mount --bind /etc/hosts /etc/resolv.conf && echo 1 >/proc/sys/net/ipv4/ip_forward && '
+                      'ip link add name v0 type veth peer name v1 && ip rule add iif v0 blackhole')
+ROUTER = '10.0.0.1'
+NUMBERS = itertools.count(1)
+
+
+def ip(*commands: str, at: Iterable[str] = ()) -> None:
+    subprocess.run([*at, 'ip', '-batch', '-'], input='\n'.join(commands), text=True, check=True)
+
+
+def fresh_address() -> str:
+    """Packets to it vanish until a host takes it."""
+    number = next(NUMBERS)
+    return f'10.1.{number // 200}.{number % 200 + 1}'
+
+
+class Host:
+    def __init__(self) -> None:
+        self.link = f'host{next(NUMBERS)}'
+        self.address = ''
+        self.holder = subprocess.Popen(['unshare', '--net', 'cat'], stdin=subprocess.PIPE)
+        namespace = f'/proc/{self.holder.pid}/ns/net'
+        await_that('the host is there', lambda: os.readlink(namespace) != os.readlink('/proc/self/ns/net'))
+        self.enter = ['nsenter', f'--net={namespace}']  # Before a command that is to run there.
+        ip(f'link add name {self.link} type veth peer name eth0 netns {self.holder.pid}',
+           f'address add {ROUTER}/32 dev {self.link}', f'link set {self.link} up')
+        ip('link set lo up', 'link set eth0 up', at=self.enter)
+        self.take(fresh_address())
+
+    def drop_address(self) -> None:
+        if self.address:
+            ip(f'route del {self.address}/32')
+            ip(f'address del {self.address}/32 dev eth0', at=self.enter)
+        self.address = ''
+
+    def take(self, address: str) -> None:
+        self.drop_address()
+        ip(f'address add {address}/32 dev eth0', f'route replace default via {ROUTER} dev eth0 onlink',
+           at=self.enter)
+        ip(f'route add {address}/32 dev {self.link}')
+        self.address = address
+
+    def close(self) -> None:
+        self.drop_address()
+        self.holder.communicate()
+
+
+class Network:
+    """One at a time, within NAMESPACE."""
+
+    def __init__(self, folder: Path) -> None:
+        assert '--in-namespace' in sys.argv, 'it would change the network of the machine'
+        ip('link set lo up', f'address replace {ROUTER}/32 dev lo', 'route replace blackhole default')
+        Path('/proc/sys/net/ipv4/ip_forward').write_text('1')
+        self.files = {'resolv.conf': f'nameserver {ROUTER}\n', 'nsswitch.conf': 'hosts: files dns\n',
+                      'hosts': '::1 localhost\n127.0.0.1 localhost\n127.0.1.1 vm\n'}
+        for name, text in self.files.items():
+            (folder / name).write_text(text)
+            subprocess.run(['mount', '--bind', folder / name, f'/etc/{name}'], check=True)
+        os.environ['RESOLV_MULTI'] = 'on'
+        self.name_server = NameServer(ROUTER)
+        self.rules: list[str] = []
+
+    def cut(self, links: Iterable[tuple[Host, Host]], how: str = 'blackhole') -> None:
+        """Drops packets from the first of each pair to the second. With `unreachable` the router says so."""
+        rules = [f'iif {one.link} to {other.address} {how}' for one, other in links]
+        ip(*(f'rule add {rule}' for rule in rules))
+        self.rules += rules
+
+    def heal(self) -> None:
+        ip(*(f'rule del {rule}' for rule in self.rules))
+        self.rules = []
+
+    def close(self) -> None:
+        self.heal()
+        self.name_server.close()
+        subprocess.run(['umount', *(f'/etc/{name}' for name in self.files)], check=True)
