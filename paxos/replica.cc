@@ -257,6 +257,7 @@ void Replica::step_down() {
 }
 
 void Replica::follow(MemberId leader, Ballot ballot) {
+    deposed_by_ = {};
     if (proposer_.phase() != Proposer::Phase::idle && proposer_.ballot() < ballot) step_down();
     canvass_.reset();
     learns_first_until_.reset();
@@ -276,6 +277,7 @@ void Replica::follow(MemberId leader, Ballot ballot) {
 Effects Replica::canvass() {
     elector_.on_defeat(now_);  // Unless a majority says yes before this runs out.
     ++canvass_number_;
+    deposed_by_ = {};
     canvass_.reset();
     if (membership_.may_stand(config_.self)) canvass_.emplace();
     ahead_.reset();
@@ -295,6 +297,8 @@ Effects Replica::ask_in_canvass() {
 
 Effects Replica::on_message(MemberId from, const Canvass& canvass) {
     hear_of(from, canvass.chosen_prefix);
+    // Nobody came to lead at the higher ballot, and the others still stick to this member.
+    if (from == deposed_by_) elector_.hurry(now_);
     const bool leads = proposer_.leads() && from != config_.self;
     // A leader that canvasses leads no more.
     const bool would = !leads && (elector_.would_promise(now_) || from == leader_);
@@ -360,6 +364,7 @@ Effects Replica::on_message(MemberId from, const Prepare& prepare) {
     if (proposer_.phase() != Proposer::Phase::idle && proposer_.ballot() < prepare.ballot) {
         step_down();
     }
+    deposed_by_ = {};
     if (leader_ballot_ < prepare.ballot) leader_ = {};
     canvass_.reset();
     learns_first_until_.reset();
@@ -387,6 +392,7 @@ Effects Replica::on_message(MemberId from, const Reject& reject) {
     const bool mine = proposer_.phase() != Proposer::Phase::idle &&
                       reject.refused == proposer_.ballot() && reject.promised > reject.refused;
     if (mine) {
+        if (proposer_.leads()) deposed_by_ = from;
         step_down();
         elector_.on_defeat(now_);
     }

@@ -201,6 +201,7 @@ private:
     std::uint64_t canvass_number_;
     std::optional<Votes> canvass_;
     Tick canvassed_at_{};
+    MemberId deposed_by_{};          // Whose Reject ended its leading; until somebody stands.
     std::optional<MemberId> ahead_;  // The best informed of those who answered.
     Slot ahead_prefix_{};
     std::optional<Tick> learns_first_until_;

@@ -21,8 +21,8 @@ def links_of(shape: str, members: list[Member], chance: random.Random) -> list[t
 
 def test_service_is_back_soon_whatever_the_length_of_the_cut(run: Run) -> None:
     # The short run shares its processors with other tests, so its members are slower to judge.
-    timeout_s = 0.5 if run.long else 1
-    cuts = [('all', 0.9), ('all', 1.9), ('all', 4.2), ('leader', 1.7), ('follower', 1.7), ('one way', 1.9)]
+    timeout_s = 0.5 if run.long else 0.7
+    cuts = [('all', 0.9), ('all', 1.6), ('all', 4.2), ('leader', 1.7), ('follower', 1.7), ('one way', 1.6)]
     if run.long:
         lengths = [tenths / 10 for tenths in (*range(1, 12), 15, 17, 20, 25, 33, 45)]
         cuts = [*itertools.product(SHAPES, lengths), ('all', 20), ('all', 70)]
@@ -38,3 +38,16 @@ def test_service_is_back_soon_whatever_the_length_of_the_cut(run: Run) -> None:
         waits.sort()
     print(f'  {len(waits)} cuts: median {waits[len(waits) // 2][0]} s, longest {waits[-3:]}')
     assert waits[-1][0] <= 1.5 * timeout_s
+
+
+def test_a_candidate_that_was_cut_off_stops_nobody_for_long(run: Run) -> None:
+    with Fleet(run, 5, election_timeout='1s') as fleet:
+        fleet.start()
+        leader, candidate = fleet.members[0], fleet.members[-1]
+        fleet.do('leader', 'transfer', leader.name)
+        fleet.expect_whole()
+        fleet.network.cut((candidate.host, each.host) for each in fleet.members[:-1])
+        before = candidate.status()['elections']
+        leader.ask('POST', '/v1/leader', b'{"member_id":5}', 5)
+        assert candidate.status()['elections'] > before
+        assert fleet.heal_s() <= 1.5

@@ -188,6 +188,16 @@ TEST(Replica, CountsASlowAnswerAfterItsLeaderHasDied) {
     EXPECT_THAT(sent<Prepare>(driven.hears(m3, CanvassAnswer{number, true, {}, {}})), SizeIs(2));
 }
 
+TEST(Replica, CanvassesWhenTheBallotThatDeposedItWasGivenUp) {
+    Driven driven;
+    driven.hears(m2, Reject{driven.lead(), newer});
+    EXPECT_THAT(sent<Canvass>(driven.pass(1)), IsEmpty());
+
+    driven.hears(m2, Canvass{1, {}});
+
+    EXPECT_THAT(sent<Canvass>(driven.pass(1)), SizeIs(2));
+}
+
 TEST(Replica, SticksToItsLeaderUnlessThatOneCanvasses) {
     Driven driven;
     driven.hears(m2, Heartbeat{newer, 0, {}});
