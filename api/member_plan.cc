@@ -225,10 +225,14 @@ MemberPlan plan_members(const Status& status, const MemberWish& wish,
     const MemberList& present = newest.members;
 
     MemberPlan plan;
-    // A newcomer does not care what the others do meanwhile.
-    const bool adds = std::holds_alternative<statemachine::AddMember>(wish);
-    plan.command.based_on = epoch.value_or(adds ? 0 : newest.number);
     plan.command.changes = std::visit(ChangesOf{status, present}, wish);
+    // A newcomer does not care what the others do meanwhile, unless it was taken for one of them.
+    const auto* add = std::get_if<statemachine::AddMember>(&wish);
+    const bool is_new =
+        add != nullptr &&
+        add->incarnation ==
+            std::get<statemachine::AddMember>(plan.command.changes.at(0)).incarnation;
+    plan.command.based_on = epoch.value_or(is_new ? 0 : newest.number);
     plan.before = voters_of(planned(status, present));
 
     // The rules of the state machine, on a copy of what they are about. Which id a newcomer gets is

@@ -91,20 +91,6 @@ Response members_changed(const Status& status, const MembersChanged& changed) {
     return json_response(governs ? 200 : 202, json.close('}').take());
 }
 
-void await_settling(const CallPtr& call, const MembersChanged& changed,
-                    std::chrono::steady_clock::time_point deadline) {
-    look_at_status(call, [changed, deadline](const CallPtr& back, const Status& status) {
-        if (is_settled(status, changed.first_slot) || status.is_stopping ||
-            std::chrono::steady_clock::now() >= deadline) {
-            return back->respond(members_changed(status, changed));
-        }
-        back->watching = back->services.mailbox.after(
-            settle_interval, [weak = std::weak_ptr(back), changed, deadline] {
-                if (const auto again = weak.lock()) await_settling(again, changed, deadline);
-            });
-    });
-}
-
 }  // namespace
 
 void answer_added(const CallPtr& call, const MembersChanged& changed, bool joins) {
@@ -115,8 +101,25 @@ void answer_added(const CallPtr& call, const MembersChanged& changed, bool joins
 
 // What the old set chose stands with its quorum alone, until a majority of the new set has it.
 void answer_once_settled(const CallPtr& call, const MembersChanged& changed,
-                         std::chrono::steady_clock::time_point since) {
-    await_settling(call, changed, since + call->services.options.request_timeout);
+                         std::chrono::steady_clock::time_point since,
+                         std::optional<Failure> instead) {
+    look_at_status(call, [=](const CallPtr& back, const Status& status) {
+        const bool settled = is_settled(status, changed.first_slot);
+        if (settled && instead) return respond(back, to_problem(*instead, false));
+        const bool is_late =
+            std::chrono::steady_clock::now() - since >= back->services.options.request_timeout;
+        if (settled || is_late || status.is_stopping)
+            return back->respond(members_changed(status, changed));
+        back->watching =
+            back->services.mailbox.after(settle_interval, [=, weak = std::weak_ptr(back)] {
+                if (const auto again = weak.lock())
+                    answer_once_settled(again, changed, since, instead);
+            });
+    });
+}
+
+void answer_once_settled(const CallPtr& call, const MembersChanged& changed) {
+    answer_once_settled(call, changed, std::chrono::steady_clock::now(), std::nullopt);
 }
 
 }  // namespace gavel::api

@@ -68,10 +68,11 @@ std::optional<statemachine::MemberNumber> member_of(const CallPtr& call);
 Problem lack_of_state();
 // member_answers.cc: to a change that is decided.
 void answer_added(const CallPtr& call, const statemachine::MembersChanged& changed, bool joins);
-void answer_once_settled(
-    const CallPtr& call, const statemachine::MembersChanged& changed,
-    std::chrono::steady_clock::time_point since = std::chrono::steady_clock::now());
-
+void answer_once_settled(const CallPtr& call, const statemachine::MembersChanged& changed);
+// The same within the time of a call that came `since`. `instead` takes the place of the success.
+void answer_once_settled(const CallPtr& call, const statemachine::MembersChanged& changed,
+                         std::chrono::steady_clock::time_point since,
+                         std::optional<Failure> instead);
 // member_changes.cc
 void add_member(const CallPtr& call);
 void replace_voters(const CallPtr& call);

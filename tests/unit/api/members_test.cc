@@ -145,9 +145,25 @@ TEST_F(MembersOverHttp, GivesNoVoteByAddingAMemberThatHasJoined) {
               R"({"name":"n5","peer_address":"e:1","incarnation":"00000000000000a1"})");
 
     EXPECT_EQ(desk.post("/v1/members", R"({"name":"n5","peer_address":"e:1"})")->status(), 202U);
+    EXPECT_EQ(submitted().based_on, 2U) << "it may be removed meanwhile";
     EXPECT_EQ(
         desk.post("/v1/members", R"({"name":"n5","peer_address":"e:1","role":"voter"})")->status(),
         409U);
+}
+
+TEST(MembersUnconfirmed, AreCalledChangedOnlyByARemoval) {
+    Desk desk({}, {}, {a_member(1), a_member(2), a_member(3)});
+    desk.gateway.settled = 0;
+    desk.remove("/v1/members/3?force=true");
+    desk.gateway.failure = Failure{Failure::Kind::shutting_down};
+    const auto removal = desk.remove("/v1/members/3");
+    const auto promotion = desk.post("/v1/members/2/promote");
+
+    desk.gateway.settled.reset();
+    desk.pass(milliseconds(100));
+
+    EXPECT_EQ(removal->status(), 200U);
+    EXPECT_EQ(promotion->status(), 503U);
 }
 
 TEST_F(MembersOverHttp, JudgesANewcomersAddressByWhereMembersAreNow) {
