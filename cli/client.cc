@@ -117,10 +117,16 @@ Result<HttpResponse, Failure> Client::stream(
     HttpRequest request = request_of(call, request_id);
     look_up_all(request);
     const auto deadline = Clock::now() + call.header_limit.value_or(call.attempt_limit);
-    for (;; use_next_endpoint()) {
+    for (std::size_t since_late = endpoints_.size();; use_next_endpoint()) {
         auto answer = http_.stream(endpoints_[present_], request, on_piece);
-        const bool is_late = !answer && answer.error().kind == HttpFailure::Kind::lookup_late;
-        if (!is_late || Clock::now() >= deadline) return judge(std::move(answer), request_id);
+        const auto is = [&](HttpFailure::Kind kind) {
+            return !answer && answer.error().kind == kind;
+        };
+        since_late = is(HttpFailure::Kind::lookup_late) ? 0 : since_late + 1;
+        const bool may_come =
+            since_late == 0 || (is(HttpFailure::Kind::refused) && since_late < endpoints_.size());
+        if (!may_come || Clock::now() >= deadline) return judge(std::move(answer), request_id);
+        if (!pause(first_pause)) return Failure{.code = "interrupted"};
     }
 }
 

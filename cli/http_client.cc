@@ -49,6 +49,12 @@ HttpResponse head_of(const Message& message) {
     return response;
 }
 
+// One for all clients of the process: a keep-alive has no time to find dead addresses anew.
+net::Turns& address_turns() {
+    static net::Turns turns;
+    return turns;
+}
+
 HttpFailure failure_to_dial(const net::DialFailure& failure) {
     using Kind = net::DialFailure::Kind;
     if (failure.kind == Kind::lookup_late) return {HttpFailure::Kind::lookup_late, failure.why};
@@ -116,7 +122,7 @@ public:
 
     void leave_address() {
         if (!chosen_) return;
-        turns_.put_last(*std::exchange(chosen_, std::nullopt));
+        address_turns().put_last(*std::exchange(chosen_, std::nullopt));
         close();
     }
 
@@ -144,9 +150,8 @@ private:
                                  .deadline = deadline};
         options.stagger = std::min(options.stagger, request.time_limit / 4);
         // An old address may be another cluster's by now, and no handshake would show it.
-        options.fresh_within = std::min(
-            {options.lookup_limit, request.time_limit / 2, std::chrono::milliseconds(1'000)});
-        options.arrange = turns_;
+        options.fresh_within = std::min(request.time_limit / 2, std::chrono::milliseconds(1'000));
+        options.turns = &address_turns();
         std::optional<net::DialResult> dialled;
         wait(deadline, [&](auto handler) {
             dialling_ = net::dial(io_, options, [&dialled, handler](net::DialResult result) {
@@ -156,6 +161,7 @@ private:
         });
         if (!dialled) return HttpFailure{HttpFailure::Kind::interrupted, "interrupted"};
         if (dialled->has_error()) return failure_to_dial(dialled->error());
+        address_turns().put_back((*dialled)->at);
         if (!is_numeric(endpoint.address())) chosen_ = (*dialled)->at;
         stream_->socket() = std::move((*dialled)->socket);
         error_code ignored;
@@ -226,7 +232,6 @@ private:
     std::optional<beast::tcp_stream> stream_{};
     std::shared_ptr<void> dialling_{};
     std::optional<Address> chosen_{};  // Among the addresses of a name.
-    net::Turns turns_{};
     beast::flat_buffer buffer_{};
     std::optional<Endpoint> connected_to_{};
     bool interrupted_ = false;

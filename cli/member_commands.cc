@@ -177,14 +177,14 @@ std::string all_called(const json& answer, const char* list) {
     return text;
 }
 
-Failure unsettled(const json& answer) {
+Failure unsettled(const json& answer, const Terms& terms) {
     const std::string behind = all_called(answer, "behind");
     const std::string needed = all_called(answer, "still_needed");
     return {.code = "not-settled",
             .detail = "the change is decided, but the new voters cannot go on alone yet" +
                       (behind.empty() ? "" : "; behind: " + behind) + "; keep " +
                       (needed.empty() ? "all members" : needed) +
-                      " running, and repeat the command"};
+                      " running, and repeat the command" + (terms.epoch ? " without --epoch" : "")};
 }
 
 int show_change(const Context& context, const Result<json, Failure>& answer, const Terms& terms,
@@ -199,7 +199,7 @@ int show_change(const Context& context, const Result<json, Failure>& answer, con
     } else if (governs) {
         context.out << done << ": epoch " << text_of(*answer, "epoch") << " governs\n";
     }
-    return governs ? exit_success : context.fail(unsettled(*answer));
+    return governs ? exit_success : context.fail(unsettled(*answer, terms));
 }
 
 int add(const Context& context, const Newcomer& newcomer, const Terms& terms) {

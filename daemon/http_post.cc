@@ -36,17 +36,17 @@ public:
     }
 
     void start(asio::io_context& io, net::Turns& turns) {
-        dialling_ = net::dial(io, {.addresses = {to_}, .arrange = turns},
-                              [this, &turns](net::DialResult dialled) {
-                                  if (!dialled) {
-                                      trouble_ = dialled.error().why;
-                                      ended_ = true;
-                                      return;
-                                  }
-                                  turns.put_last(dialled->at);
-                                  stream_.socket() = std::move(dialled->socket);
-                                  write();
-                              });
+        dialling_ =
+            net::dial(io, {.addresses = {to_}, .turns = &turns}, [this](net::DialResult dialled) {
+                if (!dialled) {
+                    trouble_ = dialled.error().why;
+                    ended_ = true;
+                    return;
+                }
+
+                stream_.socket() = std::move(dialled->socket);
+                write();
+            });
     }
 
     bool ended() const { return ended_; }

@@ -46,29 +46,32 @@ private:
         std::vector<Address> addresses{};
         std::string trouble{};
         bool is_pending{};
+        bool awaits_fresh{};
     };
 
-    Targets targets(bool takes_old) const {
+    Targets targets(Clock::time_point now) const {
         Targets all;
         for (const Address& address : options_.addresses) {
             const Known known = known_of(address);
-            if (takes_old || !known.is_pending) {
+            if (known.is_pending && now - known.asked_at < options_.fresh_within) {
+                all.awaits_fresh = true;
+            } else {
                 all.addresses.insert(all.addresses.end(), known.addresses.begin(),
                                      known.addresses.end());
             }
             all.is_pending = all.is_pending || known.is_pending;
-            if (!known.addresses.empty() || !all.trouble.empty()) continue;
+            if ((!known.addresses.empty() && !all.awaits_fresh) || !all.trouble.empty()) continue;
             all.trouble = "cannot resolve " + address.host + ": " +
                           (known.is_pending ? "the name server does not answer" : known.trouble);
         }
+        if (options_.turns != nullptr) options_.turns->arrange(all.addresses);
         if (options_.arrange) options_.arrange(all.addresses);
         return all;
     }
 
     void look() {
         const auto now = Clock::now();
-        const bool takes_old = now - began_at_ >= options_.fresh_within;
-        const Targets all = targets(takes_old);
+        const Targets all = targets(now);
         const auto next = std::ranges::find_if(
             all.addresses, [this](const Address& each) { return !attempts_.contains(each); });
         const bool waits =
@@ -77,13 +80,13 @@ private:
         if (next != all.addresses.end()) {
             if (!waits || now - last_begun_at_ >= options_.stagger) {
                 last_begun_at_ = now;
+                if (options_.turns != nullptr) options_.turns->put_last(*next);
                 attempts_[*next] = {.first = connect(*next), .tried_at = now};
             }
         } else if (attempts_.empty()) {
             if (!all.is_pending || now - began_at_ >= options_.lookup_limit)
                 return end(failure(all));
-        } else if (waits ? now - last_begun_at_ >= options_.connect_limit
-                         : takes_old || !all.is_pending) {
+        } else if (waits ? now - last_begun_at_ >= options_.connect_limit : !all.awaits_fresh) {
             return end(failure(all));
         }
         try_again(now);

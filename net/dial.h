@@ -11,6 +11,7 @@
 
 #include "base/address.h"
 #include "base/result.h"
+#include "net/turns.h"
 
 namespace gavel::net {
 
@@ -19,7 +20,7 @@ struct DialOptions {
     std::chrono::milliseconds lookup_limit{2'000};
     std::chrono::milliseconds connect_limit{2'000};  // For each numeric address.
     std::chrono::steady_clock::time_point deadline = std::chrono::steady_clock::time_point::max();
-    // A lookup is waited for so long. Then the name's last addresses are used.
+    // A lookup is waited for until it is so old. Then the name's last addresses are used.
     std::chrono::milliseconds fresh_within{50};
     // The next address is tried when the others have failed, or after so long (RFC 8305, section
     // 5).
@@ -29,6 +30,7 @@ struct DialOptions {
     std::optional<Address> decisive{};  // Numeric. A refusal there is the outcome, at once.
     // May drop and reorder the numeric addresses, each time that they are looked at.
     std::function<void(std::vector<Address>&)> arrange{};
+    Turns* turns{};  // Orders the addresses; each that is tried is put last there.
 };
 
 struct Dialled {

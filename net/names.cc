@@ -95,6 +95,7 @@ void look_up(const Address& address) {
     name.known.is_pending = names().lookups < lookups_max && start_lookup(address.host);
     if (name.known.is_pending) {
         ++names().lookups;
+        name.known.asked_at = std::chrono::steady_clock::now();
     } else {
         name.known.trouble = "no thread is left for a lookup";
     }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <string>
 #include <vector>
 
@@ -12,8 +13,9 @@ namespace gavel::net {
 struct Known {
     // Numeric, in the resolver's order. They stay while the name server is silent or fails.
     std::vector<Address> addresses{};
-    std::string trouble{};  // Why the last lookup found none.
-    bool is_pending{};      // A lookup is under way.
+    std::string trouble{};                             // Why the last lookup found none.
+    bool is_pending{};                                 // A lookup is under way.
+    std::chrono::steady_clock::time_point asked_at{};  // When the last lookup began.
 };
 
 // Begins a lookup, unless one is under way or has ended within the last second.

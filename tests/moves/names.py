@@ -36,10 +36,12 @@ def test_a_slow_name_server_and_dead_addresses_only_cost_time(run: Run) -> None:
     with Fleet(run, by_name=True) as fleet:
         fleet.name_server.delay_s = 2.5
         for addresses in fleet.name_server.names.values():
-            addresses[:0] = [fresh_address(), fresh_address()]
+            addresses[:0] = [fleet.members[0].host.silent_address() for _ in range(4)]
         fleet.start()
         fleet.do('put', 'a', 'b', urls=['n1.test'])
         fleet.do('put', 'a', 'b', urls=['n1.test', 'n2.test'])
+        fleet.name_server.delay_s = 0
+        fleet.do('lock', 'a', '--ttl', '6s', '--', 'sleep', '6', urls=['n1.test'])
 
 
 def test_a_lock_outlasts_its_member_beside_a_silent_name_server(run: Run) -> None:

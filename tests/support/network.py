@@ -53,6 +53,13 @@ class Host:
         ip(f'route add {address}/32 dev {self.link}')
         self.address = address
 
+    def silent_address(self) -> str:
+        """Its packets end at this host. The router itself is told at once that a fresh one is dead."""
+        address = fresh_address()
+        subprocess.run([*self.enter, 'sh', '-c', 'echo 0 >/proc/sys/net/ipv4/ip_forward'], check=True)
+        ip(f'route add {address}/32 via {self.address} dev {self.link}')
+        return address
+
     def close(self) -> None:
         self.drop_address()
         self.holder.communicate()
