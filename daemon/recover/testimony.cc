@@ -226,13 +226,17 @@ bool met_twins(const Witness& one, const Witness& other) {
     });
 }
 
-// They were one directory once, and each has been started since.
+// They were one directory once, and each has run since.
 bool are_twins(const Witness& one, const Witness& other) {
     if (one.identity != other.identity || !one.has_log() || !other.has_log()) return false;
     const auto& earlier = one.log.marks;
     const auto& later = other.log.marks;
     if (earlier.runs.empty() || earlier.boot > later.boot) return false;
     const std::uint64_t back = later.boot - earlier.boot;
+    // It was copied in the middle of a run, and went on in that run.
+    if (back > 0 && back <= later.runs.size() &&
+        later.runs[later.runs.size() - back].began < one.log.writes)
+        return true;
     return back < later.runs.size() &&
            later.runs[later.runs.size() - 1 - back].id != earlier.runs.back().id;
 }

@@ -334,6 +334,20 @@ TEST_F(RecoveryTest, TakesTwoCopiesThatBothRanForTwoHistories) {
     EXPECT_THAT(refusal({one, twin}), HasSubstr("both have run since"));
 }
 
+TEST_F(RecoveryTest, TakesACopyFromTheMiddleOfARunThatRanForAnotherHistory) {
+    const auto one = leave({.member = 1});
+    const auto twin = scratch.path() / "twin";
+    {
+        LogStore running = log_of({});
+        fs::copy(one, twin, fs::copy_options::recursive);
+        running.commit(
+            std::vector<paxos::Record>{paxos::PromiseRecord{{.round = 9, .member = {1}}}});
+    }
+    ASSERT_TRUE(LogStore::open({twin, small_map}, identity_of({})));
+
+    EXPECT_THAT(refusal({one, twin}), HasSubstr("both have run since"));
+}
+
 TEST_F(RecoveryTest, OffersACopyWithoutTheDirectoryThatExposesIt) {
     const auto one = leave({.member = 1});
     const auto two = leave({.member = 2});
