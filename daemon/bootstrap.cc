@@ -188,6 +188,12 @@ std::optional<std::string> contradiction(const Options& options,
     if (options.initial_cluster) {
         const auto given = initial_members(options);
         if (!given) return given.error().what;
+        for (const InitialMember& member : *given) {
+            const std::string at = to_string(member.peer_address);
+            if (is_wildcard(member.peer_address) &&
+                kept.initial_cluster.find('=' + at) == std::string::npos)
+                return "--initial-cluster: nobody can dial " + at;
+        }
         if (!std::ranges::equal(*given, founders_of(kept), {}, &InitialMember::name,
                                 &statemachine::Member::name)) {
             return made_with("initial-cluster", kept.initial_cluster, to_string(*given)) +

@@ -34,11 +34,14 @@ AddressBook::AddressBook(const persistence::Identity& self, GivenAddresses given
     Note& lists = notes_[of_lists];
     if (!lists.reached) lists.reached = first;
     const auto named = entry_of(given_.by_name, self.name);
-    // A directory that was just made for this listener: the entry is that of a predecessor.
-    if (kept.empty() && given_.listen == first) lists.told = named;
+    // It listens where its directory was made for: another number is that of a predecessor.
+    if (kept.empty() && given_.listen == first && named && is_numeric(*named)) lists.told = named;
     own_ = find_own(named, first);
     lists = {.told = named, .reached = entry_of(given_.founders, self_).value_or(*lists.reached)};
-    notes_[self_] = {.told = own_, .reached = given_.listen};
+    Note& own = notes_[self_];
+    own.told = own_;
+    // One start with a forgotten --peer-listen changes nothing.
+    if (!is_loopback(given_.listen) || is_loopback(own_)) own.reached = given_.listen;
     const auto contacts = core::parse_contacts(self.contacts);
     if (!contacts) return;
     for (const auto& [member, address] : *contacts) contacts_[member.number] = address;
@@ -57,6 +60,10 @@ Address AddressBook::find_own(const std::optional<Address>& named, const Address
 
     const Note last = notes_.contains(self_) ? notes_.at(self_) : Note{};
     const Address& listen = given_.listen;
+    // A name is the better address, and may well lead to that listener.
+    if (last.told && !is_numeric(*last.told) && is_numeric(listen) &&
+        listen.port == last.told->port)
+        return *last.told;
     // Behind a proxy or a forwarded port the listener says nothing of where others dial.
     const bool was_dialled_there =
         last.told && last.told == last.reached && (!is_loopback(listen) || is_loopback(*last.told));

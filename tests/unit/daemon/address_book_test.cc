@@ -76,5 +76,17 @@ TEST_F(AddressBookTest, TakesFromListsOnlyWhatHasChanged) {
     EXPECT_EQ(restart(given), "e");
 }
 
+TEST_F(AddressBookTest, TakesANameAtItsFirstStartAndKeepsItOverANumber) {
+    book = AddressBook(self, {.listen = on("a"), .by_name = {{"n1", on("name")}}}, "");
+
+    EXPECT_EQ(restart({.listen = on("name")}), "name");
+    EXPECT_EQ(restart({.listen = on("::2")}), "name");
+}
+
+TEST_F(AddressBookTest, OutlastsAStartOnLoopback) {
+    EXPECT_EQ(restart({.listen = on("localhost")}), "a");
+    EXPECT_EQ(restart({.listen = on("c")}), "c");
+}
+
 }  // namespace
 }  // namespace gavel::daemon
