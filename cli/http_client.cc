@@ -14,6 +14,7 @@
 
 #include "cli/text.h"
 #include "net/dial.h"
+#include "net/names.h"
 #include "net/turns.h"
 
 namespace gavel::cli {
@@ -151,6 +152,9 @@ private:
         options.stagger = std::min(options.stagger, request.time_limit / 4);
         // An old address may be another cluster's by now, and no handshake would show it.
         options.fresh_within = std::min(request.time_limit / 2, std::chrono::milliseconds(1'000));
+        // Passed over for each new lookup, a healthy member might never be asked.
+        if (!net::known_of(endpoint.address()).addresses.empty())
+            options.lookup_limit = request.time_limit;
         options.turns = &address_turns();
         std::optional<net::DialResult> dialled;
         wait(deadline, [&](auto handler) {

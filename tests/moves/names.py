@@ -86,6 +86,14 @@ def test_a_name_leads_past_a_member_that_hangs_and_follows_a_change(run: Run) ->
         assert holder.wait(30) == 0 and not third.ask('GET', '/v1/locks/a').json()['held']
 
 
+def test_slow_lookups_do_not_leave_only_the_member_that_hangs(run: Run) -> None:
+    with Fleet(run) as fleet:
+        fleet.start()
+        fleet.name_server.delay_s = 0.6
+        fleet.members[2].send(signal.SIGSTOP)
+        fleet.do('get', 'probe', urls=['n1.test', fleet.members[2].url])
+
+
 def test_a_lookup_holds_up_no_signal(run: Run) -> None:
     with Fleet(run, 1) as fleet:
         fleet.name_server.is_silent = True
