@@ -247,6 +247,11 @@ void look_at_members_again(const CallPtr& call, const MemberWish& wish, const Te
 // What came between may be an earlier try of the same change.
 void answer_overtaken(const CallPtr& call, const MemberWish& wish, const Executed& executed) {
     look_at_status(call, [wish, executed](const CallPtr& back, const Status& status) {
+        if (std::holds_alternative<statemachine::AddMember>(wish)) {
+            const MemberPlan plan = plan_members(status, wish);
+            if (plan.has("nothing-to-do"))
+                return answer_added(back, std::get<MembersChanged>(plan.expected), false);
+        }
         if (const auto changed = fulfilled_in(status, wish, {}))
             return answer_once_settled(back, *changed);
         respond(back, refusal(*back, executed));

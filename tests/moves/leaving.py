@@ -1,6 +1,8 @@
 """Members join, are removed and come back."""
+import json
 import signal
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 from asking import await_that
 from fleet import Fleet, Member
@@ -51,6 +53,17 @@ def test_a_leader_answers_for_its_own_removal_and_repeats_succeed(run: Run) -> N
         assert leader.wait() == 0
         assert fleet.do('member', 'rm', 'n1') == said == fleet.do('member', 'rm', '1')
         assert fleet.gavel('member', 'rm', '9')[0] == fleet.gavel('member', 'promote', 'n1')[0] == 125
+
+
+def test_a_repeated_addition_succeeds_beside_other_changes(run: Run) -> None:
+    with Fleet(run) as fleet, ThreadPoolExecutor(1) as pool:
+        fleet.start()
+        wish = json.dumps({'name': 'n4', 'peer_address': fleet.add().peer_address}).encode()
+        fleet.start()
+        for verb in ['demote', 'promote'] * 4:
+            other = pool.submit(fleet.members[0].ask, 'POST', f'/v1/members/2/{verb}?force=true')
+            while not other.done():
+                assert fleet.members[2].ask('POST', '/v1/members', wish).status == 202
 
 
 def test_a_newcomer_tells_nothing_before_it_has_a_state(run: Run) -> None:
