@@ -21,6 +21,12 @@ std::optional<Address> entry_of(const std::map<Key, Address>& addresses, const K
     return found == addresses.end() ? std::nullopt : std::optional(found->second);
 }
 
+// Then the name stays, for it is the better address.
+bool may_lead_to(const Address& name, const Address& listener) {
+    return !is_numeric(name) && is_numeric(listener) && listener.port == name.port &&
+           (!is_loopback(name) || is_loopback(listener));
+}
+
 void add_once(std::vector<Address>& addresses, const std::optional<Address>& address) {
     if (address && std::ranges::count(addresses, *address) == 0) addresses.push_back(*address);
 }
@@ -40,8 +46,10 @@ AddressBook::AddressBook(const persistence::Identity& self, GivenAddresses given
     lists = {.told = named, .reached = entry_of(given_.founders, self_).value_or(*lists.reached)};
     Note& own = notes_[self_];
     own.told = own_;
+    const bool keeps_its_name = own.reached == own_ && may_lead_to(own_, given_.listen);
     // One start with a forgotten --peer-listen changes nothing.
-    if (!is_loopback(given_.listen) || is_loopback(own_)) own.reached = given_.listen;
+    if (!keeps_its_name && (!is_loopback(given_.listen) || is_loopback(own_)))
+        own.reached = given_.listen;
     const auto contacts = core::parse_contacts(self.contacts);
     if (!contacts) return;
     for (const auto& [member, address] : *contacts) contacts_[member.number] = address;
@@ -60,10 +68,7 @@ Address AddressBook::find_own(const std::optional<Address>& named, const Address
 
     const Note last = notes_.contains(self_) ? notes_.at(self_) : Note{};
     const Address& listen = given_.listen;
-    // A name is the better address, and may well lead to that listener.
-    if (last.told && !is_numeric(*last.told) && is_numeric(listen) &&
-        listen.port == last.told->port)
-        return *last.told;
+    if (last.told && may_lead_to(*last.told, listen)) return *last.told;
     // Behind a proxy or a forwarded port the listener says nothing of where others dial.
     const bool was_dialled_there =
         last.told && last.told == last.reached && (!is_loopback(listen) || is_loopback(*last.told));

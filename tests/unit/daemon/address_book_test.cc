@@ -81,6 +81,9 @@ TEST_F(AddressBookTest, TakesANameAtItsFirstStartAndKeepsItOverANumber) {
 
     EXPECT_EQ(restart({.listen = on("name")}), "name");
     EXPECT_EQ(restart({.listen = on("::2")}), "name");
+    EXPECT_EQ(restart({.listen = on("other")}), "other");
+    restart({.listen = on("localhost"), .advertise = on("localhost")});
+    EXPECT_EQ(restart({.listen = on("::2")}), "::2");
 }
 
 TEST_F(AddressBookTest, OutlastsAStartOnLoopback) {
