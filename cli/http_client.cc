@@ -1,6 +1,7 @@
 #include "cli/http_client.h"
 
 #include <fcntl.h>
+#include <netinet/tcp.h>
 
 #include <array>
 #include <boost/asio/io_context.hpp>
@@ -29,6 +30,10 @@ namespace {
 
 constexpr std::uint64_t body_max_bytes = 256ULL << 20;
 constexpr std::size_t error_body_max_bytes = 1U << 20;
+constexpr std::size_t read_bytes = 64
+                                   << 10;  // Beast reads only as much as its buffer has room for.
+// What waits in the kernel leaves without a sign of progress.
+constexpr unsigned unsent_bytes_max = 16 << 10;
 
 http::request<http::string_body> to_beast(const Endpoint& endpoint, const HttpRequest& request) {
     http::request<http::string_body> message{http::string_to_verb(request.method), request.target,
@@ -48,6 +53,11 @@ HttpResponse head_of(const Message& message) {
         response.headers[lower(field.name_string())] = std::string(field.value());
     }
     return response;
+}
+
+// An error may be a proxy's, but only a member can report success.
+bool is_foreign(const http::response_header<>& head) {
+    return head.result_int() < 400 && head.count("Gavel-Revision") == 0;
 }
 
 // One for all clients of the process: a keep-alive has no time to find dead addresses anew.
@@ -80,15 +90,23 @@ public:
     }
 
     Result<HttpResponse, HttpFailure> send(const Endpoint& endpoint, const HttpRequest& request) {
-        const auto deadline = Clock::now() + request.time_limit;
+        auto deadline = Clock::now() + request.time_limit;
         if (auto failed = begin(endpoint, request, deadline)) return *std::move(failed);
 
         http::response_parser<http::string_body> parser;
         parser.body_limit(body_max_bytes);
-        const auto error = wait(deadline, [&](auto handler) {
-            http::async_read(*stream_, buffer_, parser, std::move(handler));
-        });
-        if (error) return fail(error, "no answer");
+        for (std::size_t counted = 0; !parser.is_done();) {
+            // A trickle is no progress: another member may do better.
+            if (const std::size_t size = parser.get().body().size(); size >= counted + read_bytes) {
+                counted = size;
+                deadline = Clock::now() + request.time_limit;
+            }
+            const auto error = wait(deadline, [&](auto handler) {
+                http::async_read_some(*stream_, buffer_, parser, std::move(handler));
+            });
+            if (error) return fail(error, "no answer");
+            if (is_foreign(parser.get())) return fail_as_foreign();
+        }
 
         HttpResponse response = head_of(parser.get());
         response.body = std::move(parser.get().body());
@@ -100,7 +118,7 @@ public:
         const Endpoint& endpoint, const HttpRequest& request,
         const std::function<bool(std::string_view)>& on_piece) {
         close();
-        const auto deadline = Clock::now() + request.header_limit.value_or(request.time_limit);
+        auto deadline = Clock::now() + request.header_limit.value_or(request.time_limit);
         if (auto failed = begin(endpoint, request, deadline)) return *std::move(failed);
         http::response_parser<http::buffer_body> parser;
         parser.body_limit(boost::none);
@@ -108,6 +126,7 @@ public:
             http::async_read_header(*stream_, buffer_, parser, std::move(handler));
         });
         if (error) return fail(error, "no answer");
+        if (is_foreign(parser.get())) return fail_as_foreign();
 
         HttpResponse response = head_of(parser.get());
         const auto keep_error = [&response](std::string_view piece) {
@@ -128,18 +147,23 @@ public:
     }
 
 private:
-    // Connects if need be and writes the request. Nothing in the result: go on.
+    // Connects if need be and writes the request; progress puts the deadline off. Nothing in the
+    // result: go on.
     std::optional<HttpFailure> begin(const Endpoint& endpoint, const HttpRequest& request,
-                                     Clock::time_point deadline) {
+                                     Clock::time_point& deadline) {
         if (connected_to_ != endpoint) {
             if (auto failed = connect(endpoint, request, deadline)) return failed;
         }
         auto message = to_beast(endpoint, request);
-        const auto error = wait(deadline, [&](auto handler) {
-            http::async_write(*stream_, message, std::move(handler));
-        });
-        if (error) return fail(error, "sending failed");
-        return std::nullopt;
+        for (http::request_serializer<http::string_body> writer(message);;) {
+            const auto error = wait(deadline, [&](auto handler) {
+                http::async_write_some(*stream_, writer, std::move(handler));
+            });
+            if (error) return fail(error, "sending failed");
+            if (request.body.size() > unsent_bytes_max)
+                deadline = Clock::now() + request.time_limit;
+            if (writer.is_done()) return std::nullopt;
+        }
     }
 
     std::optional<HttpFailure> connect(const Endpoint& endpoint, const HttpRequest& request,
@@ -170,6 +194,9 @@ private:
         stream_->socket() = std::move((*dialled)->socket);
         error_code ignored;
         stream_->socket().set_option(asio::ip::tcp::no_delay(true), ignored);
+        ::setsockopt(stream_->socket().native_handle(), IPPROTO_TCP, TCP_NOTSENT_LOWAT,
+                     &unsent_bytes_max, sizeof unsent_bytes_max);
+        buffer_.reserve(read_bytes);
         connected_to_ = endpoint;
         return std::nullopt;
     }
@@ -177,7 +204,7 @@ private:
     template <class Parser>
     std::optional<HttpFailure> pump(Parser& parser, std::chrono::milliseconds idle_limit,
                                     const std::function<bool(std::string_view)>& on_piece) {
-        std::array<char, 16384> piece{};
+        std::array<char, read_bytes> piece{};
         while (!parser.is_done()) {
             parser.get().body().data = piece.data();
             parser.get().body().size = piece.size();
@@ -223,6 +250,13 @@ private:
             return {HttpFailure::Kind::timed_out, what + ": timed out"};
         }
         return {HttpFailure::Kind::broken, what + ": " + error.message()};
+    }
+
+    HttpFailure fail_as_foreign() {
+        close();
+        return {HttpFailure::Kind::refused,
+                "this is no Gavel server: its answer has no Gavel-Revision; if a proxy dropped "
+                "that, the request may have been done"};
     }
 
     void close() {

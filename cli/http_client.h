@@ -20,7 +20,7 @@ struct HttpRequest {
     std::string target{};
     std::vector<std::pair<std::string, std::string>> headers{};
     std::string body{};
-    // For the whole exchange; when a body is streamed, for the header and then between two pieces.
+    // For each 64 KiB of the exchange; when a body is streamed, for each silence in it.
     std::chrono::milliseconds time_limit{5000};
     std::optional<std::chrono::milliseconds> header_limit{};  // Of a streamed body; none: the same.
     std::optional<std::chrono::milliseconds> lookup_limit{};  // A part of the time; none: all.
@@ -38,7 +38,7 @@ struct HttpResponse {
 // Why there is no answer.
 struct HttpFailure {
     enum class Kind {
-        refused,    // Nobody listens there: nothing was sent.
+        refused,    // No member listens there.
         broken,     // The connection failed or ended early: the request may have been carried out.
         timed_out,  // No answer within the time limit: the same.
         lookup_late,  // Nothing was sent. The lookup goes on, so a later attempt may do better.
@@ -49,8 +49,8 @@ struct HttpFailure {
 };
 
 // One HTTP/1.1 connection, kept alive between requests to the same endpoint. Blocks its caller, but
-// never beyond the time limit, and returns at once when `interrupt_fd` becomes readable (which is
-// not read here). Used by one thread.
+// never beyond the time limit without progress, and returns at once when `interrupt_fd` becomes
+// readable (which is not read here). Used by one thread.
 class HttpClient {
 public:
     explicit HttpClient(int interrupt_fd = -1);
