@@ -25,11 +25,10 @@ Result<nlohmann::json, Failure> call_json(Client& client, const Call& call) {
     return Result<nlohmann::json, Failure>(boost::system::in_place_value, std::move(document));
 }
 
-Result<nlohmann::json, Failure> fetch_all(Client& client, const std::string& target,
-                                          const std::string& member,
-                                          std::optional<std::uint64_t> at_most) {
+std::optional<Failure> fetch_pages(Client& client, const std::string& target,
+                                   const std::string& member, const OnPage& on_page,
+                                   std::optional<std::uint64_t> at_most) {
     constexpr std::uint64_t page_max = 500;
-    auto items = nlohmann::json::array();
     std::uint64_t left = at_most.value_or(std::numeric_limits<std::uint64_t>::max());
     std::string cursor;
     do {
@@ -39,11 +38,23 @@ Result<nlohmann::json, Failure> fetch_all(Client& client, const std::string& tar
         if (!page) return page.error();
         const auto found = page->find(member);
         if (found != page->end()) {
-            items.insert(items.end(), found->begin(), found->end());
+            on_page(*found);
             left -= std::min<std::uint64_t>(left, found->size());
         }
         cursor = text_of(*page, "next_cursor");
     } while (!cursor.empty() && left > 0);
+    return std::nullopt;
+}
+
+Result<nlohmann::json, Failure> fetch_all(Client& client, const std::string& target,
+                                          const std::string& member,
+                                          std::optional<std::uint64_t> at_most) {
+    auto items = nlohmann::json::array();
+    const auto gather = [&items](const nlohmann::json& page) {
+        items.insert(items.end(), page.begin(), page.end());
+    };
+    if (auto failure = fetch_pages(client, target, member, gather, at_most))
+        return *std::move(failure);
     return Result<nlohmann::json, Failure>(boost::system::in_place_value, std::move(items));
 }
 

@@ -21,6 +21,12 @@ Result<nlohmann::json, Failure> fetch_all(Client& client, const std::string& tar
                                           const std::string& member,
                                           std::optional<std::uint64_t> at_most = {});
 
+// The same page by page.
+using OnPage = std::function<void(const nlohmann::json& items)>;
+std::optional<Failure> fetch_pages(Client& client, const std::string& target,
+                                   const std::string& member, const OnPage& on_page,
+                                   std::optional<std::uint64_t> at_most = {});
+
 // Calls that several commands make.
 Call create_session_call(const nlohmann::json& body);
 Call end_session_call(const std::string& session);

@@ -225,16 +225,19 @@ int list(const Context& context, const std::string& prefix, std::optional<std::u
     std::string target = "/v1/config?prefix=" + percent_encode(prefix);
     if (keys_only) target += "&keys_only=true";
     if (revision) target += "&revision=" + std::to_string(*revision);
-    const auto items = fetch_all(client, target, "items");
-    if (!items) return context.fail(items.error());
     const Column value{"VALUE", [](const nlohmann::json& item) {
                            return value_cell(item, value_columns_in_table);
                        }};
-    print_list(
-        context, *items,
+    ListPrinter printer(
+        context,
         {column("KEY", "key"), value, column("REVISION", "revision"), column("VERSION", "version"),
          column("MODIFIED", "modified_at"), column("AUTHOR", "author")},
         "key");
+    const auto failure = fetch_pages(client, target, "items", [&](const nlohmann::json& items) {
+        printer.add(items);
+    });
+    if (failure) return context.fail(*failure);
+    printer.finish();
     return exit_success;
 }
 

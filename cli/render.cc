@@ -48,28 +48,50 @@ Column column(std::string heading, std::string member,
         std::move(tone)};
 }
 
-void print_list(const Context& context, const nlohmann::json& items,
-                const std::vector<Column>& columns, const std::string& name) {
-    if (context.format == Format::json) return print_json(context, items);
-    if (context.format == Format::table) {
-        std::vector<std::string> headings;
-        for (const auto& column : columns) headings.push_back(column.heading);
-        Table table(headings);
-        for (const auto& item : items) {
-            std::vector<Cell> cells;
-            for (const auto& column : columns) {
-                std::string text = column.cell(item);
-                const Tone tone = column.tone ? column.tone(text) : Tone::plain;
-                cells.emplace_back(std::move(text), tone);
-            }
-            table.add(std::move(cells));
-        }
-        return table.print(context.out, context.color);
+ListPrinter::ListPrinter(const Context& context, std::vector<Column> columns, std::string name)
+    : context_(context), columns_(std::move(columns)), name_(std::move(name)) {
+    std::vector<std::string> headings;
+    for (const auto& column : columns_) headings.push_back(column.heading);
+    table_ = Table(headings);
+}
+
+void ListPrinter::add(const nlohmann::json& items) {
+    if (context_.format == Format::json && !items.empty()) {
+        const std::string array = write_json(items, 2);
+        elements_.push_back(array.substr(1, array.size() - 3));  // Without "[" and "\n]".
+        return;
     }
     for (const auto& item : items) {
-        context.out << (context.format == Format::jsonl ? write_json(item) : text_of(item, name))
-                    << '\n';
+        if (context_.format != Format::table) {
+            lines_.push_back(context_.format == Format::jsonl ? write_json(item)
+                                                              : text_of(item, name_));
+            continue;
+        }
+        std::vector<Cell> cells;
+        cells.reserve(columns_.size());
+        for (const auto& column : columns_) {
+            std::string text = column.cell(item);
+            const Tone tone = column.tone ? column.tone(text) : Tone::plain;
+            cells.emplace_back(std::move(text), tone);
+        }
+        table_.add(std::move(cells));
     }
+}
+
+void ListPrinter::finish() const {
+    for (const std::string& line : lines_) context_.out << line << '\n';
+    if (context_.format == Format::table) table_.print(context_.out, context_.color);
+    if (context_.format != Format::json) return;
+    for (const std::string& page : elements_)
+        context_.out << (&page == elements_.data() ? '[' : ',') << page;
+    context_.out << (elements_.empty() ? "[]" : "\n]") << std::endl;
+}
+
+void print_list(const Context& context, const nlohmann::json& items,
+                const std::vector<Column>& columns, const std::string& name) {
+    ListPrinter printer(context, columns, name);
+    printer.add(items);
+    printer.finish();
 }
 
 void print_json(const Context& context, const nlohmann::json& document) {

@@ -47,6 +47,23 @@ Column column(std::string heading, std::string member,
 void print_list(const Context& context, const nlohmann::json& items,
                 const std::vector<Column>& columns, const std::string& name);
 
+// The same for a list that comes in pages. Only its text is kept, until the list is whole: a slow
+// reader would hold up the next page until its revision is forgotten.
+class ListPrinter {
+public:
+    ListPrinter(const Context& context, std::vector<Column> columns, std::string name);
+    void add(const nlohmann::json& items);
+    void finish() const;
+
+private:
+    const Context& context_;
+    std::vector<Column> columns_;
+    std::string name_;
+    Table table_{std::vector<std::string>()};
+    std::vector<std::string> lines_{};
+    std::vector<std::string> elements_{};  // Of the array, by page.
+};
+
 // One document, indented for json and on one line for jsonl.
 void print_json(const Context& context, const nlohmann::json& document);
 
