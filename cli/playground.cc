@@ -136,10 +136,16 @@ private:
         for (const auto& one : members_) {
             cluster += (cluster.empty() ? "" : ",") + one.name + "=" + one.peer_address;
         }
+        // These are meant for a real member of this machine. An empty variable counts as none.
+        std::map<std::string, std::string> unset;
+        for (const char* option :
+             {"JOIN", "CONFIG", "ADVERTISE", "PEER_ADVERTISE", "PEER_ADDRESSES"})
+            unset[std::string("GAVELD_") + option] = "";
         const auto child = Child::start(
             {.command = {gaveld_.string(), "--name", member.name, "--data-dir",
                          directory_.path() / member.name, "--listen", member.endpoint.authority(),
                          "--peer-listen", member.peer_address, "--initial-cluster", cluster},
+             .environment = unset,
              .signal_mask = signals_.mask_before(),
              .signal_when_parent_dies = SIGTERM,
              .output_file = member.log});
