@@ -196,7 +196,9 @@ int run_gavel(const std::vector<std::string>& arguments, const Surroundings& sur
         .held_lock = surroundings.held_lock,
         .held_token = surroundings.held_token,
         .held_session = surroundings.held_session,
-        .author = surroundings.author};
+        .author = surroundings.author,
+        .find_author = surroundings.find_author,
+        .is_dumb = surroundings.is_dumb};
     const int code = action(context);
     // Output that never arrived (a full disk) is not a success.
     context.out.flush();

@@ -20,7 +20,10 @@ struct Surroundings {
     std::string held_lock{};     // GAVEL_LOCK_NAME, of a command that `gavel lock` runs.
     std::string held_token{};    // GAVEL_LOCK_TOKEN
     std::string held_session{};  // GAVEL_SESSION
-    std::string author{};        // GAVEL_AUTHOR, or USER@HOST.
+    std::string author{};        // GAVEL_AUTHOR
+    // Without that. Only for a change, since a directory service may be slow.
+    std::string (*find_author)() = nullptr;
+    bool is_dumb = false;  // The terminal cannot move its cursor.
 };
 
 // The whole tool: reads the arguments (without the program's name), runs what they ask for, and

@@ -41,7 +41,8 @@ void add_note_options(CLI::App& app, Note& note) {
 }
 
 void add_note(Call& call, const Context& context, const Note& note) {
-    const std::string author = note.author.empty() ? printable(context.author) : note.author;
+    std::string author = note.author.empty() ? printable(context.author) : note.author;
+    if (author.empty() && context.find_author != nullptr) author = printable(context.find_author());
     if (!author.empty()) call.headers.emplace_back("Gavel-Author", author);
     if (!note.reason.empty()) call.headers.emplace_back("Gavel-Reason", note.reason);
 }

@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -18,6 +19,8 @@
 
 #include "base/invariant.h"
 #include "cli/exit_code.h"
+#include "cli/key_witness.h"
+#include "cli/signals.h"
 
 namespace gavel::cli {
 
@@ -144,10 +147,12 @@ pid_t one_of(pid_t group, const std::function<bool(pid_t process, char state)>& 
     // If we have no standard input, the file got its number, and is to outlive exec.
     if (input == STDIN_FILENO) ::fcntl(input, F_SETFD, 0);
     if (input > STDIN_FILENO) ::dup2(input, STDIN_FILENO);
+    char nothing_comes = 0;
+    ::recv(report, &nothing_comes, 1, 0);  // Until the witness is in place.
     ::pthread_sigmask(SIG_SETMASK, &options.signal_mask, nullptr);
     ::execvpe(command[0], command, environment);
     const int error = errno;
-    // A failed write leaves the parent with an empty pipe and a child that exits with 127.
+    // A failed write leaves the parent with no report and a child that exits with 127.
     [[maybe_unused]] const auto written = ::write(report, &error, sizeof error);
     ::_exit(exit_command_not_found);
 }
@@ -170,7 +175,7 @@ Result<Child, SpawnFailure> Child::start(const ChildOptions& options) {
     int input = -1;
     if (options.input && (input = file_with(*options.input)) < 0) return SpawnFailure{errno};
     std::array<int, 2> report{};
-    if (::pipe2(report.data(), O_CLOEXEC) != 0) {
+    if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, report.data()) != 0) {
         const int error = errno;
         if (input >= 0) ::close(input);
         return SpawnFailure{error};
@@ -180,6 +185,7 @@ Result<Child, SpawnFailure> Child::start(const ChildOptions& options) {
     const pid_t parent = ::getpid();
     const pid_t pid = ::fork();
     if (pid == 0) {
+        ::close(report[0]);
         become(options, give_terminal, command_pointers.data(), environment_pointers.data(), parent,
                input, report[1]);
     }
@@ -195,6 +201,8 @@ Result<Child, SpawnFailure> Child::start(const ChildOptions& options) {
     if (give_terminal) ::tcsetpgrp(our_terminal(), pid);
 
     Child child(pid, wants_terminal, give_terminal);
+    if (our_terminal() >= 0 && options.output_file.empty()) child.witness_ = place_witness(pid);
+    ::shutdown(report[0], SHUT_WR);
     int error = 0;
     const auto received = ::read(report[0], &error, sizeof error);
     ::close(report[0]);
@@ -211,6 +219,8 @@ std::optional<int> Child::note(int status) {
         stopped_ = true;
         stop_signal_ = WSTOPSIG(status);
     }
+    if (!WIFSTOPPED(status) && hear_witness(std::exchange(witness_, -1)) && has_terminal_)
+        note_interrupt_of_child();
     if (WIFEXITED(status)) exit_code_ = WEXITSTATUS(status);
     if (WIFSIGNALED(status)) exit_code_ = exit_by_signal(WTERMSIG(status));
     return exit_code_;

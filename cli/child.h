@@ -78,6 +78,7 @@ private:
     bool has_terminal_;
     bool stopped_ = false;
     int stop_signal_ = 0;
+    pid_t witness_ = -1;
     pid_t left_ = 0;  // One of its group that was there when it had ended.
     std::optional<int> exit_code_{};
 };

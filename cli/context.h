@@ -26,7 +26,9 @@ struct Context {
     std::string held_lock{};
     std::string held_token{};
     std::string held_session{};
-    std::string author{};  // Of changes, unless another one is named.
+    std::string author{};                    // Of changes, unless another one is named.
+    std::string (*find_author)() = nullptr;  // Where that is empty.
+    bool is_dumb = false;                    // The terminal cannot move its cursor.
 
     // One line on stderr.
     void say(const std::string& message, Tone tone = Tone::plain) const;

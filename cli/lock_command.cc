@@ -69,8 +69,11 @@ bool others_may_need_the_terminal() {
 
 class LockRun {
 public:
-    LockRun(const Context& context, const LockOptions& options)
-        : context_(context), options_(options), client_(context.endpoints, waiting_signals_.fd()) {
+    LockRun(const Context& context, const LockOptions& options, std::string& complaint)
+        : context_(context),
+          options_(options),
+          complaint_(complaint),
+          client_(context.endpoints, waiting_signals_.fd()) {
         if (options.timeout) deadline_ = Clock::now() + *options.timeout;
     }
 
@@ -129,11 +132,11 @@ private:
             case LockWaitEnd::Kind::granted:
                 return run_command(end.token);
             case LockWaitEnd::Kind::busy:
-                context_.say(busy_sentence(end.failure), Tone::bad);
+                complaint_ = busy_sentence(end.failure);
                 leave(Farewell::quiet);
                 return exit_busy;
             case LockWaitEnd::Kind::timed_out:
-                context_.say(timed_out_sentence(end.failure), Tone::bad);
+                complaint_ = timed_out_sentence(end.failure);
                 leave(Farewell::quiet);
                 return exit_timed_out;
             case LockWaitEnd::Kind::interrupted:
@@ -168,7 +171,7 @@ private:
         if (const auto signal = waiting_signals_.take()) {
             code = exit_by_signal(*signal);
         } else {
-            context_.fail(failure);
+            complaint_ = describe(failure);
         }
         leave();
         return code;
@@ -205,7 +208,7 @@ private:
     }
 
     void say_that_nothing_starts() const {
-        context_.say("lock lost before the command was started", Tone::bad);
+        complaint_ = "lock lost before the command was started";
     }
 
     int run_child(std::uint64_t token, SignalQueue& signals) {
@@ -225,8 +228,8 @@ private:
                           .signal_when_parent_dies = signal_when_we_die(),
                           .take_terminal = true});
         if (!child) {
-            context_.fail("cannot run " + options_.command.front() + ": " +
-                          ::strerror(child.error().error));
+            complaint_ =
+                "cannot run " + options_.command.front() + ": " + ::strerror(child.error().error);
             return child.error().exit_code();
         }
         Child running = *child;
@@ -244,7 +247,7 @@ private:
         if (takes_a_message(STDERR_FILENO)) context_.say(message, tone);
     }
 
-    // Nobody else could end the command in time if this process were killed.
+    // For the moment before there is a warden, and in case that is killed, too.
     int signal_when_we_die() const {
         switch (options_.on_lost) {
             case OnLost::term:
@@ -276,13 +279,14 @@ private:
         const auto ended = client.call(end);
         const bool done = ended || ended.error().status == 404 || released;
         if (!done && farewell == Farewell::told) {
-            context_.say("could not end session " + session_ +
-                         " (it lapses by itself): " + describe(ended.error()));
+            mention("could not end session " + session_ +
+                    " (it lapses by itself): " + describe(ended.error()));
         }
     }
 
     const Context& context_;
     const LockOptions& options_;
+    std::string& complaint_;
     SignalQueue waiting_signals_{SIGINT, SIGTERM, SIGHUP, SIGQUIT};
     Client client_;
     std::optional<Clock::time_point> deadline_{};
@@ -293,7 +297,11 @@ private:
 }  // namespace
 
 int run_under_lock(const Context& context, const LockOptions& options) {
-    return LockRun(context, options).run();
+    // Standard error may block. By then the session has ended, and signals act again.
+    std::string complaint;
+    const int code = LockRun(context, options, complaint).run();
+    if (!complaint.empty()) context.fail(complaint);
+    return code;
 }
 
 void add_lock_command(CLI::App& app, Action& action) {

@@ -61,7 +61,9 @@ void SessionKeeper::run() {
     auto due = lease().keepalive_due();
     for (;;) {
         const auto left = std::chrono::ceil<milliseconds>(due - BootClock::now());
-        if (!client_.pause(std::max(left, milliseconds{0}))) return;
+        // A pause does not count the time that the machine sleeps.
+        if (!client_.pause(std::clamp(left, milliseconds{0}, milliseconds{500}))) return;
+        if (BootClock::now() < due) continue;
         due = keep_alive();
         if (lease().ended) return;
     }

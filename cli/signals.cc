@@ -4,10 +4,15 @@
 #include <unistd.h>
 
 #include "base/invariant.h"
+#include "cli/exit_code.h"
 
 namespace gavel::cli {
 
 namespace {
+
+// What INT was, for the whole process. Touched by the thread that takes the signals.
+enum class Interrupt { none, sent, typed, typed_at_child };
+Interrupt last_interrupt = Interrupt::none;
 
 // nohup(1) has it so. A signal that is blocked waits all the same.
 bool hangup_is_ignored() {
@@ -45,7 +50,27 @@ SignalQueue::~SignalQueue() {
 std::optional<int> SignalQueue::take() {
     signalfd_siginfo info{};
     if (::read(fd_, &info, sizeof info) != sizeof info) return std::nullopt;
+    if (info.ssi_signo == SIGINT)
+        last_interrupt = info.ssi_code == SI_KERNEL ? Interrupt::typed : Interrupt::sent;
     return static_cast<int>(info.ssi_signo);
+}
+
+void let_in(int signal) {
+    sigset_t one;
+    sigemptyset(&one);
+    sigaddset(&one, signal);
+    ::pthread_sigmask(SIG_UNBLOCK, &one, nullptr);
+    ::pthread_sigmask(SIG_BLOCK, &one, nullptr);
+}
+
+void note_interrupt_of_child() {
+    if (last_interrupt == Interrupt::none) last_interrupt = Interrupt::typed_at_child;
+}
+
+void die_if_interrupted(int exit_code) {
+    if (exit_code != exit_by_signal(SIGINT)) return;
+    if (last_interrupt == Interrupt::typed) ::raise(SIGINT);
+    if (last_interrupt == Interrupt::typed_at_child) ::kill(0, SIGINT);
 }
 
 }  // namespace gavel::cli

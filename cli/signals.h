@@ -33,4 +33,13 @@ private:
     int fd_ = -1;
 };
 
+// Ours are blocked, to be polled for: lets one that waits do what it does to anybody.
+void let_in(int signal);
+
+// ^C came to a child that had the terminal, and so came to nobody of our own group.
+void note_interrupt_of_child();
+// If ^C is why the process ends with that code, it dies by INT. Only then does a shell stop its
+// script.
+void die_if_interrupted(int exit_code);
+
 }  // namespace gavel::cli

@@ -27,27 +27,28 @@ bool shows_a_stop(int status) {
 }
 
 // Runs after fork() in a program with threads, so it allocates nothing.
-[[noreturn]] void stand_sentry(int status, pid_t parent, pid_t group) {
+[[noreturn]] void stand_sentry(int status, pid_t parent, pid_t group, const Warden& warden) {
     ::setpgid(0, 0);
     ::prctl(PR_SET_PDEATHSIG, SIGKILL);
     // A CONT may come before the parent has stopped, so it is repeated.
     while (::getppid() == parent) {
         ::poll(nullptr, 0, sentry_interval_ms);
-        if (!shows_a_stop(status)) ::kill(group > 1 ? -group : parent, SIGCONT);
+        if (!shows_a_stop(status) && !warden.has_killed())
+            ::kill(group > 1 ? -group : parent, SIGCONT);
     }
     ::_exit(0);
 }
 
 }  // namespace
 
-StopSentry::StopSentry(pid_t command) {
+StopSentry::StopSentry(pid_t command, const Warden& warden) {
     const std::string file = "/proc/" + std::to_string(command) + "/stat";
     const int status = ::open(file.c_str(), O_RDONLY | O_CLOEXEC);
     if (status < 0) return;
     const pid_t parent = ::getpid();
     const pid_t group = ::getpgrp();
     pid_ = ::fork();
-    if (pid_ == 0) stand_sentry(status, parent, group);
+    if (pid_ == 0) stand_sentry(status, parent, group, warden);
     ::close(status);
 }
 

@@ -2,6 +2,8 @@
 
 #include <sys/types.h>
 
+#include "cli/warden.h"
+
 namespace gavel::cli {
 
 // `gavel lock` stops when its command does, and keeps no session alive meanwhile. Whoever sends
@@ -10,7 +12,8 @@ namespace gavel::cli {
 // more.
 class StopSentry {
 public:
-    explicit StopSentry(pid_t command);
+    // A command that the warden has killed wakes nobody: the script around us would go on.
+    StopSentry(pid_t command, const Warden& warden);
     ~StopSentry();
     StopSentry(const StopSentry&) = delete;
     StopSentry& operator=(const StopSentry&) = delete;

@@ -13,6 +13,7 @@
 #include "cli/duration.h"
 #include "cli/exit_code.h"
 #include "cli/stop_sentry.h"
+#include "cli/warden.h"
 
 namespace gavel::cli {
 
@@ -24,6 +25,9 @@ constexpr std::chrono::milliseconds group_interval{20};
 constexpr std::chrono::milliseconds terminal_interval{100};
 // Nor when one of the group stops itself that was told too late that it has the terminal.
 constexpr std::chrono::seconds told_too_late{2};
+
+// Those of a group that are ending anyway have ended by then.
+constexpr std::chrono::seconds ending_time{1};
 
 // A timer that counts suspended time: after a wake-up the loss is judged at once.
 class BootTimer {
@@ -52,6 +56,11 @@ private:
     int fd_;
 };
 
+// A `gavel lock` around this one kills it when that lock is about to pass on: no time is left then.
+OnLost task_of_warden(const Tenure& tenure) {
+    return tenure.within_another && tenure.on_lost == OnLost::term ? OnLost::kill : tenure.on_lost;
+}
+
 class Supervisor {
 public:
     Supervisor(Child& child, SignalQueue& signals, const SessionKeeper& keeper,
@@ -63,18 +72,24 @@ public:
           within_another_(tenure.within_another),
           shares_terminal_(tenure.shares_terminal),
           say_(say),
-          jeopardy_(tenure.lock, tenure.session, tenure.on_lost) {}
+          jeopardy_(tenure.lock, tenure.session, tenure.on_lost),
+          warden_(child.pid(), keeper.lease(), task_of_warden(tenure)) {}
 
     int run() {
+        if (on_lost_ != OnLost::none && !warden_.stands()) {
+            say_("no process is left to watch the command: it goes on if gavel is killed",
+                 Tone::warning);
+        }
         for (;;) {
             pass_signals_on();
             // The lease comes before the child is woken from a stop: it must not run without it.
             judge();
+            look_for_survivors();
             if (const auto code = child_.poll()) {
-                if (stage_ == LossStage::held) return *code;
-                // Who of its group does not heed TERM is killed in time, too.
-                if (stage_ == LossStage::lost || !child_.has_left_others()) return exit_lock_lost;
-                wake_up_ = std::min(wake_up_, BootClock::now() + group_interval);
+                if (!awaits_others())
+                    return stage_ == LossStage::held && !warden_.has_killed()
+                               ? cut_short_.value_or(*code)
+                               : exit_lock_lost;
                 wait();
             } else if (child_.give_terminal()) {
                 given_ = BootClock::now();
@@ -88,6 +103,55 @@ public:
     }
 
 private:
+    // The lock covers what the child has left in its group.
+    bool awaits_others() {
+        const auto now = BootClock::now();
+        if (!ended_at_) {
+            ended_at_ = now;
+            child_.take_terminal_back();
+        }
+        if (!child_.has_left_others()) return false;
+        if (stage_ == LossStage::lost && (!killed_at_ || told_of_survivors_)) return false;
+        if (stage_ == LossStage::held && now >= *ended_at_ + ending_time &&
+            !std::exchange(told_of_others_, true)) {
+            say_(
+                "the command has ended; the lock is kept for what it left running in process "
+                "group " +
+                    std::to_string(child_.pid()),
+                Tone::warning);
+        }
+        wake_up_ = std::min(wake_up_, now + (told_of_others_ ? terminal_interval : group_interval));
+        return true;
+    }
+
+    void pass_to_others(int signal) {
+        if (signal == SIGTSTP) {
+            child_.signal(SIGSTOP);  // A group of orphans does not heed TSTP.
+            ::raise(SIGTSTP);
+            let_in(SIGTSTP);
+            judge();
+            child_.signal(SIGCONT);
+        } else if (signal == SIGINT || signal == SIGQUIT || signal == SIGTERM) {
+            child_.signal(SIGTERM);  // A shell makes what it starts with & deaf to the other two.
+            cut_short_ = exit_by_signal(signal);
+        } else if (signal == SIGHUP || signal == SIGUSR1 || signal == SIGUSR2) {
+            child_.signal(signal);
+        }
+    }
+
+    // KILL does not end what runs as another user, or what hangs in the kernel.
+    void look_for_survivors() {
+        if (!killed_at_ || told_of_survivors_) return;
+        if (BootClock::now() < *killed_at_ + ending_time) {
+            wake_up_ = std::min(wake_up_, *killed_at_ + ending_time);
+        } else if (!child_.poll() || child_.has_left_others()) {
+            told_of_survivors_ = true;
+            say_("cannot kill process group " + std::to_string(child_.pid()) +
+                     ": it goes on without the lock",
+                 Tone::bad);
+        }
+    }
+
     bool is_stopped_by_user() const {
         // The `gavel lock` around us takes the terminal for a pager without telling us.
         const bool lost_terminal = within_another_ && child_.asks_for_terminal();
@@ -96,7 +160,9 @@ private:
 
     void pass_signals_on() {
         while (const auto signal = signals_.take()) {
-            if (*signal == SIGCONT) {
+            if (ended_at_) {
+                pass_to_others(*signal);
+            } else if (*signal == SIGCONT) {
                 child_.resume();
             } else if (*signal == SIGTTIN || *signal == SIGTTOU) {
                 let_others_have_the_terminal();
@@ -116,10 +182,16 @@ private:
 
     void judge() {
         keeper_.take_news();
-        const Lease lease = keeper_.lease();
+        Lease lease = keeper_.lease();
+        // A keep-alive that is confirmed afterwards brings nobody back.
+        if (warden_.has_killed()) lease.confirmed = BootClock::now() - lease.ttl;
         const auto now = BootClock::now();
         const auto decision = judge_loss(lease, on_lost_, stage_, next_look_, now);
         if (decision.signal != 0) child_.signal(decision.signal);
+        if (decision.signal == SIGKILL) killed_at_ = now;
+        warden_.set_deadline(decision.stage == LossStage::held
+                                 ? lease.kill_due()
+                                 : std::min(decision.next_look, now + lease.ttl));
         if (decision.stage != stage_) tell(decision, lease);
         stage_ = decision.stage;
         next_look_ = wake_up_ = decision.next_look;
@@ -159,15 +231,6 @@ private:
         judge();
     }
 
-    // Ours are blocked, to be polled for: lets one that waits do what it does to anybody.
-    static void let_in(int signal) {
-        sigset_t one;
-        sigemptyset(&one);
-        sigaddset(&one, signal);
-        ::pthread_sigmask(SIG_UNBLOCK, &one, nullptr);
-        ::pthread_sigmask(SIG_BLOCK, &one, nullptr);
-    }
-
     void wait() {
         timer_.set(wake_up_);
         std::array<pollfd, 3> sources{{{.fd = signals_.fd(), .events = POLLIN, .revents = 0},
@@ -185,7 +248,7 @@ private:
     }
 
     void stop_until_woken() {
-        const StopSentry sentry(child_.pid());
+        const StopSentry sentry(child_.pid(), warden_);
         stops_with_us_ = false;
         const bool by_key = child_.stopped_by() == SIGTSTP;
         const bool came_to_child_alone = child_.has_terminal();
@@ -211,6 +274,12 @@ private:
     const std::function<void(const std::string&, Tone)>& say_;
     BootTimer timer_{};
     Jeopardy jeopardy_;
+    Warden warden_;
+    std::optional<BootClock::time_point> ended_at_{};  // Of the child; its group may go on.
+    std::optional<BootClock::time_point> killed_at_{};
+    bool told_of_others_ = false;
+    bool told_of_survivors_ = false;
+    std::optional<int> cut_short_{};  // The exit code, if a signal came for the rest of the group.
     LossStage stage_ = LossStage::held;
     bool stops_with_us_ = false;         // ^Z came to us, for the child has no terminal.
     BootClock::time_point given_{};      // When the child was given the terminal that it asked for.
@@ -241,9 +310,13 @@ int wait_for(Child& child, SignalQueue& signals, int& signalled) {
         if (const auto code = child.poll()) return *code;
         // By ^Z, or because it asked for the terminal from the background: stop as well, so that
         // the shell sees its job stopped and, at `fg`, gives us the terminal and wakes us.
-        if (child.take_stopped() && child.wants_terminal()) {
+        if (child.give_terminal()) continue;
+        if (child.take_stopped() &&
+            (child.wants_terminal() || child.has_terminal() || child.asks_for_terminal())) {
+            // The script around us has to stop, too, or its shell never comes back.
+            const bool by_key = child.has_terminal() && child.stopped_by() == SIGTSTP;
             child.take_terminal_back();
-            ::kill(::getpid(), SIGSTOP);
+            ::kill(by_key ? 0 : ::getpid(), by_key ? SIGTSTP : SIGSTOP);
             child.resume();
             continue;
         }

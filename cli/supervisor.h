@@ -23,8 +23,8 @@ struct Tenure {
 };
 
 // Watches over a child that runs under a lock: passes signals on, judges the loss of the session
-// and tells when it is in jeopardy, and hands the terminal to and fro. Returns the child's exit
-// code, or 122 if the lock was lost.
+// and tells when it is in jeopardy, and hands the terminal to and fro. Returns once the child's
+// whole group has ended: the child's exit code, or 122 if the lock was lost.
 int supervise(Child& child, SignalQueue& signals, const SessionKeeper& keeper, const Tenure& tenure,
               const std::function<void(const std::string&, Tone)>& say);
 

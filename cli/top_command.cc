@@ -69,7 +69,8 @@ class Top {
 public:
     Top(const Context& context, const TopOptions& options)
         : context_(context), interval_(options.interval.value_or(standard_interval)) {
-        live_ = context.out_is_terminal && !options.once && context.format == Format::table;
+        live_ = context.out_is_terminal && !context.is_dumb && !options.once &&
+                context.format == Format::table;
     }
 
     int run() {
@@ -81,6 +82,7 @@ public:
             show();
             return exit_success;
         }
+        redraws_.emplace({SIGWINCH, SIGTSTP});
         open();
         std::optional<int> signal;
         while (!(signal = look_again())) show();
@@ -112,15 +114,22 @@ private:
         return exit_error;
     }
 
-    // Until it is time to look again or a signal comes. Whether the terminal has another size.
+    // Until it is time to look again or a signal comes. Whether the screen is to be drawn anew.
     bool wait() {
         const auto left =
             std::chrono::ceil<milliseconds>(taken_ + interval_ - Clock::now()).count();
         std::array<pollfd, 2> sources{
             {{.fd = signals_.fd(), .events = POLLIN, .revents = 0},
-             {.fd = live_ ? resizes_.fd() : -1, .events = POLLIN, .revents = 0}}};
+             {.fd = live_ ? redraws_->fd() : -1, .events = POLLIN, .revents = 0}}};
         ::poll(sources.data(), sources.size(), static_cast<int>(std::max<std::int64_t>(left, 0)));
-        return live_ && resizes_.take().has_value();
+        const auto signal = live_ ? redraws_->take() : std::nullopt;
+        if (signal == SIGTSTP) {
+            close();
+            ::raise(SIGTSTP);
+            let_in(SIGTSTP);
+            open();
+        }
+        return signal.has_value();
     }
 
     void show() {
@@ -165,7 +174,7 @@ private:
     const milliseconds interval_;
     bool live_ = false;
     SignalQueue signals_{SIGINT, SIGTERM, SIGHUP, SIGQUIT};
-    SignalQueue resizes_{SIGWINCH};
+    std::optional<SignalQueue> redraws_{};  // While it has the screen.
     Survey before_{};
     Survey now_{};
     Clock::time_point taken_{};

@@ -82,11 +82,11 @@ public:
             if (!answer) {
                 const Failure& failure = answer.error();
                 if (failure.code == "interrupted") return interrupted();
-                if (!failure.retryable) return context_.fail(failure);
+                if (!failure.retryable) return fail(failure);
                 if (failure.code == "refused") refused.insert(failure.detail);
                 // Once it has worked it goes on trying for ever: the cluster will be back.
                 if (!was_open && refused.size() >= context_.endpoints.size()) {
-                    return context_.fail(failure);
+                    return fail(failure);
                 }
             } else {
                 // A member that lags behind, or cuts who is slow, ends its streams in good order,
@@ -120,7 +120,7 @@ private:
 
     // What cannot be written, for the disk is full, must not be missing without a word.
     bool is_written() {
-        if (!context_.out) exit_code_ = context_.fail("cannot write to standard output");
+        if (!context_.out) exit_code_ = fail("cannot write to standard output");
         return !exit_code_;
     }
 
@@ -232,6 +232,7 @@ private:
 
     bool begin_anew(const std::optional<EventId>& id, const nlohmann::json& data) {
         const bool foreign = data.is_object() && text_of(data, "reason") == "other-cluster";
+        if (!wait_for_reader(STDERR_FILENO)) return false;
         context_.say(foreign
                          ? "changes are missing here: this is another cluster, or one made anew"
                          : "changes are missing here: they are older than what the servers keep");
@@ -327,7 +328,7 @@ private:
     void print(std::string line) {
         line += '\n';
         std::string_view rest = line;
-        while (!rest.empty() && wait_for_reader()) {
+        while (!rest.empty() && wait_for_reader(STDOUT_FILENO)) {
             const auto piece = rest.substr(0, PIPE_BUF);
             context_.out.write(piece.data(), static_cast<std::streamsize>(piece.size())).flush();
             rest.remove_prefix(piece.size());
@@ -335,8 +336,8 @@ private:
     }
 
     // Whoever reads what is shown may have stopped reading. False: a signal came meanwhile.
-    bool wait_for_reader() {
-        std::array<pollfd, 2> sources{{{.fd = STDOUT_FILENO, .events = POLLOUT, .revents = 0},
+    bool wait_for_reader(int descriptor) {
+        std::array<pollfd, 2> sources{{{.fd = descriptor, .events = POLLOUT, .revents = 0},
                                        {.fd = signals_.fd(), .events = POLLIN, .revents = 0}}};
         while (::poll(sources.data(), sources.size(), -1) < 0) {
         }
@@ -378,18 +379,22 @@ private:
                                          .signal_when_parent_dies = SIGTERM,
                                          .input = line_of(type, data) + '\n'});
         if (!child) {
-            context_.fail("cannot run " + context_.command.front() + ": " +
-                          ::strerror(child.error().error));
+            fail("cannot run " + context_.command.front() + ": " + ::strerror(child.error().error));
             exit_code_ = child.error().exit_code();
             return false;
         }
         Child running = *child;
-        SignalQueue all{SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGCHLD};
+        SignalQueue all{SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGCHLD, SIGCONT, SIGTTOU};
         int signalled = 0;
         const int code = wait_for(running, all, signalled);
+        running.take_terminal_back();
         if (signalled != 0) exit_code_ = exit_by_signal(signalled);
         if (code != 0) exit_code_ = code;
         return !exit_code_;
+    }
+
+    int fail(const auto& why) {
+        return wait_for_reader(STDERR_FILENO) ? context_.fail(why) : *exit_code_;
     }
 
     int interrupted() { return exit_by_signal(signals_.take().value_or(SIGTERM)); }

@@ -174,7 +174,7 @@ TEST_F(LockRuns, TellOfTheirJeopardyWhileTheirMemberIsFrozen) {
 
 // Nobody can end the command while gavel itself is frozen; the token tells it from the next. Awake
 // again gavel ends it before anything else.
-TEST_F(LockRuns, EndAtOnceWhenGavelWakesUpAfterItsTtl) {
+TEST_F(LockRuns, EndInTimeThoughGavelIsFrozen) {
     Process holder = run("holder", {leader_}, "stays");
     ASSERT_TRUE(eventually([this] { return runs("holder"); }));
     Process next = run("next", {(leader_ + 1) % 3});
@@ -183,11 +183,10 @@ TEST_F(LockRuns, EndAtOnceWhenGavelWakesUpAfterItsTtl) {
     holder.freeze();
     ASSERT_TRUE(eventually([this] { return runs("next"); }, 20s));
     EXPECT_GT(token("next"), token("holder"));
-    const std::uint64_t woken_at = last("next");
     holder.signal(SIGCONT);
 
     EXPECT_EQ(holder.wait(10s), 122) << said("holder");
-    EXPECT_LT(last("holder"), woken_at + 1'000'000) << "it is killed, not asked";
+    EXPECT_LT(last("holder"), first("next")) << "the warden has killed it";
     EXPECT_EQ(first("holder", "TERM"), 0U);
     EXPECT_TRUE(next.running());
     auto client = cluster_.client((leader_ + 1) % 3);

@@ -1,0 +1,91 @@
+"""A member, and a user's folder and terminal beside it."""
+import os
+import select
+import signal
+import subprocess
+import tempfile
+from contextlib import ExitStack, closing, suppress
+from http.client import HTTPConnection
+from pathlib import Path
+from typing import Any
+
+from asking import Answer, ask, await_that
+from parts import Run
+from ports import free_ports
+
+
+def lives(pid: int) -> bool:
+    with suppress(OSError):
+        return Path(f'/proc/{pid}/stat').read_text().rsplit(')', 1)[1].split()[0] != 'Z'
+    return False
+
+
+class Desk(ExitStack):
+    def __init__(self, run: Run) -> None:
+        super().__init__()
+        self.folder = Path(self.enter_context(tempfile.TemporaryDirectory(prefix='gavel-neighbours-')))
+        self.port, peer_port = free_ports(2)
+        self.environment = {'PATH': f'{run.programs}:{os.environ["PATH"]}', 'HOME': str(self.folder),
+                            'GAVEL_ENDPOINTS': f'127.0.0.1:{self.port}', 'TERM': 'xterm', 'LANG': 'C.UTF-8'}
+        self.start('gaveld', f'--listen=127.0.0.1:{self.port}', f'--peer-listen=127.0.0.1:{peer_port}')
+        await_that('the member serves', lambda: self.ask('GET', '/readyz').ok)
+
+    def ask(self, method: str, target: str, body: bytes = b'') -> Answer:
+        with closing(HTTPConnection('127.0.0.1', self.port, 30)) as connection:
+            return ask(connection, method, target, body)
+
+    def is_held(self, lock: str) -> bool:
+        return bool(self.ask('GET', f'/v1/locks/{lock}').json().get('held'))
+
+    def start(self, *words: str, **streams: Any) -> 'subprocess.Popen[bytes]':
+        streams = {'stdin': subprocess.DEVNULL, 'stdout': subprocess.PIPE, 'stderr': subprocess.STDOUT,
+                   **streams}
+        process = subprocess.Popen(['env', '--default-signal', *words], cwd=self.folder,
+                                   env=self.environment, **streams)
+        self.callback(process.wait)
+        self.callback(process.kill)
+        return process
+
+    def run(self, *words: str) -> tuple[int, bytes]:
+        process = self.start(*words)
+        said = process.communicate(timeout=60)[0]
+        return process.returncode, said
+
+    def pid_in(self, name: str) -> int:
+        """Waits until a command has written it to that file. The process ends with the desk."""
+        file = self.folder / name
+        await_that(f'{name} is written', lambda: file.exists() and file.read_text().endswith('\n'))
+        pid = int(file.read_text())
+        file.unlink()
+        self.callback(end_process, os.pidfd_open(pid))
+        return pid
+
+
+def end_process(descriptor: int) -> None:
+    with suppress(ProcessLookupError):
+        signal.pidfd_send_signal(descriptor, signal.SIGKILL)
+    os.close(descriptor)
+
+
+class Terminal:
+    """A program that leads a session on a pseudo-terminal."""
+
+    def __init__(self, desk: Desk, *words: str) -> None:
+        self.master, slave = os.openpty()
+        desk.callback(os.close, self.master)
+        self.process = desk.start('setsid', '--ctty', *words, stdin=slave, stdout=slave, stderr=slave)
+        os.close(slave)
+        self.unread = b''
+
+    def type(self, keys: str) -> None:
+        os.write(self.master, keys.encode())
+
+    def shown(self) -> bytes:
+        with suppress(OSError):
+            while select.select([self.master], [], [], 0)[0] and (piece := os.read(self.master, 4096)):
+                self.unread += piece
+        return self.unread
+
+    def expect(self, text: str) -> None:
+        await_that(f'{text!r} is shown', lambda: text.encode() in self.shown(), 20)
+        self.unread = self.unread.split(text.encode(), 1)[1]

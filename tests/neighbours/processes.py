@@ -1,0 +1,71 @@
+"""Nothing of a command runs on after its lock may be another's."""
+import os
+import signal
+import subprocess
+from contextlib import suppress
+
+from asking import await_that
+from desk import Desk, lives
+from parts import Run
+from ports import free_ports
+
+
+def test_the_lock_is_kept_for_what_the_command_leaves_behind(run: Run) -> None:
+    with Desk(run) as desk:
+        holder = desk.start('gavel', 'lock', 'a', '--', 'sh', '-c', 'sleep 30 & echo $! >left; exit 7')
+        left = desk.pid_in('left')
+        assert holder.stdout and b'the lock is kept' in holder.stdout.readline() and desk.is_held('a')
+        os.kill(left, signal.SIGTERM)
+        assert holder.wait(20) == 7 and not desk.is_held('a')
+
+        holder = desk.start('gavel', 'lock', 'a', '--', 'sh', '-c', 'setsid sleep 60 & echo $! >service')
+        assert holder.wait(20) == 0 and lives(desk.pid_in('service'))
+
+
+def test_the_whole_group_ends_in_time_though_gavel_is_killed_or_frozen(run: Run) -> None:
+    with Desk(run) as desk:
+        for number in signal.SIGKILL, signal.SIGSTOP:
+            holder = desk.start('setsid', 'gavel', 'lock', 'a', '--ttl=6s', '--',
+                                'sh', '-c', 'trap "" TERM HUP; sleep 60 & echo $! >deaf; wait')
+            deaf = desk.pid_in('deaf')
+            await_that('the warden stands', lambda: desk.run('pgrep', f'-P{holder.pid}', 'warden')[0] == 0, 9)
+            os.killpg(holder.pid, number)  # As timeout(1) and shells do.
+            assert desk.ask('PUT', '/v1/locks/a?ttl=1s&wait=20s').ok
+            assert not lives(deaf)
+        holder.send_signal(signal.SIGCONT)
+        assert holder.wait(20) == 122
+
+
+def test_an_interrupt_that_a_program_sends_is_an_exit_code(run: Run) -> None:
+    with Desk(run) as desk:
+        holder = desk.start('gavel', 'lock', 'a', '--', 'sh', '-c', 'echo $$ >command; exec sleep 60')
+        desk.pid_in('command')
+        holder.send_signal(signal.SIGINT)
+        assert holder.wait(20) == 130
+
+
+def test_a_last_message_that_nobody_reads_holds_neither_the_lock_nor_a_signal(run: Run) -> None:
+    with Desk(run) as desk:
+        reader, full = os.pipe2(os.O_NONBLOCK)
+        desk.callback(os.close, reader)
+        desk.callback(os.close, full)
+        with suppress(BlockingIOError):
+            while os.write(full, bytes(4096)):
+                pass
+        os.set_blocking(full, True)
+        holder = desk.start('gavel', 'lock', 'a', '--', './missing', stderr=full)
+        await_that('it is released', lambda: desk.ask('GET', '/v1/locks/a').json().get('last_release'), 9)
+
+        def has_ended() -> bool:
+            holder.terminate()
+            return holder.poll() is not None
+        await_that('TERM ends it', has_ended, 9)
+
+
+def test_the_playground_ignores_the_options_of_a_real_member(run: Run) -> None:
+    with Desk(run) as desk:
+        playground = desk.start(f'GAVELD_JOIN=http://127.0.0.1:{free_ports(1)[0]}', 'gavel', 'playground',
+                                stderr=subprocess.DEVNULL)
+        assert playground.stdout and b'ENDPOINT' in playground.stdout.readline()
+        playground.terminate()
+        playground.wait(30)
