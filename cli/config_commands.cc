@@ -233,9 +233,8 @@ int list(const Context& context, const std::string& prefix, std::optional<std::u
         {column("KEY", "key"), value, column("REVISION", "revision"), column("VERSION", "version"),
          column("MODIFIED", "modified_at"), column("AUTHOR", "author")},
         "key");
-    const auto failure = fetch_pages(client, target, "items", [&](const nlohmann::json& items) {
-        printer.add(items);
-    });
+    const auto failure = fetch_pages(client, target, "items",
+                                     [&](const nlohmann::json& items) { printer.add(items); });
     if (failure) return context.fail(*failure);
     printer.finish();
     return exit_success;

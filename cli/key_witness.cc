@@ -10,6 +10,7 @@ namespace gavel::cli {
 namespace {
 
 constexpr int saw_an_interrupt = 1;
+constexpr int announcement = SIGURG;  // Other programs ignore it.
 
 // Runs after fork() in a program with threads, so it allocates nothing. The question is a real-time
 // signal, for that comes behind an INT that waits.
@@ -17,10 +18,16 @@ constexpr int saw_an_interrupt = 1;
     ::prctl(PR_SET_NAME, "key-witness");
     ::prctl(PR_SET_PDEATHSIG, SIGKILL);
     ::closefrom(0);
+    bool was_typed = false;
+    pid_t interrupter = -1;
+    pid_t announcer = -2;
     for (siginfo_t info{}; ::getppid() == parent && ::sigwaitinfo(&all, &info) != SIGRTMIN;) {
-        if (info.si_signo == SIGINT && info.si_pid != parent) ::_exit(saw_an_interrupt);
+        if (info.si_signo == SIGINT) interrupter = info.si_pid;
+        if (info.si_signo == announcement) announcer = info.si_pid;
+        was_typed = was_typed || interrupter == announcer ||
+                    (info.si_signo == SIGINT && info.si_code == SI_KERNEL);
     }
-    ::_exit(0);
+    ::_exit(was_typed ? saw_an_interrupt : 0);
 }
 
 }  // namespace
@@ -40,12 +47,18 @@ pid_t place_witness(pid_t group) {
 
 bool hear_witness(pid_t witness) {
     if (witness <= 0) return false;
-    ::setpgid(witness, witness);  // What is left of the group may be stopped as a whole.
     ::kill(witness, SIGRTMIN);
-    ::kill(witness, SIGCONT);
+    // It ends within the group, so that the kernel wakes what is left stopped there.
     int status = 0;
-    return ::waitpid(witness, &status, 0) == witness && WIFEXITED(status) &&
-           WEXITSTATUS(status) == saw_an_interrupt;
+    do {
+        ::kill(witness, SIGCONT);
+    } while (::waitpid(witness, &status, WUNTRACED) == witness && WIFSTOPPED(status));
+    return WIFEXITED(status) && WEXITSTATUS(status) == saw_an_interrupt;
+}
+
+void pass_key_on() {
+    ::kill(0, announcement);
+    ::kill(0, SIGINT);
 }
 
 }  // namespace gavel::cli

@@ -8,7 +8,9 @@ namespace gavel::cli {
 
 // -1: there is no room for another process.
 pid_t place_witness(pid_t group);
-// Ends it. Whether the group got an INT that this process did not send.
+// Ends it. Whether ^C came to the group.
 bool hear_witness(pid_t witness);
+// Sends INT to our own group. The witness of a `gavel` around this one takes it for ^C.
+void pass_key_on();
 
 }  // namespace gavel::cli

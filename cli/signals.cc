@@ -5,6 +5,7 @@
 
 #include "base/invariant.h"
 #include "cli/exit_code.h"
+#include "cli/key_witness.h"
 
 namespace gavel::cli {
 
@@ -14,18 +15,13 @@ namespace {
 enum class Interrupt { none, sent, typed, typed_at_child };
 Interrupt last_interrupt = Interrupt::none;
 
-// nohup(1) has it so. A signal that is blocked waits all the same.
-bool hangup_is_ignored() {
-    struct sigaction action {};
-    return ::sigaction(SIGHUP, nullptr, &action) == 0 && action.sa_handler == SIG_IGN;
-}
-
 }  // namespace
 
 SignalQueue::SignalQueue(std::initializer_list<int> signals, Hangup hangup) {
     sigemptyset(&signals_);
     for (const int signal : signals) {
-        if (signal == SIGHUP && hangup == Hangup::ends_us && hangup_is_ignored()) continue;
+        // nohup(1) has it so. A signal that is blocked waits all the same.
+        if (signal == SIGHUP && hangup == Hangup::ends_us && is_ignored(SIGHUP)) continue;
         sigaddset(&signals_, signal);
     }
     invariant(pthread_sigmask(SIG_BLOCK, &signals_, &before_) == 0, "signals can be blocked");
@@ -55,6 +51,11 @@ std::optional<int> SignalQueue::take() {
     return static_cast<int>(info.ssi_signo);
 }
 
+bool is_ignored(int signal) {
+    struct sigaction action {};
+    return ::sigaction(signal, nullptr, &action) == 0 && action.sa_handler == SIG_IGN;
+}
+
 void let_in(int signal) {
     sigset_t one;
     sigemptyset(&one);
@@ -70,7 +71,7 @@ void note_interrupt_of_child() {
 void die_if_interrupted(int exit_code) {
     if (exit_code != exit_by_signal(SIGINT)) return;
     if (last_interrupt == Interrupt::typed) ::raise(SIGINT);
-    if (last_interrupt == Interrupt::typed_at_child) ::kill(0, SIGINT);
+    if (last_interrupt == Interrupt::typed_at_child) pass_key_on();
 }
 
 }  // namespace gavel::cli

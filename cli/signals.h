@@ -33,6 +33,7 @@ private:
     int fd_ = -1;
 };
 
+bool is_ignored(int signal);
 // Ours are blocked, to be polled for: lets one that waits do what it does to anybody.
 void let_in(int signal);
 

@@ -310,9 +310,9 @@ int wait_for(Child& child, SignalQueue& signals, int& signalled) {
         if (const auto code = child.poll()) return *code;
         // By ^Z, or because it asked for the terminal from the background: stop as well, so that
         // the shell sees its job stopped and, at `fg`, gives us the terminal and wakes us.
-        if (child.give_terminal()) continue;
-        if (child.take_stopped() &&
-            (child.wants_terminal() || child.has_terminal() || child.asks_for_terminal())) {
+        // What a script starts with & ignores INT, and must leave the script its terminal.
+        if (!is_ignored(SIGINT) && child.give_terminal()) continue;
+        if (child.take_stopped() && (child.wants_terminal() || child.has_terminal())) {
             // The script around us has to stop, too, or its shell never comes back.
             const bool by_key = child.has_terminal() && child.stopped_by() == SIGTSTP;
             child.take_terminal_back();
@@ -321,7 +321,8 @@ int wait_for(Child& child, SignalQueue& signals, int& signalled) {
             continue;
         }
         pollfd source{.fd = signals.fd(), .events = POLLIN, .revents = 0};
-        ::poll(&source, 1, -1);
+        ::poll(&source, 1,
+               child.asks_for_terminal() ? static_cast<int>(terminal_interval.count()) : -1);
     }
 }
 

@@ -64,10 +64,8 @@ void Warden::keep_watch(pid_t parent, pid_t group, const Lease& lease, OnLost on
             if (on_lost == OnLost::kill) break;
             grace_until = BootClock::now() + lease.grace();
         }
-        // The kernel has sent the command TERM. A second one at once would cut its tidying short.
-        const bool is_time =
-            grace_until != BootClock::time_point::max() &&
-            (::kill(group, 0) != 0 || BootClock::now() >= grace_until - lease.grace() / 2);
+        // The kernel has sent the command TERM. A second one would cut its tidying short.
+        const bool is_time = grace_until != BootClock::time_point::max() && ::kill(group, 0) != 0;
         if (is_time && !std::exchange(has_asked, true)) ::kill(-group, SIGTERM);
         ::sigtimedwait(&all, nullptr, &nap);
         // The number of a group that has ended may become another's.

@@ -36,7 +36,15 @@ def test_control_c_ends_what_the_command_left_behind(run: Run) -> None:
 
 def test_an_interrupt_that_nobody_typed_stops_no_script(run: Run) -> None:
     with Desk(run) as desk:
-        Terminal(desk, 'bash', '-c', "gavel lock a -- sh -c 'kill -INT $$'; echo got $?").expect('got 130')
+        for whom in '$$', '0':
+            script = f"gavel lock a -- sh -c 'kill -INT {whom}'; echo got $?"
+            Terminal(desk, 'bash', '-c', script).expect('got 130')
+
+
+def test_what_the_command_leaves_stopped_does_not_keep_the_lock(run: Run) -> None:
+    with Desk(run) as desk:
+        command = 'sleep 60 & kill -STOP $!; until grep -q "(stopped)" /proc/$!/status; do :; done'
+        assert Terminal(desk, 'gavel', 'lock', 'a', '--', 'sh', '-c', command).process.wait(20) == 0
 
 
 def test_control_c_leaves_workers_time_to_tidy_up(run: Run) -> None:
