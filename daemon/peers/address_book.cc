@@ -154,6 +154,8 @@ bool AddressBook::has_left(Number member, const statemachine::Globals& globals) 
 }
 
 void AddressBook::follow(const statemachine::Globals& globals, statemachine::TimeMs now) {
+    // A newcomer without a state takes founders for members that may have left long ago.
+    if (self_ >= globals.next_member) return;
     for (const auto& [member, recorded] : core::addresses_of(globals)) {
         followed_[member.number] = present(member.number, globals).value_or(recorded);
     }
