@@ -34,14 +34,16 @@ Process lock_and_run(const Cluster& cluster, const std::string& lock, const std:
 TEST(ClusterWrites, OfAHolderThatWasFrozenAreRefusedOnceItHasLostTheLock) {
     RunningCluster cluster;
     auto client = cluster.client(cluster.leader());
-    Process holder = lock_and_run(cluster, "deploy",
-                                  "gavel put --guard app/version first && touch ready\n"
-                                  "while [ ! -e go ]; do sleep 0.05; done\n"
-                                  "gavel put --guard app/version late 2>why; echo $? >code");
+    Process holder =
+        lock_and_run(cluster, "deploy",
+                     "setsid timeout 60 sh -c '\n"
+                     "gavel put --guard app/version first && touch ready\n"
+                     "while [ ! -e go ]; do sleep 0.05; done\n"
+                     "gavel put --guard app/version late 2>why; echo $? >code' & wait");
     const auto folder = cluster.folder();
     ASSERT_TRUE(eventually([&] { return std::filesystem::exists(folder / "ready"); }));
 
-    // Nothing keeps its session alive, and nothing ends its command.
+    // Nothing keeps its session alive, and the writer has left the group that is killed.
     holder.freeze();
     const std::string other = open_session(client);
     const Answer got =
