@@ -13,6 +13,10 @@ std::optional<proto::Refusal> admit(const proto::Hello& hello, const Globals& gl
     if (auto refusal = refusal_of(globals, hello)) {
         // One that was removed may have what others need still, and has to find out by itself.
         if (refusal->farewell != proto::Farewell::Why::removed || dismissed) return refusal;
+        // The state has forgotten its directory, and a founder may have founded anew from the list.
+        if (!others.known().contains(hello.member)) {
+            return proto::Refusal{"it was removed before this member met it"};
+        }
     }
     // A number that was not given out yet, as far as this member knows: it is heard, for this
     // member may be the one that is behind, but what it is known by is for the state to say.

@@ -35,6 +35,7 @@ TEST_F(Admission, LetsAMemberInAndRemembersIt) {
 }
 
 TEST_F(Admission, LetsOneInThatWasRemovedUntilNobodyNeedsItAnyMore) {
+    others.admit(hello(3, 13), 0);
     EXPECT_FALSE(admit(hello(3, 13), globals, false, others));
 
     const auto refusal = admit(hello(3, 13), globals, true, others);
@@ -57,7 +58,7 @@ TEST_F(Admission, BelievesAFarewellOfAMemberThatIsKnownAlone) {
     others.on_mutual(hello(2, 12));
 
     EXPECT_TRUE(is_believed(farewell(2), globals, others));
-    admit(hello(3, 13), globals, false, others);
+    others.admit(hello(3, 13), 0);
     others.on_mutual(hello(3, 13));
     EXPECT_FALSE(is_believed(farewell(3), globals, others)) << "it is no member";
     globals.epochs.back().members.push_back({.id = 5, .incarnation = 15});
@@ -86,6 +87,14 @@ TEST_F(Admission, BelievesARemovalOfAStrangerOfTheSameFoundingAlone) {
     EXPECT_TRUE(is_believed(told, globals, others));
     globals.founded_at = 234;
     EXPECT_FALSE(is_believed(told, globals, others));
+}
+
+TEST_F(Admission, LetsNoUnknownDirectoryInUnderARemovedNumber) {
+    const auto refusal = admit(hello(3, 13), globals, false, others);
+
+    ASSERT_TRUE(refusal);
+    EXPECT_NE(refusal->farewell, Farewell::Why::removed) << "others may still need it";
+    EXPECT_TRUE(others.known().empty());
 }
 
 }  // namespace

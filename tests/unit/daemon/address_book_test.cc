@@ -91,5 +91,18 @@ TEST_F(AddressBookTest, OutlastsAStartOnLoopback) {
     EXPECT_EQ(restart({.listen = on("c")}), "c");
 }
 
+TEST_F(AddressBookTest, CallsOnNoFounderThatLeftBeforeThisMemberJoined) {
+    self = {.name = "n3", .member = 3, .peer_address = "c:1"};
+    book = AddressBook(self, {.listen = on("c")}, "");
+    book.follow(globals, 1);
+
+    globals.epochs[0].members.back() = {3, "n3", "c:1"};
+    globals.removed.push_back({.id = 2});
+    globals.next_member = 4;
+    book.follow(globals, 2);
+
+    EXPECT_TRUE(book.to_call_on(globals).empty());
+}
+
 }  // namespace
 }  // namespace gavel::daemon
