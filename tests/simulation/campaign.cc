@@ -117,6 +117,7 @@ constexpr std::array must_be_reached{
     "refused: another directory",
     "refused: another start",
     "refused: fewer writes",
+    "refused: removed before it was met",
     "recovery ended before what the lost alone had chosen",
     "recovery executed what may not have been chosen",
     "recovery of a minority found what was chosen by its votes",

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 
+#include "core/roster.h"
 #include "tests/simulation/failure.h"
 
 namespace gavel::simulation {
@@ -83,6 +84,12 @@ std::optional<proto::Refusal> Handshakes::ask(Member& by, Member& who) {
         found == by.others().end() ? std::nullopt : std::optional(found->second);
     auto refusal = by.admit(hello);
     if (refusal && refusal->farewell == proto::Farewell::Why::removed) return refusal;
+    if (!known && core::is_gone(by.globals(), hello.member)) {
+        // Nothing tells its directory from that of another founding.
+        expect(refusal.has_value(), "no unknown directory is let in under a removed number");
+        reached_.count("refused: removed before it was met");
+        return refusal;
+    }
     if (settings_.sabotage == Sabotage::forgetful_is_welcome) return std::nullopt;
 
     // A hello does not reach back without end.

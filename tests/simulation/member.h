@@ -81,6 +81,7 @@ public:
 
     // As daemon/node/node_peers.cc does it. Only while it runs.
     proto::Hello hello() const;
+    const statemachine::Globals& globals() const;
     std::uint64_t run() const { return disk_.directory().runs.back().id; }
     const std::map<std::uint16_t, proto::Acquaintance>& others() const { return others_->known(); }
     std::optional<proto::Refusal> admit(const proto::Hello& hello);
@@ -104,7 +105,6 @@ private:
     void greet_founders();
     bool may_vote() const;
     void note_others();
-    const statemachine::Globals& globals() const;
     void enter(std::function<void(core::Core&)> take, bool of_client = false);
     void resume();
     void release_held_back();
