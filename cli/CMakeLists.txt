@@ -1,7 +1,7 @@
 gavel_room(cli gavel-base gavel-net)
 target_link_libraries(gavel-cli PRIVATE nlohmann_json::nlohmann_json CLI11::CLI11)
 # The tool waits for the network; more optimisation would only make its build longer.
-target_compile_options(gavel-cli PRIVATE $<$<CONFIG:Release>:-O1>)
+target_compile_options(gavel-cli PRIVATE $<$<CONFIG:Release>:-Os>)
 gavel_precompile(gavel-cli <CLI/CLI.hpp> <nlohmann/json.hpp>)
 target_compile_definitions(gavel-cli PRIVATE GAVEL_VERSION="${PROJECT_VERSION}"
   GAVEL_DATE="${GAVEL_DATE}")

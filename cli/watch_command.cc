@@ -159,8 +159,8 @@ private:
             if (id) position_.advance(*id);
             return true;
         }
-        const auto revision =
-            data.is_object() ? to_revision(text_of(data, "revision")) : std::nullopt;
+        if (!data.is_object()) return true;
+        const auto revision = to_revision(text_of(data, "revision"));
         if (!revision || !position_.is_new(*revision, id)) return true;
         if (options_.snapshot) remember(event.type, *revision, data);
         return tell(event.type, *revision, data);

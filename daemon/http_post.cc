@@ -1,12 +1,11 @@
 #include "daemon/http_post.h"
 
+#include <array>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
-#include <boost/beast/core/flat_buffer.hpp>
-#include <boost/beast/core/tcp_stream.hpp>
-#include <boost/beast/http/read.hpp>
+#include <boost/asio/write.hpp>
+#include <boost/beast/http/parser.hpp>
 #include <boost/beast/http/string_body.hpp>
-#include <boost/beast/http/write.hpp>
 #include <utility>
 
 #include "daemon/stop_request.h"
@@ -16,22 +15,22 @@ namespace gavel::daemon {
 namespace {
 
 namespace asio = boost::asio;
-namespace beast = boost::beast;
-namespace http = beast::http;
+namespace http = boost::beast::http;
 using boost::system::error_code;
 
 constexpr std::uint64_t answer_bytes_max = 1 << 20;
 
-// Connect, write, read: each step starts the next, and the first error ends it.
+// Connect, write, read: each step starts the next, and the first error ends it. Beast only parses
+// here: its streams and its writer would be a fifth of this room's time to compile.
 class Exchange {
 public:
-    Exchange(asio::io_context& io, const Address& to, const std::string& target, std::string body)
-        : to_(to), stream_(io) {
-        request_ = {http::verb::post, target, 11, std::move(body)};
-        request_.set(http::field::host, to_string(to));
-        request_.set(http::field::content_type, "application/json");
-        request_.set(http::field::connection, "close");
-        request_.prepare_payload();
+    Exchange(asio::io_context& io, const Address& to, const std::string& target,
+             const std::string& body)
+        : to_(to),
+          socket_(io),
+          request_("POST " + target + " HTTP/1.1\r\nHost: " + to_string(to) +
+                   "\r\nContent-Type: application/json\r\nConnection: close\r\nContent-Length: " +
+                   std::to_string(body.size()) + "\r\n\r\n" + body) {
         parser_.body_limit(answer_bytes_max);
     }
 
@@ -44,7 +43,7 @@ public:
                     return;
                 }
 
-                stream_.socket() = std::move(dialled->socket);
+                socket_ = std::move(dialled->socket);
                 write();
             });
     }
@@ -55,14 +54,29 @@ public:
 
 private:
     void write() {
-        http::async_write(stream_, request_, [this](error_code error, std::size_t) {
+        asio::async_write(socket_, asio::buffer(request_), [this](error_code error, std::size_t) {
             if (error) return end(error);
             read();
         });
     }
     void read() {
-        http::async_read(stream_, buffer_, parser_,
-                         [this](error_code error, std::size_t) { end(error); });
+        socket_.async_read_some(asio::buffer(piece_), [this](error_code error, std::size_t count) {
+            if (error == asio::error::eof && parser_.got_some()) {
+                parser_.put_eof(error);
+            } else if (!error) {
+                error = parse({piece_.data(), count});
+            }
+            error || parser_.is_done() ? end(error) : read();
+        });
+    }
+    error_code parse(std::string_view more) {
+        unparsed_ += more;
+        error_code error;
+        while (!error && !unparsed_.empty() && !parser_.is_done()) {
+            unparsed_.erase(0, parser_.put(asio::buffer(std::as_const(unparsed_)), error));
+        }
+        if (unparsed_.size() > answer_bytes_max) return http::error::buffer_overflow;
+        return error == http::error::need_more ? error_code() : error;
     }
     void end(error_code error) {
         if (error) trouble_ = error.message();
@@ -71,10 +85,11 @@ private:
 
     const Address to_;
     std::shared_ptr<void> dialling_{};
-    beast::tcp_stream stream_;
-    http::request<http::string_body> request_{};
+    asio::ip::tcp::socket socket_;
+    const std::string request_;
     http::response_parser<http::string_body> parser_{};
-    beast::flat_buffer buffer_{};
+    std::array<char, 4'096> piece_{};
+    std::string unparsed_{};
     std::string trouble_{};
     bool ended_ = false;
 };
@@ -82,10 +97,10 @@ private:
 }  // namespace
 
 Result<HttpAnswer, HttpSilence> http_post(const Address& to, const std::string& target,
-                                          std::string body, std::chrono::milliseconds within,
+                                          const std::string& body, std::chrono::milliseconds within,
                                           net::Turns& turns) {
     asio::io_context io(1);
-    Exchange exchange(io, to, target, std::move(body));
+    Exchange exchange(io, to, target, body);
     exchange.start(io, turns);
     const auto deadline = std::chrono::steady_clock::now() + within;
     while (!exchange.ended() && std::chrono::steady_clock::now() < deadline &&

@@ -22,7 +22,7 @@ struct HttpSilence {
 // most `within`, or until the process is asked to stop. The address that was used goes last in
 // `turns`.
 Result<HttpAnswer, HttpSilence> http_post(const Address& to, const std::string& target,
-                                          std::string body, std::chrono::milliseconds within,
+                                          const std::string& body, std::chrono::milliseconds within,
                                           net::Turns& turns);
 
 }  // namespace gavel::daemon
