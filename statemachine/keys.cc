@@ -4,7 +4,6 @@
 #include <optional>
 
 #include "base/invariant.h"
-#include "statemachine/draft.h"
 
 namespace gavel::statemachine {
 
@@ -84,12 +83,12 @@ Outcome Keys::remove(Step& step, const DeleteKey& command) {
 }
 
 Outcome Keys::remove_prefix(Step& step, const DeletePrefix& command) {
-    Draft draft(*this, step);
-    const std::uint64_t count = draft.remove_prefix(command.key);
-    if (count == 0) return KeyNotFound{};
-    if (draft.deletes_too_many()) return TooMuch{TooMuch::What::keys_deleted};
-    for (const KeyChange& one : draft.changes()) change(step, one);
-    return PrefixDeleted{count};
+    auto doomed = list(command.key + '/', {}, limits_.deleted_at_once + 1);
+    if (auto itself = find(command.key)) doomed.insert(doomed.begin(), std::move(itself));
+    if (doomed.empty()) return KeyNotFound{};
+    if (doomed.size() > limits_.deleted_at_once) return TooMuch{TooMuch::What::keys_deleted};
+    for (const auto& value : doomed) change(step, {value, nullptr});
+    return PrefixDeleted{doomed.size()};
 }
 
 Outcome Keys::roll_back(Step& step, const RollBackPlan& plan, std::uint64_t judged) {

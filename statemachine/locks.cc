@@ -144,7 +144,7 @@ Outcome Locks::enqueue(Step& step, const Asked& asked, const std::string& blocke
                    .mode = wanted.mode,
                    .limit = wanted.limit});
         step.rows.put(waiter_row(*waiter), waiter);
-        entry.queue.emplace_hint(entry.queue.end(), step.revision, std::move(waiter));
+        entry.queue[step.revision] = std::move(waiter);
         position = std::max<std::uint64_t>(position, entry.queue.size());
         claims_.wait(session, at->first, step.revision);
         if (wanted.mode == LockMode::shared) {
@@ -184,8 +184,8 @@ Outcome Locks::ask_again(Step& step, Revision place, const Asked& asked) {
     std::uint64_t position = 0;
     for (const auto part : parts_of(first, place)) {
         Entry& entry = part->second;
-        position = std::max(position, position_of(entry, place));
-        Ptr<Waiter>& present = entry.queue.at(place);
+        position = std::max(position, entry.queue.position_of(place));
+        Ptr<Waiter>& present = entry.queue[place];
         RowKey row = waiter_row(*present);
         const std::uint64_t replaced = row_hash(row, present);
         Waiter waiter = *present;
@@ -247,11 +247,6 @@ LockHeld Locks::refusal(std::string_view name, std::uint64_t position, bool one_
         held.token = entry.record->last_release->token;
     }
     return held;
-}
-
-std::uint64_t Locks::position_of(const Entry& entry, Revision place) {
-    const auto at = entry.queue.find(place);
-    return 1 + static_cast<std::uint64_t>(std::distance(entry.queue.begin(), at));
 }
 
 // All the locks that an acquire waits for, given one of them.

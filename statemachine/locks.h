@@ -17,6 +17,7 @@
 #include "statemachine/machine.h"
 #include "statemachine/sessions.h"
 #include "statemachine/step.h"
+#include "statemachine/wait_queue.h"
 
 namespace gavel::statemachine {
 
@@ -30,7 +31,7 @@ namespace gavel::statemachine {
 //
 // A lock that nobody holds or waits for, and that is not under the delay after a lapsed holder, is
 // idle: remembered for its last release until newer ones need the room. All operations take one
-// lock's queue as O(log n), but a place is counted from the front.
+// lock's queue as O(log n).
 class Locks {
 public:
     Locks(const Limits& limits, Sessions& sessions) : limits_(limits), sessions_(sessions) {}
@@ -87,12 +88,11 @@ private:
         std::uint64_t hash{};
     };
     using Holders = std::map<std::pair<Token, SessionId>, Held>;
-    using Queue = std::map<Revision, Ptr<Waiter>>;  // By place.
     struct Entry {
         Ptr<Lock> record{};  // Null: there is nothing to remember.
         std::uint64_t hash{};
         Holders holders{};
-        Queue queue{};
+        WaitQueue queue{};
         std::size_t sharing{};  // Who share it or wait to.
         std::uint64_t limit{};  // Theirs.
     };
@@ -125,7 +125,6 @@ private:
     std::size_t capacity(std::uint64_t limit) const;
     const std::string* blocked(const Asked& asked) const;
     LockHeld refusal(std::string_view name, std::uint64_t position, bool one_of_several) const;
-    static std::uint64_t position_of(const Entry& entry, Revision place);
     std::vector<Table::iterator> parts_of(Table::iterator at, Revision place);
     Table::iterator wake(const std::string& name);
 

@@ -83,7 +83,7 @@ private:
     // Whom a wait needs on one lock: those ahead in the queue, back to the first that has to let go
     // before anything else can happen, or else those that hold it.
     void look_ahead(Node node, const Table::value_type& lock, LockMode mode, std::uint64_t limit,
-                    Queue::const_iterator position) {
+                    WaitQueue::const_iterator position) {
         if (mode == LockMode::shared) return look_ahead_shared(node, lock, limit, position);
         const auto& [name, entry] = lock;
         while (position != entry.queue.begin() && !graph_.gave_up()) {
@@ -99,7 +99,7 @@ private:
     // Whoever shares it must be granted it before; but to let go, some of those have only where
     // they are as many as the limit.
     void look_ahead_shared(Node node, const Table::value_type& lock, std::uint64_t limit,
-                           Queue::const_iterator position) {
+                           WaitQueue::const_iterator position) {
         const auto& [name, entry] = lock;
         if (position == entry.queue.begin()) {
             const bool alone = !entry.holders.empty() && is_exclusive(entry);

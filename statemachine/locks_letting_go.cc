@@ -105,7 +105,7 @@ Outcome Locks::leave_queue(Step& step, const LeaveQueue& command) {
     }
     const Revision attempt = at->second.queue.at(*place)->attempt;
     if (attempt != command.attempt) {
-        return LockQueued{.attempt = attempt, .position = position_of(at->second, *place)};
+        return LockQueued{.attempt = attempt, .position = at->second.queue.position_of(*place)};
     }
     Names touched;
     const LockHeld outcome = give_up(step, at, *place, touched);
@@ -274,7 +274,7 @@ LockHeld Locks::give_up(Step& step, Table::iterator at, Revision place, Names& t
     });
     const auto shown = in_the_way == parts.end() ? at : *in_the_way;
     const LockHeld outcome =
-        refusal(shown->first, position_of(shown->second, place), parts.size() > 1);
+        refusal(shown->first, shown->second.queue.position_of(place), parts.size() > 1);
     Ptr<Waiter> waiter;
     for (const auto part : parts) waiter = dequeue(step, part, place, touched);
     settle(step, std::move(waiter), outcome);
@@ -283,8 +283,8 @@ LockHeld Locks::give_up(Step& step, Table::iterator at, Revision place, Names& t
 
 Ptr<Waiter> Locks::dequeue(Step& step, Table::iterator at, Revision place, Names& touched) {
     Entry& entry = at->second;
-    const auto node = entry.queue.extract(place);
-    Ptr<Waiter> waiter = node.mapped();
+    Ptr<Waiter> waiter = entry.queue.at(place);
+    entry.queue.erase(place);
     RowKey row = waiter_row(*waiter);
     const std::uint64_t hash = row_hash(row, waiter);
     step.rows.erase(std::move(row), hash);
@@ -339,12 +339,8 @@ void Locks::store(Step& step, Table::iterator at, Lock lock) {
         entry.hash = step.rows.put(lock_row(at->first), entry.record, entry.hash);
     } else {
         step.rows.erase(lock_row(at->first), entry.hash);
-        entry = {.record = nullptr,
-                 .hash = 0,
-                 .holders = std::move(entry.holders),
-                 .queue = std::move(entry.queue),
-                 .sharing = entry.sharing,
-                 .limit = entry.limit};
+        entry.record = nullptr;
+        entry.hash = 0;
     }
 }
 

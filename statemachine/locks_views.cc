@@ -32,7 +32,7 @@ bool Locks::finish_load() {
         const auto at = locks_.try_emplace(waiter->lock).first;
         claims_.wait(waiter->session, at->first, waiter->place);
         several_[waiter->place].insert(waiter->lock);
-        at->second.queue.emplace(waiter->place, std::move(waiter));
+        at->second.queue.insert({waiter->place, waiter});
         ++waiting_;
     }
     std::erase_if(several_, [](const auto& one) { return one.second.size() == 1; });
@@ -122,7 +122,7 @@ Revision Locks::attempt(std::string_view name, SessionId session) const {
 
 std::uint64_t Locks::position(std::string_view name, SessionId session) const {
     const auto place = claims_.place(session, name);
-    return place ? position_of(locks_.find(name)->second, *place) : 0;
+    return place ? locks_.find(name)->second.queue.position_of(*place) : 0;
 }
 
 std::vector<Machine::LockView> Locks::list(std::string_view prefix, std::string_view after,

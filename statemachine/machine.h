@@ -102,7 +102,7 @@ public:
     // Waiter::place, found without counting; 0: does not wait.
     Revision place(std::string_view name, SessionId session) const;
     Revision attempt(std::string_view name, SessionId session) const;  // Waiter::attempt; likewise.
-    // 1 is next; 0: does not wait. Counted from the front of the queue.
+    // 1 is next; 0: does not wait.
     std::uint64_t position(std::string_view name, SessionId session) const;
     // Locks and keys with the prefix, strictly after `after` (when not empty), at most `limit`.
     std::vector<LockView> locks(std::string_view prefix, std::string_view after, std::size_t limit,
@@ -113,6 +113,8 @@ public:
     Ptr<KeyValue> key(std::string_view key) const;
     std::vector<Ptr<KeyValue>> keys(std::string_view prefix, std::string_view after,
                                     std::size_t limit) const;
+    // About how many keys have the prefix, with those that had it; counted up to `most`.
+    std::size_t name_count(std::string_view prefix, std::size_t most) const;
     std::size_t key_count() const;
     std::uint64_t key_bytes() const;
     // What keys were at a revision, which is not above applied(). A list looks at so many names and

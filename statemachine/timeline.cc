@@ -94,6 +94,10 @@ RollBackPlan Timeline::plan(const RollBack& command, Revision applied) const {
         return RollBackPlan{.refused = Outcome(std::move(why))};
     };
     if (command.to > applied) return refuse(refusal(Reason::future));
+    if (command.is_prefix && keys_.size() > limits_.rolled_back_looked_at &&
+        keys_.use_of(command.target).keys > limits_.rolled_back_looked_at) {
+        return refuse(refusal(Reason::too_many_keys));
+    }
 
     const auto looked_at = command.is_prefix
                                ? names(command.target, {}, limits_.rolled_back_looked_at + 1)
@@ -126,9 +130,10 @@ RollBackPlan Timeline::plan(const RollBack& command, Revision applied) const {
 
 std::vector<Timeline::Name> Timeline::names(std::string_view prefix, std::string_view after,
                                             std::size_t limit) const {
-    const auto present = keys_.list(prefix, after, limit);
+    auto present = keys_.list(prefix, after, limit);
     const auto past = versions_.list(prefix, after, limit);
     std::vector<Name> names;
+    names.reserve(std::max(present.size(), past.size()));
     auto here = present.begin();
     auto gone = past.begin();
     while (names.size() < limit && (here != present.end() || gone != past.end())) {
@@ -137,7 +142,7 @@ std::vector<Timeline::Name> Timeline::names(std::string_view prefix, std::string
         const bool was_here =
             gone != past.end() && (here == present.end() || gone->key <= (*here)->key);
         names.push_back({.key = is_here ? std::string_view((*here)->key) : gone->key,
-                         .present = is_here ? *here : nullptr,
+                         .present = is_here ? std::move(*here) : nullptr,
                          .past = was_here ? gone->past : nullptr});
         if (is_here) ++here;
         if (was_here) ++gone;

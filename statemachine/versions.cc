@@ -91,7 +91,7 @@ void Versions::add(Step& step, KeyRecord change) {
 
     const auto at = pasts_.try_emplace(name).first;
     bytes_ += footprint(*version);
-    turns_.insert(turn_of(at->first, *version));
+    turns_.insert(turns_.end(), turn_of(at->first, *version));
     at->second.push_back({std::move(version), hash});
     if (at->second.size() > limits_.versions_per_key) forget_first(step, at);
 }

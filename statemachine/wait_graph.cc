@@ -8,30 +8,18 @@
 namespace gavel::statemachine {
 
 WaitGraph::Index WaitGraph::index_of(Node node) {
-    const auto [at, added] = indices_.try_emplace(node, nodes_.size());
-    if (added) {
-        nodes_.push_back(node);
-        unmet_.push_back(0);
-        named_.emplace_back();
-        needs_.emplace_back();
-    }
+    const auto [at, added] = indices_.try_emplace({node.kind, node.id}, nodes_.size());
+    if (added) nodes_.push_back(node);
     return at->second;
 }
 
-void WaitGraph::need(Node node, std::string_view lock, const std::vector<Node>& others,
-                     std::size_t count) {
+void WaitGraph::add(Node node, std::string_view lock, std::span<const Node> others,
+                    std::size_t count) {
     invariant(count >= 1 && count <= others.size(), "a need can be met");
     steps_ += others.size();
     if (gave_up()) return;
-    const std::size_t number = all_.size();
     Need need{.of = index_of(node), .lock = lock, .others = {}, .missing = count};
-    for (const Node& one : others) {
-        const Index index = index_of(one);
-        need.others.push_back(index);
-        named_[index].push_back(number);
-    }
-    needs_[need.of].push_back(number);
-    ++unmet_[need.of];
+    for (const Node& one : others) need.others.push_back(index_of(one));
     all_.push_back(std::move(need));
 }
 
@@ -42,6 +30,15 @@ bool WaitGraph::next(Node& node) {
 }
 
 void WaitGraph::let_go_on() {
+    unmet_.resize(nodes_.size());
+    named_.resize(nodes_.size());
+    needs_.resize(nodes_.size());
+    for (std::size_t number = 0; number < all_.size(); ++number) {
+        const Need& need = all_[number];
+        for (const Index other : need.others) named_[other].push_back(number);
+        needs_[need.of].push_back(number);
+        ++unmet_[need.of];
+    }
     std::vector<Index> going;
     for (Index i = 0; i < nodes_.size(); ++i) {
         if (unmet_[i] == 0) going.push_back(i);
@@ -57,9 +54,11 @@ void WaitGraph::let_go_on() {
 
 std::vector<WaitGraph::Step> WaitGraph::stuck_path(Node from, Node to) {
     invariant(!gave_up(), "what was not looked at wholly proves nothing");
+    const Index start = index_of(from);
+    if (!indices_.contains({to.kind, to.id})) return {};
+    const Index end = index_of(to);
     let_go_on();
 
-    const Index start = index_of(from), end = index_of(to);
     struct Reached {
         bool yes{};
         Index by{};

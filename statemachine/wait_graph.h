@@ -1,10 +1,13 @@
 #pragma once
 
+#include <boost/container/small_vector.hpp>
+#include <boost/unordered/unordered_flat_map.hpp>
 #include <compare>
 #include <cstddef>
 #include <cstdint>
-#include <map>
+#include <span>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "statemachine/types.h"
@@ -35,8 +38,11 @@ public:
 
     // At least `count` of `others`, which are all different. The names of locks must outlive the
     // graph.
-    void need(Node node, std::string_view lock, const std::vector<Node>& others, std::size_t count);
-    void need(Node node, std::string_view lock, Node other) { need(node, lock, {other}, 1); }
+    void need(Node node, std::string_view lock, const std::vector<Node>& others,
+              std::size_t count) {
+        add(node, lock, others, count);
+    }
+    void need(Node node, std::string_view lock, Node other) { add(node, lock, {&other, 1}, 1); }
     // Looked at something that is no need.
     void spend_step() { ++steps_; }
     // A node that was named by a need and not asked for yet.
@@ -53,17 +59,20 @@ private:
     struct Need {
         Index of{};
         std::string_view lock{};
-        std::vector<Index> others{};
+        boost::container::small_vector<Index, 1> others{};
         std::size_t missing{};  // 0: met.
     };
 
+    void add(Node node, std::string_view lock, std::span<const Node> others, std::size_t count);
     Index index_of(Node node);
     void let_go_on();
 
     std::size_t steps_max_;
     std::size_t steps_{};
-    std::map<Node, Index> indices_;
+    // Never walked, so its order decides nothing.
+    boost::unordered_flat_map<std::pair<Node::Kind, std::uint64_t>, Index> indices_;
     std::vector<Node> nodes_;
+    // The next three are made by let_go_on(), which most searches do without.
     std::vector<std::size_t> unmet_;               // Needs of each node that are not met yet.
     std::vector<std::vector<std::size_t>> named_;  // By which needs.
     std::vector<std::vector<std::size_t>> needs_;  // Of each node.
