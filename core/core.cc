@@ -50,10 +50,14 @@ Core::Core(Config config, statemachine::Machine machine, const paxos::Durable& d
         std::min(config_.limits.submissions, machine_.limits().request_window - 1);
     note_named_slots();
     step(paxos::Start{});
+    // Nobody waits for a turn yet.
+    while (!chosen_.empty()) {
+        turn_weight_ = 0;
+        execute_some();
+    }
 }
 
 void Core::step(const paxos::Input& input) {
-    // The replica takes what it hands out to be executed at once.
     if (undecodable_.empty()) spend(replica_.step(input));
 }
 
@@ -67,7 +71,11 @@ void Core::spend(paxos::Effects effects) {
         ask_for_snapshot(sink_.want(*effects.snapshot_wanted, replica_.chosen_prefix(), now_));
     }
     if (effects.role) on_role(*effects.role);
-    for (const auto& chosen : effects.chosen) execute(chosen);
+    for (auto& chosen : effects.chosen) {
+        chosen_bytes_ += chosen.value.command.size();
+        chosen_.push_back(std::move(chosen));
+    }
+    if (!effects.chosen.empty()) execute_some();
     for (const auto& read : effects.reads) on_read_confirmed(read);
 }
 
@@ -85,6 +93,7 @@ void Core::tick(Tick now, statemachine::TimeMs wall) {
     wall_ = wall;
     step(paxos::TimePassed{now_});
     run_leader_timers();
+    sluice_.tick(now_);
     expire_requests();
     resend();
     report_to_others();
@@ -111,6 +120,8 @@ void Core::send(MemberId to, proto::PeerMessage message) {
 }
 
 Turn Core::end_turn() {
+    execute_some();
+    let_heavy_ones_go();
     pump();
     step(paxos::Flush{});
     // A round of reads that waited for room in the window has begun: commands go on.
@@ -123,6 +134,8 @@ Turn Core::end_turn() {
     drop_a_snapshot_of_no_use();
     turn_.retired = is_dismissed(config_.self.number);
     turn_.undecodable = undecodable_;
+    turn_.has_more = !chosen_.empty();
+    turn_weight_ = 0;
     return std::exchange(turn_, {});
 }
 
@@ -152,6 +165,7 @@ StateBatch Core::take_state_batch() {
     batch.rows.reserve(dirty_.size());
     for (auto& [key, value] : dirty_) batch.rows.push_back({key, std::move(value)});
     dirty_.clear();
+    dirty_weight_ = 0;
     return batch;
 }
 

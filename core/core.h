@@ -19,6 +19,8 @@
 #include "base/hash.h"
 #include "core/hash_book.h"
 #include "core/lease_book.h"
+#include "core/lock_line.h"
+#include "core/sluice.h"
 #include "core/snapshot_sink.h"
 #include "core/volume_state.h"
 #include "paxos/options.h"
@@ -64,6 +66,7 @@ struct Turn {
     std::vector<Outgoing> at_once{};
     std::vector<statemachine::Ptr<statemachine::Change>> changes{};
     bool schemas_changed{};
+    bool has_more{};  // Chosen commands wait to be executed: the next turn is due at once.
     // What operators did to locks by force while this member led, for the diary.
     std::vector<statemachine::Event> forced{};
     std::vector<Answer> answers{};
@@ -120,6 +123,13 @@ public:
         std::uint64_t replayed = 10'000;
         std::uint64_t successor_lag = api::caught_up_lag_max;  // Slots; further behind, only force.
         LeaseBook::Pace pace{};  // At each tick: what is due for many at once is spread out.
+        Sluice::Limits sluice{};
+        LockLine::Limits lock_line{};
+        // Of what one turn executes (core/weight.h), while no more than so much is left for the
+        // next.
+        std::uint64_t turn_weight = 1 << 20;
+        std::size_t unexecuted = 1'024;
+        std::size_t unexecuted_bytes = 16 << 20;
     };
     struct Config {
         paxos::MemberId self{};
@@ -169,6 +179,8 @@ public:
 
     // What the state's writer is to make durable next; only when every record of earlier turns is.
     StateBatch take_state_batch();
+    // Of all that was executed since: a start would have to do that again.
+    std::uint64_t dirty_weight() const { return dirty_weight_; }
     std::size_t dirty_rows() const { return dirty_.size(); }
     std::uint64_t dirty_bytes() const { return dirty_bytes_; }  // As StateBatch::bytes.
 
@@ -307,6 +319,7 @@ private:
     void step(const paxos::Input& input);
     void spend(paxos::Effects effects);
     void take_messages(std::vector<paxos::Envelope>& from, std::vector<Outgoing>& into);
+    void execute_some();
     void execute(const paxos::Chosen& chosen);
     void note_named_slots();
     std::optional<statemachine::Entry> command_in(const paxos::Chosen& chosen);
@@ -345,6 +358,9 @@ private:
     void on(paxos::MemberId from, proto::SnapshotChunk chunk);
 
     void send(paxos::MemberId to, proto::PeerMessage message);
+    void send_off(std::uint64_t ticket, api::Submission submission);
+    void let_heavy_ones_go();
+    void on_done(std::uint64_t ticket);
     void dispatch(Pending& pending);
     void dispatch_keep_alive(std::uint64_t number);
     void dispatch(OwnHandOver& own);
@@ -401,7 +417,15 @@ private:
     std::set<paxos::Slot> undecodable_{};  // Nothing is executed from the first of them on.
     bool shutting_down_ = false;
 
+    // Chosen, and not executed yet.
+    std::deque<paxos::Chosen> chosen_;
+    std::size_t chosen_bytes_ = 0;
+    std::uint64_t turn_weight_ = 0;
+    bool is_executing_ = false;
+
     // Own clients.
+    Sluice sluice_{config_.limits.sluice};
+    LockLine lock_line_{config_.limits.lock_line};
     std::uint64_t last_number_ = 0;
     std::map<std::uint64_t, Pending> pending_;
     std::map<statemachine::Revision, Waits> waits_;  // By place.
@@ -450,6 +474,7 @@ private:
     };
     boost::unordered_flat_map<statemachine::RowKey, statemachine::RowValue, RowKeyHash> dirty_;
     std::uint64_t dirty_bytes_ = 0;
+    std::uint64_t dirty_weight_ = 0;
 
     // Others.
     std::map<paxos::MemberId, Report> reports_;

@@ -4,6 +4,7 @@
 
 #include "api/member_plan.h"
 #include "core/core.h"
+#include "core/weight.h"
 #include "proto/codec.h"
 
 namespace gavel::core {
@@ -25,6 +26,34 @@ std::uint64_t ms(std::chrono::milliseconds duration) {
 }  // namespace
 
 void Core::submit(std::uint64_t ticket, api::Submission submission) {
+    const std::uint64_t weight = weight_of(submission.command, machine_);
+    const bool is_heavy = sluice_.is_heavy(weight);
+    if (lock_line_.is_for(submission.command, is_heavy)) {
+        // A crowd must not keep the holder from letting go.
+        if (lock_line_.is_full() && acquire_of(submission.command))
+            return answer(ticket, Failure{Failure::Kind::overloaded});
+        lock_line_.hold(weight, {ticket, std::move(submission), now_});
+    } else if (is_heavy) {
+        for (const auto refused : sluice_.hold(weight, {ticket, std::move(submission), now_})) {
+            answer(refused, Failure{Failure::Kind::overloaded});
+        }
+    } else {
+        return send_off(ticket, std::move(submission));
+    }
+    let_heavy_ones_go();
+}
+
+void Core::let_heavy_ones_go() {
+    while (auto next = lock_line_.let_go(now_)) send_off(next->ticket, std::move(next->submission));
+    while (auto next = sluice_.let_go(now_)) send_off(next->ticket, std::move(next->submission));
+}
+
+void Core::on_done(std::uint64_t ticket) {
+    lock_line_.on_done(ticket);
+    sluice_.on_done(ticket, now_);
+}
+
+void Core::send_off(std::uint64_t ticket, api::Submission submission) {
     const auto refuse = [&](Failure::Kind kind) { answer(ticket, Failure{kind}); };
     if (shutting_down_ || has_left()) return refuse(Failure::Kind::shutting_down);
     if (pending_.size() >= config_.limits.submissions) return refuse(Failure::Kind::overloaded);
@@ -103,6 +132,13 @@ void Core::expire_requests() {
     const auto has_time = [&](Tick deadline) { return !left && deadline > now_; };
     const auto unled = left ? Failure::Kind::shutting_down : Failure::Kind::no_leader;
 
+    const bool ends = left || shutting_down_;
+    const auto held_up = hears_leader() ? Failure::Kind::overloaded : unled;
+    for (const auto& refused : {sluice_.expire(now_, ends), lock_line_.expire(now_, ends)}) {
+        for (const auto ticket : refused) {
+            answer(ticket, Failure{ends ? Failure::Kind::shutting_down : held_up});
+        }
+    }
     std::erase_if(pending_, [&](const auto& entry) {
         const Pending& pending = entry.second;
         if (has_time(pending.deadline)) return false;

@@ -4,12 +4,30 @@
 
 #include "core/core.h"
 #include "core/roster.h"
+#include "core/weight.h"
 #include "statemachine/repeats.h"
 #include "statemachine/rows.h"
 
 namespace gavel::core {
 
 using statemachine::Revision;
+
+// A turn ends in time for heartbeats and for others. But a member that falls too far behind takes
+// nothing in until it has caught up: that is what slows its leader down.
+void Core::execute_some() {
+    if (std::exchange(is_executing_, true)) return;
+    const Limits& limits = config_.limits;
+    while (!chosen_.empty()) {
+        const bool may_wait = chosen_.size() <= limits.unexecuted &&
+                              chosen_bytes_ <= limits.unexecuted_bytes && undecodable_.empty();
+        if (may_wait && turn_weight_ >= limits.turn_weight) break;
+        const paxos::Chosen next = std::move(chosen_.front());
+        chosen_.pop_front();
+        chosen_bytes_ -= next.value.command.size();
+        execute(next);
+    }
+    is_executing_ = false;
+}
 
 void Core::execute(const paxos::Chosen& chosen) {
     const Revision slot = chosen.slot.number;
@@ -20,7 +38,13 @@ void Core::execute(const paxos::Chosen& chosen) {
         machine_.apply_noop(slot);
     } else {
         if (leader_started_) note_lock_delays(entry->command);
+        const std::uint64_t weight = weight_of(entry->command, machine_);
+        if (entry->request.member != 0 && !sluice_.is_heavy(weight)) sluice_.on_light(now_);
         auto applied = machine_.apply(slot, *entry);
+        constexpr std::uint64_t row_weight = 256;
+        const std::uint64_t with_rows = weight + row_weight * applied.changed.size();
+        turn_weight_ += with_rows;
+        dirty_weight_ += with_rows;
         settle(*entry, applied);  // First: the rows move on below.
         for (auto& row : applied.changed) {
             const auto* change = std::get_if<statemachine::Ptr<statemachine::Change>>(&row.value);
@@ -165,6 +189,7 @@ void Core::answer_own(const statemachine::Entry& entry, const statemachine::Appl
     if (found == pending_.end()) return;
     const Pending pending = std::move(found->second);
     pending_.erase(found);
+    on_done(pending.ticket);  // One that waits for a lock is answered later.
 
     const auto acquire = acquire_of(entry.command);
     const auto* queued = std::get_if<statemachine::LockQueued>(&applied.outcome);
@@ -311,6 +336,7 @@ void Core::end_leases(const statemachine::Entry& entry, const statemachine::Appl
 }
 
 void Core::answer(std::uint64_t ticket, api::SubmitResult result) {
+    on_done(ticket);
     if (ticket != 0) turn_.answers.emplace_back(Turn::Submitted{ticket, std::move(result)});
 }
 

@@ -277,7 +277,9 @@ void Proposer::check_invariants() const {
         invariant(flights_.empty(), "who does not lead has nothing open");
         return;
     }
-    invariant(next_ <= membership_.window_end().next(), "nothing is proposed beyond the window");
+    // A ballot begins behind what is chosen, and that may not be executed yet.
+    invariant(next_ <= std::max(membership_.window_end(), learner_.chosen_prefix()).next(),
+              "nothing is proposed beyond the window");
     invariant(flights_.size() <= membership_.alpha(), "at most alpha slots are open");
     if (!flights_.empty()) {
         invariant(flights_.rbegin()->first < next_, "open slots lie before the next free one");

@@ -20,6 +20,7 @@ constexpr std::array must_be_reached{
     "ballot rejected",
     "change watched",
     "chosen command carried over by a recovery",
+    "chosen commands left for the next turn",
     "client gave its session up",
     "clock drifted",
     "clock jumped ahead",

@@ -515,6 +515,10 @@ void Member::turn() {
         return crash();
     }
     if (++turns_ % turns_between_checks == 0) core_->check_invariants();
+    if (turn.has_more) {
+        around_.reached.count("chosen commands left for the next turn");
+        enter([](core::Core&) {});
+    }
     spend(std::move(turn));
 }
 

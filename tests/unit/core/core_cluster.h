@@ -78,11 +78,13 @@ public:
         }
     }
 
-    // One turn of each member, and what they say meanwhile arrives. False: nothing was said.
+    // One turn of each member, and what they say meanwhile arrives. False: nothing was said or
+    // left.
     bool settle_once() {
         bool busy = false;
         for (auto& [id, core] : cores_) {
             Turn turn = core->end_turn();
+            busy = busy || turn.has_more;
             if (turn.diverged) diverged[id] = *turn.diverged;
             if (turn.retired) retired.insert(id);
             for (auto& messages : {&turn.once_durable, &turn.at_once}) {

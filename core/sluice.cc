@@ -1,0 +1,58 @@
+#include "core/sluice.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace gavel::core {
+
+Sluice::Refused Sluice::hold(std::uint64_t weight, Held held) {
+    waiting_.push(weight, std::move(held));
+    Refused refused;
+    while (waiting_.weight() > limits_.waiting) refused.push_back(waiting_.take_last().item.ticket);
+    return refused;
+}
+
+std::optional<Sluice::Held> Sluice::let_go(paxos::Tick now) {
+    const std::uint64_t room = limits_.under_way * (now < has_company_until_ ? 1 : 4);
+    if (waiting_.empty() || (weight_ > 0 && weight_ + waiting_.first().weight > room))
+        return std::nullopt;
+    auto [weight, held] = waiting_.take_first();
+    weight_ += weight;
+    under_way_[held.ticket] = {weight, now};
+    held.submission.timeout -= held.waited(now);
+    return std::move(held);
+}
+
+void Sluice::on_done(std::uint64_t ticket, paxos::Tick now) {
+    const auto passage = under_way_.extract(ticket);
+    if (passage.empty()) return;
+    if (now < has_company_until_) {
+        done_.push_back(passage.mapped());
+    } else {
+        weight_ -= passage.mapped().weight;
+    }
+}
+
+// Beside light commands each heavy one is followed by a rest as long as it took: the slowest member
+// and the disks catch up meanwhile.
+void Sluice::tick(paxos::Tick now) {
+    constexpr std::uint64_t rest_ms_max = 200;
+    for (const Passage& passage : std::exchange(done_, {})) {
+        resting_.emplace(now + std::min(now - passage.since, rest_ms_max), passage.weight);
+    }
+    for (; !resting_.empty() && resting_.begin()->first <= now; resting_.erase(resting_.begin())) {
+        weight_ -= resting_.begin()->second;
+    }
+}
+
+Sluice::Refused Sluice::expire(paxos::Tick now, bool all) {
+    Refused refused;
+    waiting_.erase_if([&](const Held& held) {
+        const bool goes = all || held.is_over(now);
+        if (goes) refused.push_back(held.ticket);
+        return goes;
+    });
+    return refused;
+}
+
+}  // namespace gavel::core

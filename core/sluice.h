@@ -1,0 +1,72 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "api/gateway.h"
+#include "base/fair_queue.h"
+#include "paxos/types.h"
+
+namespace gavel::core {
+
+// Lets the heavy commands of a member's own clients go a few at a time, so that a light command
+// never finds many ahead of it: in a socket, on a disk or among the chosen. What waits here has no
+// number and was sent nowhere, so it can still be refused with "nothing was done".
+class Sluice {
+public:
+    struct Limits {                           // Of weights (core/weight.h).
+        std::uint64_t heavy = 8U << 10U;      // Lighter commands pass by.
+        std::uint64_t under_way = 1U << 20U;  // Beside light commands; else four times as much.
+        std::uint64_t waiting = 64U << 20U;
+    };
+    struct Held {
+        std::uint64_t ticket{};
+        api::Submission submission{};
+        paxos::Tick since{};
+
+        std::chrono::milliseconds waited(paxos::Tick now) const {
+            return std::chrono::milliseconds(now - since);
+        }
+        // It has waited for half of its time, or its asker has gone.
+        bool is_over(paxos::Tick now) const {
+            return waited(now) >= submission.timeout / 2 ||
+                   (submission.asker && submission.asker->expired());
+        }
+    };
+    using Refused = std::vector<std::uint64_t>;  // Tickets.
+
+    explicit Sluice(Limits limits) : limits_(limits) {}
+
+    bool is_heavy(std::uint64_t weight) const { return weight >= limits_.heavy; }
+    // A light command was executed, of whichever member.
+    void on_light(paxos::Tick now) { has_company_until_ = now + 1'000; }
+
+    // Where too much waits, the newest of the weight that has most are refused.
+    Refused hold(std::uint64_t weight, Held held);
+    // The next that may go, with what is left of its time. It counts until on_done().
+    std::optional<Held> let_go(paxos::Tick now);
+    // Does nothing for a ticket that is not under way.
+    void on_done(std::uint64_t ticket, paxos::Tick now);
+    void tick(paxos::Tick now);
+    // Those that are over; or all.
+    Refused expire(paxos::Tick now, bool all);
+
+private:
+    struct Passage {
+        std::uint64_t weight{};
+        paxos::Tick since{};
+    };
+
+    Limits limits_;
+    FairQueue<Held> waiting_;
+    std::map<std::uint64_t, Passage> under_way_;  // By ticket.
+    std::vector<Passage> done_;                   // Only the next tick tells how long they took.
+    std::multimap<paxos::Tick, std::uint64_t> resting_;  // Weights that count until then.
+    std::uint64_t weight_ = 0;                           // Of these three.
+    paxos::Tick has_company_until_{};
+};
+
+}  // namespace gavel::core

@@ -1,0 +1,92 @@
+#include "core/weight.h"
+
+#include <algorithm>
+#include <string>
+#include <variant>
+
+namespace gavel::core {
+namespace {
+
+using namespace statemachine;  // NOLINT(google-build-using-namespace)
+
+// Beyond this nothing is counted: the command goes alone in any case.
+constexpr std::uint64_t weight_max = value_bytes_max;
+constexpr std::uint64_t name_weight = 512;
+constexpr std::size_t names_counted = weight_max / name_weight;
+// One wait is cheap, but those of a crowd come together. With other claims a search may follow.
+constexpr std::size_t crowd = 64;
+constexpr std::uint64_t wait_weight = 8U << 10U;
+constexpr std::uint64_t search_weight = 32U << 10U;
+
+struct Scales {
+    const Machine& state;
+
+    std::uint64_t operator()(const PutKey& put) const { return put.value.size(); }
+    std::uint64_t operator()(const SetSchema& schema) const { return schema.text.size(); }
+    std::uint64_t operator()(const DeletePrefix& all) const { return below(all.key); }
+    std::uint64_t operator()(const RollBack& back) const {
+        if (!back.is_prefix) return size_of(state.key_at(back.target, back.to).value);
+        const std::uint64_t names = name_weight * state.name_count(back.target, names_counted);
+        if (names >= weight_max || back.to > state.applied()) return names;
+        return names + sum(state.keys_at(back.target, {}, names_counted, back.to).keys, size_of);
+    }
+    std::uint64_t operator()(const AcquireLock& one) const {
+        return one.wait > 0 ? waiting(one.name, one.session) : 0;
+    }
+    std::uint64_t operator()(const AcquireLocks& several) const {
+        return sum(several.locks, [&](const auto& one) {
+            return several.wait > 0 ? waiting(one.name, several.session) : 0;
+        });
+    }
+    std::uint64_t operator()(const Transact& all) const {
+        return sum(all.compares, *this) + sum(all.then, *this) + sum(all.otherwise, *this);
+    }
+    std::uint64_t operator()(const Compare& compare) const {
+        const bool reads_all = compare.kind == Compare::Kind::json;
+        return compare.value.size() + (reads_all ? size_of(state.key(compare.name)) : 0);
+    }
+    std::uint64_t operator()(const Operation& one) const {
+        return name_weight / 4 + std::visit(*this, one);
+    }
+    std::uint64_t operator()(const PutOperation& put) const { return put.value.size(); }
+    std::uint64_t operator()(const DeleteOperation& one) const {
+        return one.recursive ? below(one.key) : 0;
+    }
+    // A get is light, too: its value is shared, not copied.
+    template <class Light>
+    std::uint64_t operator()(const Light&) const {
+        return 0;
+    }
+
+    static std::uint64_t size_of(const Ptr<KeyValue>& key) { return key ? key->value.size() : 0; }
+
+    template <class Parts, class Weigh>
+    static std::uint64_t sum(const Parts& parts, Weigh weigh) {
+        std::uint64_t weight = 0;
+        for (const auto& part : parts) {
+            if (weight < weight_max) weight += weigh(part);
+        }
+        return weight;
+    }
+
+    std::uint64_t below(const std::string& key) const {
+        return sum(state.keys(key + '/', {}, names_counted),
+                   [](const auto& one) { return name_weight + size_of(one); });
+    }
+
+    std::uint64_t waiting(const std::string& name, SessionId session) const {
+        const auto lock = state.lock(name, {.holders = 0, .waiters = 0});
+        if (!lock || lock->queue_length + lock->holder_count < crowd) return 0;
+        const bool has_claims =
+            state.held_count_of(session) + state.waited_for_count_of(session) > 0;
+        return has_claims && state.place(name, session) == 0 ? search_weight : wait_weight;
+    }
+};
+
+}  // namespace
+
+std::uint64_t weight_of(const Command& command, const Machine& state) {
+    return std::min(std::visit(Scales{state}, command), weight_max);
+}
+
+}  // namespace gavel::core

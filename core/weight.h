@@ -1,0 +1,13 @@
+#pragma once
+
+#include <cstdint>
+
+#include "statemachine/machine.h"
+
+namespace gavel::core {
+
+// What a command will cost each member if it meets that state, about: as much as a put of so many
+// bytes. It decides only when a command runs, never what it does.
+std::uint64_t weight_of(const statemachine::Command& command, const statemachine::Machine& state);
+
+}  // namespace gavel::core

@@ -1,0 +1,167 @@
+#include "core/sluice.h"
+
+#include <gmock/gmock.h>
+
+#include <memory>
+
+#include "core/weight.h"
+#include "tests/unit/core/core_cluster.h"
+
+namespace gavel::core {
+namespace {
+
+using namespace std::chrono_literals;
+using testing::ElementsAre;
+using testing::IsEmpty;
+
+class SluiceTest : public testing::Test {
+protected:
+    Sluice::Refused hold(std::uint64_t ticket, std::uint64_t weight) {
+        return sluice.hold(weight, {ticket, {.timeout = 10s}, now});
+    }
+    std::vector<std::uint64_t> let_go() {
+        std::vector<std::uint64_t> tickets;
+        while (const auto next = sluice.let_go(now)) tickets.push_back(next->ticket);
+        return tickets;
+    }
+    void pass(std::uint64_t ms) { sluice.tick(now = now + ms); }
+
+    Tick now{1'000};
+    Sluice sluice{{.heavy = 10, .under_way = 100, .waiting = 1'000}};
+};
+
+TEST_F(SluiceTest, BoundsWhatIsUnderWayByItsWeight) {
+    for (std::uint64_t ticket = 1; ticket <= 4; ++ticket) hold(ticket, 200);
+
+    EXPECT_THAT(let_go(), ElementsAre(1, 2));
+    sluice.on_done(2, now);
+    sluice.on_done(2, now);
+    EXPECT_THAT(let_go(), ElementsAre(3));
+}
+
+TEST_F(SluiceTest, RestsAsLongAsACommandTookBesideLightOnes) {
+    sluice.on_light(now);
+    hold(1, 200);
+    hold(2, 200);
+    EXPECT_THAT(let_go(), ElementsAre(1)) << "one goes, however heavy";
+
+    sluice.on_done(1, now);
+    pass(30);
+    pass(29);
+    EXPECT_THAT(let_go(), IsEmpty());
+    pass(1);
+    EXPECT_THAT(let_go(), ElementsAre(2));
+}
+
+TEST_F(SluiceTest, RefusesTheHeaviestAtOnceWhenTooMuchWaits) {
+    hold(1, 500);
+    EXPECT_THAT(hold(2, 500), IsEmpty());
+
+    EXPECT_THAT(hold(3, 500), ElementsAre(3));
+    EXPECT_THAT(hold(4, 10), ElementsAre(2));
+}
+
+TEST_F(SluiceTest, LeavesACommandHalfOfItsTime) {
+    hold(1, 400);
+    hold(2, 400);
+    pass(4'999);
+
+    EXPECT_THAT(sluice.expire(now, false), IsEmpty());
+    EXPECT_EQ(sluice.let_go(now).value().submission.timeout, 5'001ms);
+    EXPECT_THAT(sluice.expire(now + 1, false), ElementsAre(2));
+}
+
+TEST_F(SluiceTest, DropsAWaitWhoseClientHasGone) {
+    auto client = std::make_shared<int>();
+    sluice.hold(10, {1, {.timeout = 10s, .asker = client}, now});
+    EXPECT_THAT(sluice.expire(now, false), IsEmpty());
+
+    client.reset();
+
+    EXPECT_THAT(sluice.expire(now, false), ElementsAre(1));
+    EXPECT_THAT(let_go(), IsEmpty());
+}
+
+api::Submission heavy_put(std::uint64_t number) {
+    return {.command = put("k" + std::to_string(number), std::string(1U << 20U, 'v')),
+            .timeout = 10s};
+}
+
+TEST(HeavyCommands, AreOvertakenByALightOneAndRefusedBeyondTheBound) {
+    CoreCluster cluster(3, {}, {.sluice = {.waiting = 4U << 20U}});
+    const auto member = cluster.follower();
+    cluster.submit(member, put("light", "1"));
+    for (std::uint64_t ticket = 101; ticket <= 106; ++ticket) {
+        cluster.core(member).submit(ticket, heavy_put(ticket));
+    }
+
+    cluster.submit(member, put("light", "2"));
+    EXPECT_EQ(cluster.core(member).machine().key_count(), 2U) << "one heavy command came before it";
+    EXPECT_EQ(std::get<api::Failure>(cluster.submitted.at(106)).kind,
+              api::Failure::Kind::overloaded);
+
+    cluster.run_for(1'000);
+    EXPECT_EQ(cluster.core(member).machine().key_count(), 6U);
+    EXPECT_EQ(cluster.core(member).machine().key("k106"), nullptr);
+}
+
+TEST(HeavyCommands, ThatWaitAreSentOnByAMemberThatStops) {
+    CoreCluster cluster(1, {}, {.sluice = {.under_way = 1}});
+    cluster.submit(cluster.leader(), put("light", "1"));
+    cluster.core(1).submit(101, heavy_put(101));
+    cluster.core(1).submit(102, heavy_put(102));
+
+    cluster.core(1).begin_shutdown();
+    cluster.run_for(100);
+
+    EXPECT_TRUE(cluster.outcome<statemachine::KeyPut>(cluster.submitted.at(101)));
+    EXPECT_EQ(std::get<api::Failure>(cluster.submitted.at(102)).kind,
+              api::Failure::Kind::shutting_down);
+}
+
+// Keys after each turn, once five puts were chosen together.
+std::vector<std::size_t> keys_by_turn(const Core::Limits& limits) {
+    CoreCluster cluster(1, {}, limits);
+    Core& core = cluster.core(cluster.leader());
+    cluster.settle();
+    for (std::uint64_t ticket = 1; ticket <= 5; ++ticket) {
+        core.submit(ticket, {.command = put(std::to_string(ticket), "v"), .timeout = 1s});
+    }
+    for (auto& own : core.end_turn().once_durable) core.receive({1}, std::move(own.message));
+    std::vector<std::size_t> keys;
+    for (bool has_more = true; has_more; keys.push_back(core.machine().key_count())) {
+        has_more = core.end_turn().has_more;
+    }
+    return keys;
+}
+
+TEST(CoreTurn, LeavesChosenCommandsToTheNextOneWhenItHasDoneEnough) {
+    EXPECT_THAT(keys_by_turn({}), ElementsAre(5));
+    EXPECT_THAT(keys_by_turn({.turn_weight = 1}), ElementsAre(1, 2, 3, 4, 5));
+    EXPECT_THAT(keys_by_turn({.turn_weight = 1, .unexecuted = 2}), ElementsAre(3, 4, 5));
+}
+
+TEST(Weight, CountsWhatAShortCommandMeetsInTheState) {
+    using statemachine::DeletePrefix;
+    using statemachine::RollBack;
+    CoreCluster cluster(1);
+    const auto& state = cluster.core(cluster.leader()).machine();
+    const auto is_heavy = [&](const statemachine::Command& command) {
+        return Sluice({}).is_heavy(weight_of(command, state));
+    };
+    for (int i = 0; i < 20; ++i) cluster.submit(1, put("many/" + std::to_string(i), "v"));
+    cluster.submit(1, put("few/large", std::string(10'000, 'v')));
+    const auto then = state.applied();
+    EXPECT_FALSE(
+        is_heavy(statemachine::Transact{.then = {statemachine::GetOperation{"few/large"}}}));
+    cluster.submit(1, put("few/large", "no longer"));
+
+    EXPECT_TRUE(is_heavy(DeletePrefix{.key = "many"}));
+    EXPECT_FALSE(is_heavy(DeletePrefix{.key = "few"}));
+    EXPECT_TRUE(is_heavy(RollBack{.target = "many/", .is_prefix = true, .to = then}));
+    EXPECT_TRUE(is_heavy(RollBack{.target = "few/large", .to = then}));
+    EXPECT_FALSE(is_heavy(RollBack{.target = "many/1", .to = then}));
+}
+
+}  // namespace
+}  // namespace gavel::core
