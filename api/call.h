@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "api/budget.h"
 #include "api/gateway.h"
 #include "api/http.h"
 #include "api/options.h"
@@ -34,6 +35,8 @@ public:
     virtual void post_fenced(Task task) = 0;
     // On the HTTP thread only.
     [[nodiscard]] virtual Timer after(std::chrono::milliseconds delay, Task task) = 0;
+    // Likewise: long work, through about so many bytes. It comes in no order with other tasks.
+    virtual void in_turn(std::size_t bytes, Task task) = 0;
 };
 
 // What a resource may use, the same for all calls of one HTTP thread.
@@ -47,6 +50,7 @@ struct Services {
     Places& backups;  // Copies of the state under way.
     const ServerOptions& options;
     SchemaBook& schemas;
+    Budget& answers;
 };
 
 // One request on its way to its answer. Kept alive by whoever owes the answer; touched on its HTTP
@@ -60,6 +64,7 @@ public:
 
     // Answers; exactly once. Does nothing when the client has gone.
     virtual void respond(Response response) = 0;
+    virtual bool is_gone() const = 0;
 
     // Instead of respond(): a stream that goes on until end_stream() or until the client goes.
     struct StreamEvents {
@@ -67,6 +72,7 @@ public:
         Task on_drained{};  // All that was written has left.
         // May stand between any two pieces and means nothing: sent to see if the client is there.
         std::string_view idle_piece{};
+        bool has_own_limit{};  // Of time, for a client that takes nothing.
     };
     virtual void start_stream(Response head, StreamEvents events) = 0;
     // False: the client has not taken what it was sent so far (ServerOptions::stream_bytes_max);

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -42,6 +43,7 @@ struct Response {
     std::string fields{};  // "Name: value\r\n", ready to be sent.
     std::string body{};
     Bytes shared_body{};  // Sent instead of `body` when not empty: a key's value, not copied.
+    std::shared_ptr<void> share{};  // Of the budget, for a shared body that is not the state's.
     // What Gavel-Revision says; none: Call::revision. Never more than the body tells of.
     std::optional<std::uint64_t> applied{};
     bool close{};     // The connection ends with this answer.

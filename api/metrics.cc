@@ -149,6 +149,8 @@ void write_http(Samples& samples, const Call& call) {
     samples.one("gavel_http_sent_bytes_total", "counter", "Bytes sent.", metrics.bytes_out);
     samples.one("gavel_http_waiting", "gauge", "Requests that wait for a lock or a change.",
                 call.services.waits.taken());
+    samples.one("gavel_http_answer_bytes", "gauge",
+                "Of large answers that clients have not taken yet.", call.services.answers.held());
     samples.one("gavel_http_watches", "gauge", "Event streams.", call.services.watches.taken());
     samples.head("gavel_http_watches_cut_total", "counter",
                  "Watchers cut with their position: their client took too little, or the member "

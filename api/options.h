@@ -33,6 +33,9 @@ struct ServerOptions {
     std::size_t watches_max = 16'384;        // Event streams.
     std::size_t backups_max = 2;             // Each holds pages of the state that are long changed.
     std::size_t stream_bytes_max = 1 << 20;  // Not yet taken by a watcher, before it is cut.
+    // Of all bodies of requests, and of all answers that are not taken yet (api/budget.h).
+    std::size_t bodies_bytes_max = 128 << 20;
+    std::size_t answers_bytes_max = 128 << 20;
     // Changes of what a snapshot has sent that wait to be sent, too: without their values, before
     // its watcher is cut, and their values when it is closed.
     std::size_t snapshot_changes_max = 16 << 20;
@@ -41,14 +44,15 @@ struct ServerOptions {
     std::size_t change_bytes_max = 16 << 20;
 
     std::chrono::milliseconds header_time{10'000};
-    std::chrono::milliseconds body_time{30'000};
+    std::chrono::milliseconds body_time{30'000};  // For each 64 KiB.
     std::chrono::milliseconds idle_time{120'000};
-    std::chrono::milliseconds write_time{30'000};
+    std::chrono::milliseconds write_time{30'000};   // In which a client takes nothing.
+    std::chrono::milliseconds pressed_time{3'000};  // Instead of both, while the budget is spent.
     std::chrono::milliseconds linger_time{2'000};
     std::chrono::milliseconds bookmark_interval{15'000};
     std::chrono::milliseconds request_timeout{10'000};  // On top of a wait.
     std::chrono::milliseconds wait_max{600'000};
-    std::chrono::milliseconds backup_time{3'600'000};
+    std::chrono::milliseconds backup_time{600'000};   // For each piece.
     std::chrono::milliseconds lease_patience{1'000};  // For the leader to tell what it alone knows.
 
     std::chrono::milliseconds ttl_default{15'000};

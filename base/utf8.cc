@@ -29,7 +29,7 @@ std::size_t utf8_length(std::string_view text) {
 
 bool valid_utf8(std::string_view text) {
     while (!text.empty()) {
-        const auto length = utf8_length(text);
+        const auto length = static_cast<unsigned char>(text[0]) < 0x80 ? 1 : utf8_length(text);
         if (length == 0) return false;
         text.remove_prefix(length);
     }

@@ -454,7 +454,7 @@ std::vector<Setting> http_settings() {
             [](Options& o) -> milliseconds& { return o.http.header_time; }, milliseconds(100),
             milliseconds(3'600'000)),
         duration(
-            "body-timeout", "for the whole body of a request",
+            "body-timeout", "for each 64 KiB of the body of a request",
             [](Options& o) -> milliseconds& { return o.http.body_time; }, milliseconds(100),
             milliseconds(3'600'000)),
         duration(

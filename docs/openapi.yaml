@@ -1449,10 +1449,10 @@ paths:
       operationId: getBackup
       summary: A consistent copy of the whole state.
       description: |
-        Sent piece by piece from what this member has on its disk, as fast as it is taken and for an
-        hour at most; the connection ends with it. What was acknowledged before it was asked for is in
-        it, which takes up to two seconds; with `consistency=stale` it is what is there, and needs no
-        leader. Two at once; one more is 503 `overloaded`.
+        Sent piece by piece from what this member has on its disk, as fast as it is taken; the client
+        has ten minutes for each piece. The connection ends with it. What was acknowledged before it was
+        asked for is in it, so the member writes its state first. With `consistency=stale` it is what
+        this member has, and needs no leader. Two at once; one more is 503 `overloaded`.
 
         The form is the line `gavel-backup 1`, then frames: length and CRC-32C of the payload, 32 bits
         each, least significant byte first, and the payload, whose first byte is its kind. The last one

@@ -1,7 +1,9 @@
 #include "api/json/json.h"
 
 #include <algorithm>
+#include <array>
 #include <charconv>
+#include <cstring>
 #include <nlohmann/json.hpp>
 #include <optional>
 
@@ -15,27 +17,46 @@ namespace {
 constexpr int object_levels_max = 32;
 constexpr int value_levels_max = 512;
 
-void append_escaped(std::string& out, char c) {
-    switch (c) {
-        case '"':
-            out += "\\\"";
-            return;
-        case '\\':
-            out += "\\\\";
-            return;
-        case '\n':
-            out += "\\n";
-            return;
-        case '\r':
-            out += "\\r";
-            return;
-        case '\t':
-            out += "\\t";
-            return;
-        default:
-            break;
+// What stands for a byte in a JSON string.
+struct Spelling {
+    std::array<char, 7> letters{};
+    std::uint8_t size{};
+};
+
+constexpr auto spellings = [] {
+    constexpr std::string_view digits = "0123456789abcdef";
+    std::array<Spelling, 256> all{};
+    for (unsigned byte = 0; byte < all.size(); ++byte) {
+        const bool is_control = byte < 0x20 || byte == 0x7F;
+        all[byte] = is_control
+                        ? Spelling{{'\\', 'u', '0', '0', digits[byte / 16], digits[byte % 16]}, 6}
+                        : Spelling{{static_cast<char>(byte)}, 1};
     }
-    out += "\\u" + hex(static_cast<unsigned char>(c), 4);
+    all['"'] = {{'\\', '"'}, 2};
+    all['\\'] = {{'\\', '\\'}, 2};
+    all['\n'] = {{'\\', 'n'}, 2};
+    all['\r'] = {{'\\', 'r'}, 2};
+    all['\t'] = {{'\\', 't'}, 2};
+    return all;
+}();
+
+void append_escaped(std::string& out, std::string_view text) {
+    std::size_t size = 0;
+    for (const char c : text) size += spellings[static_cast<unsigned char>(c)].size;
+    if (size == text.size()) {
+        out += text;
+        return;
+    }
+    // Each spelling is copied whole, and the next one writes over what is too much.
+    const std::size_t end = out.size() + size;
+    out.resize(end + sizeof(Spelling));
+    char* at = out.data() + end - size;
+    for (const char c : text) {
+        const Spelling& spelling = spellings[static_cast<unsigned char>(c)];
+        std::memcpy(at, &spelling, sizeof spelling);
+        at += spelling.size;
+    }
+    out.resize(end);
 }
 
 // Walks over JSON text (RFC 8259) of which it is known to be UTF-8. Each function takes what it
@@ -300,15 +321,7 @@ JsonWriter& JsonWriter::key(std::string_view name) {
 JsonWriter& JsonWriter::text(std::string_view value) {
     separate();
     out_ += '"';
-    std::size_t plain = 0;  // Start of what needs no escape and is appended at once.
-    for (std::size_t at = 0; at < value.size(); ++at) {
-        const auto byte = static_cast<unsigned char>(value[at]);
-        if (byte >= 0x20 && byte != '"' && byte != '\\' && byte != 0x7F) continue;
-        out_.append(value, plain, at - plain);
-        append_escaped(out_, value[at]);
-        plain = at + 1;
-    }
-    out_.append(value, plain);
+    append_escaped(out_, value);
     out_ += '"';
     return *this;
 }

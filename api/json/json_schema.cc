@@ -50,7 +50,8 @@ std::string escaped(std::string_view name) {
     return text;
 }
 
-constexpr std::size_t step_bytes = 16;  // Of a pattern, at most.
+constexpr std::size_t step_bytes = 16;   // Of a pattern, at most.
+constexpr std::size_t place_bytes = 48;  // Of what names a node, beside its text.
 
 struct Refusal {
     std::string why{};
@@ -61,6 +62,7 @@ public:
     explicit Compiler(const json& root) : root_(root) {}
 
     std::size_t size() const { return size_; }
+    std::size_t places() const { return by_place_.size(); }
 
     std::vector<std::unique_ptr<Node>> compile() {
         read_draft();
@@ -123,7 +125,25 @@ private:
                 refuse(place, "has a keyword that is not known here");
             }
         }
-        return &node;
+        return is_plain(schema) ? share_last(schema) : &node;
+    }
+
+    // It has no schemas within it, and refers to none.
+    bool is_plain(const json& schema) const {
+        const auto is_flat = [](const json& value) { return value.is_primitive(); };
+        return by_place_.at(&schema) == nodes_.back().get() && !schema.contains("$ref") &&
+               std::all_of(schema.begin(), schema.end(), is_flat);
+    }
+
+    // Most of a large schema is a few plain ones, many times over, and a node takes a kilobyte.
+    Node::To share_last(const json& schema) {
+        std::string rules;
+        for (const auto& [keyword, value] : schema.items()) {
+            if (!lists(annotations, keyword)) rules += json(keyword).dump() + value.dump();
+        }
+        const auto [first, is_new] = by_rules_.emplace(std::move(rules), nodes_.back().get());
+        if (!is_new) nodes_.pop_back();
+        return by_place_[&schema] = first->second;
     }
 
     // References, definitions, and what puts schemas together.
@@ -404,6 +424,7 @@ private:
     Draft draft_ = Draft::twenty;
     std::vector<std::unique_ptr<Node>> nodes_;
     std::map<const json*, Node::To> by_place_;
+    std::map<std::string, Node::To> by_rules_;
     struct Reference {
         Node* from{};
         const json* to{};
@@ -432,8 +453,8 @@ Result<JsonSchema, Unfit> JsonSchema::compile(std::string_view text) {
         JsonSchema schema;
         Compiler compiler(std::get<json>(read));
         schema.nodes_ = std::make_shared<const Nodes>(compiler.compile());
-        schema.bytes_ =
-            text.size() + schema.nodes_->size() * sizeof(Node) + compiler.size() * step_bytes;
+        schema.bytes_ = text.size() + schema.nodes_->size() * sizeof(Node) +
+                        compiler.size() * step_bytes + compiler.places() * place_bytes;
         return schema;
     } catch (const Refusal& refusal) {
         return Unfit{refusal.why};

@@ -1,5 +1,7 @@
 #include "api/json/schema_book.h"
 
+#include <algorithm>
+
 #include "api/json/json.h"
 
 namespace gavel::api {
@@ -44,18 +46,26 @@ SchemaBook::Verdict SchemaBook::judge(const Gateway::Schemas& schemas, std::stri
 
 const Result<JsonSchema, Unfit>* SchemaBook::read(const Schema& schema, Effort& effort) {
     const auto kept = kept_.find(schema.revision);
-    if (kept != kept_.end()) return &kept->second;
+    if (kept != kept_.end()) {
+        kept->second.last_use = ++uses_;
+        return &kept->second.schema;
+    }
     // About what it takes, whatever the text is: how many steps its patterns have is bounded.
     constexpr std::uint64_t per_byte = 20;
     if (!effort.spend(schema.text.size() * per_byte)) return nullptr;
     auto read = JsonSchema::compile(schema.text);
     const std::size_t bytes = sizeof(JsonSchema) + (read ? read->bytes() : read.error().why.size());
-    if (kept_bytes_ + bytes > kept_bytes_max) {
-        kept_.clear();
-        kept_bytes_ = 0;
+    // The state has no more schemas than this: the others were replaced.
+    constexpr std::size_t kept_max = 2 * statemachine::Limits{}.schemas;
+    while (!kept_.empty() && (kept_bytes_ + bytes > kept_bytes_max || kept_.size() >= kept_max)) {
+        const auto idlest = std::ranges::min_element(
+            kept_, {}, [](const auto& one) { return one.second.last_use; });
+        kept_bytes_ -= idlest->second.bytes;
+        kept_.erase(idlest);
     }
     kept_bytes_ += bytes;
-    return &kept_.emplace(schema.revision, std::move(read)).first->second;
+    return &kept_.emplace(schema.revision, Kept{std::move(read), bytes, ++uses_})
+                .first->second.schema;
 }
 
 }  // namespace gavel::api

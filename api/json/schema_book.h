@@ -30,14 +30,20 @@ public:
                                                  std::string_view content_type,
                                                  std::string_view value, Effort& effort);
 
-    static constexpr std::size_t kept_bytes_max = 16 << 20;  // Of memory, about.
+    static constexpr std::size_t kept_bytes_max = 64 << 20;  // Of memory, about.
     std::size_t kept_bytes() const { return kept_bytes_; }
 
 private:
     // Null: to read it takes more than is left.
     const Result<JsonSchema, Unfit>* read(const statemachine::Schema& schema, Effort& effort);
 
-    std::map<statemachine::Revision, Result<JsonSchema, Unfit>> kept_;
+    struct Kept {
+        Result<JsonSchema, Unfit> schema;
+        std::size_t bytes{};
+        std::uint64_t last_use{};
+    };
+    std::map<statemachine::Revision, Kept> kept_;
+    std::uint64_t uses_ = 0;
     std::size_t kept_bytes_ = 0;
 };
 

@@ -23,18 +23,20 @@ public:
         Response response = head();
         response.applied = backup_->applied();
         auto me = shared_from_this();
-        // It holds pages of the state: not for ever, however patient the client is.
-        timer_ =
-            call_->services.mailbox.after(call_->services.options.backup_time, [me] { me->end(); });
-        call_->start_stream(std::move(response),
-                            {.on_gone = [me] { me->end(); }, .on_drained = [me] { me->read(); }});
+        call_->start_stream(std::move(response), {.on_gone = [me] { me->end(); },
+                                                  .on_drained = [me] { me->read(); },
+                                                  .has_own_limit = true});
         read();
     }
 
 private:
     void read() {
         if (backup_ == nullptr || std::exchange(reading_, true)) return;
+        if (was_last_) return end();
         auto& mailbox = call_->services.mailbox;
+        // It holds pages of the state: not for ever, however patient the client is.
+        timer_ = mailbox.after(call_->services.options.backup_time,
+                               [me = shared_from_this()] { me->end(); });
         backup_->read([&mailbox, me = shared_from_this()](Backup::Piece piece) {
             mailbox.post([me, piece = std::move(piece)] { me->write(piece); });
         });
@@ -44,7 +46,8 @@ private:
         reading_ = false;
         if (backup_ == nullptr) return;
         // What is missing at the end is how the client knows.
-        if (piece.bytes == nullptr || !call_->write_stream(piece.bytes) || piece.last) end();
+        if (piece.bytes == nullptr || !call_->write_stream(piece.bytes)) end();
+        was_last_ = piece.last;
     }
 
     void end() {
@@ -60,6 +63,7 @@ private:
     std::shared_ptr<void> place_;
     Timer timer_{};
     bool reading_{};
+    bool was_last_{};
 };
 
 void copy(const CallPtr& call, statemachine::Revision least, std::chrono::milliseconds timeout,

@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <utility>
 
 #include "api/durations.h"
 #include "api/etag.h"
@@ -61,7 +62,7 @@ Result<statemachine::PutKey, Problem> parse_put(Call& call) {
     command.author = std::move(note->author);
     command.reason = std::move(note->reason);
     command.key = call.name;
-    command.value = Bytes(std::move(body));
+    command.value = Bytes(std::exchange(body, {}));
     return command;
 }
 
@@ -129,6 +130,11 @@ Result<KeyConditions, Problem> key_conditions(const Call& call) {
     return conditions;
 }
 
+bool KeyConditions::is_unchanged(const Ptr<KeyValue>& value) const {
+    return value != nullptr && (!if_match || if_match->matches_strongly(value->modified)) &&
+           if_none_match && if_none_match->matches_weakly(value->modified);
+}
+
 Response key_response(const Call& call, const Ptr<KeyValue>& value,
                       const KeyConditions& conditions) {
     static_assert(fields_of<statemachine::KeyValue> == 12);
@@ -152,7 +158,7 @@ Response key_response(const Call& call, const Ptr<KeyValue>& value,
     if (value->session != 0) response.add("Gavel-Session", session_id(value->session));
     if (!value->reason.empty()) response.add("Gavel-Reason", value->reason);
     response.add("Cache-Control", "no-cache");
-    if (conditions.if_none_match && conditions.if_none_match->matches_weakly(value->modified)) {
+    if (conditions.is_unchanged(value)) {
         response.status = 304;
         return response;
     }
@@ -177,22 +183,26 @@ struct KeyAsked {
     statemachine::KeyAt at{};
     Revision oldest{};
     Revision applied{};
+    KeyConditions conditions{};
+
+    std::size_t bytes() const { return conditions.bytes_of(at.value); }
 };
 
 void get_past_key(const CallPtr& call, const ReadOptions& options, KeyConditions conditions,
                   Revision revision) {
     read(
         call, options,
-        [call, revision](const Machine& state) {
+        [call, revision, conditions = std::move(conditions)](const Machine& state) {
             return KeyAsked{state.key_at(call->name, revision),
-                            state.key_changes(call->name, revision, 0).oldest, state.applied()};
+                            state.key_changes(call->name, revision, 0).oldest, state.applied(),
+                            conditions};
         },
-        [conditions = std::move(conditions), revision](const Call& back, const KeyAsked& asked) {
+        [revision](const Call& back, const KeyAsked& asked) {
             if (revision > asked.applied) {
                 return problem_response(back, in_the_future(revision, asked.applied));
             }
             if (!asked.at.known) return problem_response(back, compacted(back.name, asked.oldest));
-            Response response = key_response(back, asked.at.value, conditions);
+            Response response = key_response(back, asked.at.value, asked.conditions);
             response.applied = revision;
             return response;
         });
@@ -224,9 +234,12 @@ void get_key(const CallPtr& call) {
         return wait_for_key(call, *options, **wait);
     }
     read(
-        call, *options, [call](const Machine& state) { return state.key(call->name); },
-        [conditions = *std::move(conditions)](const Call& back, const Ptr<KeyValue>& value) {
-            return key_response(back, value, conditions);
+        call, *options,
+        [call, conditions = *std::move(conditions)](const Machine& state) {
+            return KeyAsked{.at = {state.key(call->name), true}, .conditions = conditions};
+        },
+        [](const Call& back, const KeyAsked& asked) {
+            return key_response(back, asked.at.value, asked.conditions);
         });
 }
 

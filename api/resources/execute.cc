@@ -4,6 +4,7 @@
 #include <chrono>
 #include <memory>
 
+#include "api/json/schema_book.h"
 #include "api/resources/judged.h"
 #include "api/resources/resources.h"
 #include "base/hash.h"
@@ -127,18 +128,47 @@ void judge_roll_back(const CallPtr& call, const std::shared_ptr<Judged>& judged)
         [](const CallPtr& back, Failure failure) { respond(back, to_problem(failure, false)); });
 }
 
+// 0: no schema governs what it puts.
+std::size_t bytes_to_judge(const Call& call, statemachine::Command& command) {
+    const auto schemas = call.services.gateway.schemas();
+    if (schemas == nullptr) return 0;
+    std::size_t bytes = 0;
+    for (const auto& put : puts_of(command)) {
+        const auto schema = SchemaBook::governing(schemas, put.key);
+        if (schema != nullptr) bytes += schema->text.size() + put.value.size();
+    }
+    return bytes;
+}
+
+void judge_in_turn(const CallPtr& call, const std::shared_ptr<Judged>& judged, std::size_t bytes,
+                   void (*then)(const CallPtr&, const std::shared_ptr<Judged>&)) {
+    // It may take long whatever its bytes are, so it shares no lane with the smallest chores.
+    call->services.mailbox.in_turn(Budget::small_bytes + bytes, [call, judged, then] {
+        if (std::chrono::steady_clock::now() < judged->deadline) return then(call, judged);
+        respond(call, to_problem(Failure{Failure::Kind::overloaded}, false));
+    });
+}
+
+void judge_for_good(const CallPtr& call, const std::shared_ptr<Judged>& judged) {
+    if (auto problem = judge(*call, judged->command))
+        return refuse_judged(call, judged, *std::move(problem));
+    submit_judged(call, judged);
+}
+
 // Said to be unfit by a state that others may be ahead of: that is no answer yet.
 void look_again(const CallPtr& call, const std::shared_ptr<Judged>& judged) {
     query(
         call, ReadOptions{.timeout = call->services.options.request_timeout},
         [](const statemachine::Machine&) { return 0; },
         [judged](const CallPtr& back, int, std::uint64_t) {
-            if (auto problem = judge(*back, judged->command)) {
-                return refuse_judged(back, judged, *std::move(problem));
-            }
-            submit_judged(back, judged);
+            judge_in_turn(back, judged, bytes_to_judge(*back, judged->command), judge_for_good);
         },
         [](const CallPtr& back, Failure failure) { respond(back, to_problem(failure, false)); });
+}
+
+void judge_and_submit(const CallPtr& call, const std::shared_ptr<Judged>& judged) {
+    if (judge(*call, judged->command)) return look_again(call, judged);
+    submit_judged(call, judged);
 }
 
 void submit_judged(const CallPtr& call, const std::shared_ptr<Judged>& judged) {
@@ -150,8 +180,7 @@ void submit_judged(const CallPtr& call, const std::shared_ptr<Judged>& judged) {
         if (is_late || judged->tries-- == 0) return respond(back, to_problem(executed.outcome));
         if (is_roll_back(judged->command)) return judge_roll_back(back, judged);
         // What changed is known here by now: the command was executed here.
-        if (judge(*back, judged->command)) return look_again(back, judged);
-        submit_judged(back, judged);
+        judge_and_submit(back, judged);
     });
 }
 
@@ -177,8 +206,9 @@ void execute(const CallPtr& call, statemachine::Command command, Finish finish) 
     const auto judged =
         std::make_shared<Judged>(Judged{std::move(command), std::move(finish), deadline});
     if (rolls_back && call->services.gateway.schemas()) return judge_roll_back(call, judged);
-    if (judge(*call, judged->command)) return look_again(call, judged);
-    submit_judged(call, judged);
+    const std::size_t bytes = bytes_to_judge(*call, judged->command);
+    if (bytes == 0) return judge_and_submit(call, judged);
+    judge_in_turn(call, judged, bytes, judge_and_submit);
 }
 
 void execute_further(const CallPtr& call, statemachine::Command command, FinishFurther finish) {

@@ -25,6 +25,15 @@ struct Changes {
     KeyChanges changes{};
     Revision applied{};
     bool is_foreign{};  // The cursor is of another key.
+
+    std::size_t bytes() const {
+        std::size_t sum = 0;
+        for (const auto& change : changes.changes) {
+            const auto* put = std::get_if<Ptr<KeyValue>>(&change);
+            sum += item_bytes + (put != nullptr ? bytes_to_tell(*put) : 0);
+        }
+        return sum;
+    }
 };
 
 // The newest ones, or those behind the change at `before`. That one is known for as long as any
@@ -106,6 +115,8 @@ struct Pair {
     Revision to_revision{};
     Revision oldest{};
     Revision applied{};
+
+    std::size_t bytes() const { return bytes_to_tell(from.value) + bytes_to_tell(to.value); }
 };
 
 void write_side(JsonWriter& json, std::string_view name, const Ptr<KeyValue>& value) {

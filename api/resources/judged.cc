@@ -137,7 +137,9 @@ void judge_further(const CallPtr& call, const std::shared_ptr<Restoring>& restor
     if (std::chrono::steady_clock::now() >= restoring->deadline) {
         return respond(call, to_problem(Failure{Failure::Kind::timed_out}, false));
     }
-    call->services.mailbox.post([call, restoring] { judge_further(call, restoring); });
+    call->services.mailbox.in_turn(effort_per_turn, [call, restoring] {
+        if (!call->is_gone()) judge_further(call, restoring);
+    });
 }
 
 }  // namespace

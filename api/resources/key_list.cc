@@ -22,6 +22,13 @@ struct Listed {
     KeysAt page{};
     Revision revision{};
     Revision applied{};
+    bool keys_only{};
+
+    std::size_t bytes() const {
+        std::size_t sum = bytes_to_tell(page.keys);
+        for (const auto& key : page.keys) sum -= keys_only ? key->value.size() : 0;
+        return sum;
+    }
 };
 
 Result<ListAsked, Problem> parse_list(const Call& call) {
@@ -42,7 +49,9 @@ Result<ListAsked, Problem> parse_list(const Call& call) {
 
 Listed take_listed(const Machine& state, const ListAsked& asked) {
     const auto& page = asked.page;
-    Listed listed{.revision = page.revision.value_or(state.applied()), .applied = state.applied()};
+    Listed listed{.revision = page.revision.value_or(state.applied()),
+                  .applied = state.applied(),
+                  .keys_only = asked.keys_only};
     if (listed.revision < listed.applied) {
         listed.page = state.keys_at(asked.prefix, page.after, page.limit, listed.revision);
         return listed;
@@ -55,7 +64,7 @@ Listed take_listed(const Machine& state, const ListAsked& asked) {
     return listed;
 }
 
-Response render(const Call& call, const Listed& listed, bool keys_only) {
+Response render(const Call& call, const Listed& listed) {
     if (listed.revision > listed.applied) {
         return problem_response(call, in_the_future(listed.revision, listed.applied));
     }
@@ -65,7 +74,7 @@ Response render(const Call& call, const Listed& listed, bool keys_only) {
     json.open('{').number("revision", listed.revision).key("items").open('[');
     std::size_t count = 0;
     for (; count < keys.size() && json.size() < page_bytes_max; ++count) {
-        write_item(json, *keys[count], !keys_only);
+        write_item(json, *keys[count], !listed.keys_only);
     }
     std::string next;
     if (count < keys.size()) {
@@ -91,10 +100,7 @@ void list_keys(const CallPtr& call) {
           [asked = *std::move(asked)](const CallPtr& back, const ReadOptions& reached) {
               read(
                   back, reached,
-                  [asked](const Machine& state) { return take_listed(state, asked); },
-                  [keys_only = asked.keys_only](const Call& page, const Listed& listed) {
-                      return render(page, listed, keys_only);
-                  });
+                  [asked](const Machine& state) { return take_listed(state, asked); }, render);
           });
 }
 

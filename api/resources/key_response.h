@@ -13,6 +13,13 @@ struct KeyConditions {
     std::optional<EntityTags> if_match{};
     std::optional<EntityTags> if_none_match{};
     bool meta{};  // The JSON view instead of the value.
+
+    // The answer is 304.
+    bool is_unchanged(const statemachine::Ptr<statemachine::KeyValue>& value) const;
+    // What the answer makes anew, about. A bare value is shared with the state.
+    std::size_t bytes_of(const statemachine::Ptr<statemachine::KeyValue>& value) const {
+        return meta && !is_unchanged(value) ? bytes_to_tell(value) : 0;
+    }
 };
 Result<KeyConditions, Problem> key_conditions(const Call& call);
 

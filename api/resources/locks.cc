@@ -33,6 +33,13 @@ struct LockView {
     std::vector<std::string> queue_names{};
     statemachine::TimeMs now{};
     statemachine::Revision revision{};  // Of the state.
+
+    std::size_t bytes() const {
+        std::size_t sum = lock.name.size();
+        for (const auto& holder : lock.holders) sum += item_bytes + holder->details.metadata.size();
+        for (const auto& waiter : lock.queue) sum += item_bytes + waiter->details.metadata.size();
+        return sum;
+    }
 };
 
 std::string session_name(const Machine& state, SessionId id) {

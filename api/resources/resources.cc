@@ -59,6 +59,46 @@ void respond(const CallPtr& call, const Problem& problem) {
     call->respond(problem_response(*call, problem));
 }
 
+Problem no_room_for_answer() {
+    return {ProblemCode::overloaded,
+            "as many large answers as may be are under way; nothing was done"};
+}
+
+std::size_t bytes_to_tell(const statemachine::Ptr<statemachine::KeyValue>& value) {
+    return value == nullptr ? 0 : value->key.size() + value->value.size() + value->reason.size();
+}
+
+void answer_in_turn(const CallPtr& call, std::size_t bytes, std::function<Response()> make) {
+    if (bytes <= Budget::small_bytes) return call->respond(make());
+    using Clock = std::chrono::steady_clock;
+    const auto late = Clock::now() + call->services.options.request_timeout / 2;
+    call->services.mailbox.in_turn(
+        std::min(bytes, page_bytes_max), [call, bytes, late, make = std::move(make)] {
+            if (call->is_gone()) return;
+            if (Clock::now() >= late || !call->services.answers.has_room_for(bytes)) {
+                return respond(call, no_room_for_answer());
+            }
+            call->respond(make());
+        });
+}
+
+void answer_write_in_turn(const CallPtr& call, std::size_t bytes, std::function<Response()> make,
+                          std::chrono::steady_clock::time_point late) {
+    if (bytes <= Budget::small_bytes) return call->respond(make());
+    call->services.mailbox.in_turn(bytes, [call, bytes, late, make = std::move(make)] {
+        if (call->is_gone()) return;
+        if (call->services.answers.has_room_for(bytes)) return call->respond(make());
+        if (std::chrono::steady_clock::now() >= late) {
+            const bool has_key = call->request.header("idempotency-key") != nullptr;
+            return respond(call, to_problem(Failure{Failure::Kind::outcome_unknown}, has_key));
+        }
+        const auto timer = std::make_shared<Timer>();  // Its own task keeps it.
+        *timer = call->services.mailbox.after(
+            std::chrono::milliseconds(50),
+            [call, bytes, late, make, timer] { answer_write_in_turn(call, bytes, make, late); });
+    });
+}
+
 void with_leases(const CallPtr& call, std::vector<statemachine::SessionId> sessions,
                  std::function<void(const Leases& leases)> then) {
     if (sessions.empty()) return then({});

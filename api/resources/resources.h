@@ -151,6 +151,29 @@ Result<std::chrono::milliseconds, Problem> duration_field(const JsonField& field
 // The consistency, min_revision and timeout that the call's parameters ask for.
 Result<ReadOptions, Problem> read_options(const Call& call);
 
+// Answers a read with what `make` makes of about so many bytes. A large answer is made in its turn,
+// and refused when it finds no room or its turn comes too late.
+void answer_in_turn(const CallPtr& call, std::size_t bytes, std::function<Response()> make);
+Problem no_room_for_answer();
+// A write is done and cannot be refused: its answer waits for room, until it is late.
+void answer_write_in_turn(const CallPtr& call, std::size_t bytes, std::function<Response()> make,
+                          std::chrono::steady_clock::time_point late);
+
+// What was read says by bytes() if it may be large.
+template <class Taken>
+std::size_t bytes_to_tell(const Taken& taken) {
+    if constexpr (requires { taken.bytes(); }) return taken.bytes();
+    return 0;
+}
+inline constexpr std::size_t item_bytes = 160;  // Of an item of a list beside its texts, about.
+std::size_t bytes_to_tell(const statemachine::Ptr<statemachine::KeyValue>& value);
+template <class Item>
+std::size_t bytes_to_tell(const std::vector<Item>& items) {
+    std::size_t bytes = 0;
+    for (const Item& item : items) bytes += item_bytes + bytes_to_tell(item);
+    return bytes;
+}
+
 // Reads the state: `take` copies out, on the core thread, what `then` needs, on the HTTP thread.
 // `refused` is called instead, also there, when the state could not be read. `then` may start a
 // watch: exactly the changes above the slot that the query ran at come after it.
@@ -184,9 +207,13 @@ void read(const CallPtr& call, ReadOptions options, Take take, Render render) {
             });
             return;
         }
-        mailbox.post([call, render, taken = take(*state), applied = state->applied()] {
+        mailbox.post([call, render, taken = take(*state), applied = state->applied()]() mutable {
             call->revision = applied;
-            call->respond(render(*call, taken));
+            const std::size_t bytes = bytes_to_tell(taken);
+            if (bytes <= Budget::small_bytes) return call->respond(render(*call, taken));
+            answer_in_turn(call, bytes, [call, render, taken = std::move(taken)] {
+                return render(*call, taken);
+            });
         });
     });
 }
@@ -211,7 +238,9 @@ void read_with_leases(const CallPtr& call, Take take, SessionsOf sessions_of, Re
                                                       std::uint64_t) {
             auto sessions = stale ? std::vector<statemachine::SessionId>() : sessions_of(taken);
             with_leases(back, std::move(sessions), [back, render, taken](const Leases& leases) {
-                back->respond(render(*back, taken, leases));
+                answer_in_turn(back, bytes_to_tell(taken), [back, render, taken, leases] {
+                    return render(*back, taken, leases);
+                });
             });
         },
         [](const CallPtr& back, Failure failure) { respond(back, to_problem(failure, false)); });

@@ -137,7 +137,10 @@ void plan(const CallPtr& call, const RollBack& command) {
             judge(back, planned->plan, deadline,
                   [planned](const CallPtr& after, const RestoredVerdict& verdict) {
                       if (verdict.problem) return respond(after, *verdict.problem);
-                      after->respond(foreseen(*planned));
+                      const auto listed =
+                          std::min(planned->plan.changes.size(), changes_listed_max);
+                      answer_in_turn(after, listed * item_bytes,
+                                     [planned] { return foreseen(*planned); });
                   });
         },
         [](const CallPtr& back, Failure failure) { respond(back, to_problem(failure, false)); });

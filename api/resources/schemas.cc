@@ -26,6 +26,8 @@ constexpr std::size_t conflicts_max = 100;
 struct SchemaList {
     std::vector<Ptr<Schema>> schemas{};
     statemachine::Revision revision{};
+
+    std::size_t bytes() const { return schemas.size() * item_bytes; }
 };
 
 Response schemas_listed(const Call&, const SchemaList& list) {
@@ -165,7 +167,9 @@ void check_further(const CallPtr& call, const CheckPtr& check) {
         if (enough) return finish(call, check);
     }
     if (check->next < check->keys.size()) {
-        return call->services.mailbox.post([call, check] { check_further(call, check); });
+        return call->services.mailbox.in_turn(effort_per_turn, [call, check] {
+            if (!call->is_gone()) check_further(call, check);
+        });
     }
     check->complete = check->is_last;
     check->is_last ? finish(call, check) : read_more(call, check);
@@ -184,7 +188,9 @@ void read_more(const CallPtr& call, const CheckPtr& check) {
             check->keys = piece.keys;
             check->next = 0;
             check->is_last = piece.last;
-            check_further(back, check);
+            back->services.mailbox.in_turn(bytes_to_tell(piece.keys), [back, check] {
+                if (!back->is_gone()) check_further(back, check);
+            });
         },
         [](const CallPtr& back, Failure failure) { respond(back, to_problem(failure, false)); });
 }

@@ -27,6 +27,10 @@ struct SessionView {
     std::size_t keys{};
     statemachine::Revision leader_start{};
     statemachine::Revision revision{};  // Of the state.
+
+    std::size_t bytes() const {
+        return session ? session->metadata.size() + (held.size() + waiting.size()) * item_bytes : 0;
+    }
 };
 
 // Whoever looks at many sessions must not hold up everybody else.

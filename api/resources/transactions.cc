@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <memory>
 
 #include "api/json/json.h"
@@ -20,6 +21,12 @@ struct TransactionAsked {
     std::vector<std::string> then_keys{};
     std::vector<std::string> else_keys{};
 };
+
+bool only_gets(const std::vector<statemachine::Operation>& branch) {
+    return std::ranges::all_of(branch, [](const auto& one) {
+        return std::holds_alternative<statemachine::GetOperation>(one);
+    });
+}
 
 void write_got(JsonWriter& json, const std::string& key, std::uint64_t revision,
                const Ptr<KeyValue>& value) {
@@ -88,11 +95,18 @@ void transact(const CallPtr& call) {
     auto asked = std::make_shared<const TransactionAsked>(
         TransactionAsked{std::move(request->conditions), std::move(request->then_keys),
                          std::move(request->else_keys)});
+    const bool writes = !only_gets(request->command.then) || !only_gets(request->command.otherwise);
+    const auto late = std::chrono::steady_clock::now() + call->services.options.request_timeout;
     execute(call, std::move(request->command),
-            [asked](const CallPtr& back, const Executed& executed) {
-                Response response = transacted(*back, *asked, executed);
-                response.applied = executed.applied;
-                back->respond(std::move(response));
+            [asked, writes, late](const CallPtr& back, const Executed& executed) {
+                const auto make = [asked, back, executed] {
+                    Response response = transacted(*back, *asked, executed);
+                    response.applied = executed.applied;
+                    return response;
+                };
+                const std::size_t bytes = bytes_to_tell(executed.got);
+                if (writes) return answer_write_in_turn(back, bytes, make, late);
+                answer_in_turn(back, bytes, make);
             });
 }
 

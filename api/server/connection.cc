@@ -11,6 +11,7 @@
 #include "api/server/door.h"
 #include "api/server/request_parser.h"
 #include "api/server/response_head.h"
+#include "api/server/transport.h"
 #include "api/server/worker.h"
 
 namespace gavel::api {
@@ -22,29 +23,19 @@ using std::chrono::steady_clock;
 
 constexpr std::size_t input_bytes_idle = 1'024;    // Of a connection that waits for a request.
 constexpr std::size_t input_bytes_streaming = 15;  // That the client has gone is all to be read.
-constexpr std::size_t input_bytes_body = 16'384;   // While a body comes in.
+constexpr std::size_t input_bytes_body = 32'768;   // While a body comes in.
 constexpr std::size_t output_bytes_kept = 4'096;
 constexpr std::size_t pieces_at_once = 32;  // Of a stream, in one write.
 constexpr std::size_t linger_bytes_max = 4 << 20;
+constexpr std::size_t progress_bytes = 64 << 10;    // Give a client its time anew.
+constexpr std::size_t write_bytes_max = 256 << 10;  // In one round of the loop.
 
-// What a stream needs of the transport below it. A TLS stream adds its own overloads.
-void configure(Worker::Socket& socket) {
-    error_code ignored;
-    socket.set_option(asio::ip::tcp::no_delay(true), ignored);
-}
-void shut_down_sending(Worker::Socket& socket) {
-    error_code ignored;
-    socket.shutdown(asio::socket_base::shutdown_send, ignored);
-}
-std::size_t send_if_there_is_room(Worker::Socket& socket, std::string_view text) {
-    error_code ignored;
-    socket.non_blocking(true, ignored);
-    return socket.write_some(asio::buffer(text), ignored);
-}
+// An assignment would keep its memory.
+void let_go_of(std::string& text) { std::string().swap(text); }
 
-void close_now(Worker::Socket& socket) {
-    error_code ignored;
-    socket.close(ignored);
+Problem no_room_for_request() {
+    return {ProblemCode::overloaded,
+            "as many large requests as may be are under way; nothing was done"};
 }
 
 // One client's connection: reads a request, has it answered, writes the answer, and so on; requests
@@ -73,7 +64,8 @@ public:
     }
 
     void sweep(steady_clock::time_point now) override {
-        if (now >= deadline_) return on_deadline();
+        if (is_sending_) note_progress(now);
+        if (now >= deadline_ || is_in_the_way(now)) return on_deadline();
         // A wait that goes on: find out if the client has gone. Short ones need not ask.
         if (phase_ != Phase::handling) return;
         if (half_closed_) return send_ahead();
@@ -98,17 +90,21 @@ public:
             if (gone) worker_->post(std::move(gone));
         }
         place_.reset();
+        is_sending_ = false;
         waiting.reset();
         watching.reset();
         worker_->remove(this);
     }
 
     // Call.
+    bool is_gone() const override { return phase_ == Phase::closed; }
+
     void respond(Response response) override {
         if (phase_ != Phase::handling) return;
         phase_ = Phase::writing;
         waiting.reset();
         note(response.status);
+        let_go_of_body();
         closing_ = closing_ || response.close || !request.keep_alive || worker_->draining();
         output_.clear();
         append_head(output_, response, common(response, response.streamed));
@@ -118,10 +114,15 @@ public:
                               response.status != 304 && response.status != 204;
         if (has_body && response.shared_body.size() > output_bytes_kept) {
             shared_output_ = response.shared_body;
+            output_share_ = std::move(response.share);
+        } else if (has_body && response.body.size() > output_bytes_kept) {
+            own_output_ = std::move(response.body);
+            output_share_ = services.answers.take(own_output_.size());
         } else if (has_body) {
             output_ += response.content();
         }
-        write();
+        if (worker_->may_write_at_once()) return write();
+        worker_->in_turn(0, [me = self()] { me->write(); });
     }
 
     void start_stream(Response head, StreamEvents events) override {
@@ -147,7 +148,10 @@ public:
 
     bool write_stream(std::shared_ptr<const std::string> piece) override {
         if (phase_ != Phase::streaming || streaming_->ending) return false;
-        if (streaming_->bytes > services.options.stream_bytes_max) return false;
+        const auto& options = services.options;
+        const auto most = streaming_->awaits_turn ? options.change_bytes_max
+                                                  : options.stream_bytes_max + streaming_->excused;
+        if (streaming_->bytes > most) return false;
         streaming_->bytes += piece->size();
         streaming_->queue.push_back(std::move(piece));
         flush();
@@ -169,13 +173,30 @@ private:
         std::vector<std::shared_ptr<const std::string>> leaving{};  // In the write under way.
         std::size_t bytes{};                                        // Of both.
         bool ending{};
+        bool awaits_turn{};
+        std::size_t excused{};  // What gathered meanwhile is not the client's fault.
     };
 
     std::shared_ptr<StreamConnection> self() {
         return std::static_pointer_cast<StreamConnection>(shared_from_this());
     }
 
-    void set_deadline(std::chrono::milliseconds time) { deadline_ = steady_clock::now() + time; }
+    void set_deadline(std::chrono::milliseconds time) {
+        progressed_at_ = steady_clock::now();
+        deadline_ = progressed_at_ + time;
+    }
+
+    // It holds bytes that others are refused for, and does not get on.
+    bool is_in_the_way(steady_clock::time_point now) const {
+        if (now - progressed_at_ < services.options.pressed_time) return false;
+        if (phase_ == Phase::reading) return body_share_ && worker_->shared().bodies.is_spent();
+        if (!is_sending_ || has_own_limit() || !services.answers.is_spent()) return false;
+        return streaming_ ? streaming_->bytes > Budget::small_bytes : output_share_ != nullptr;
+    }
+
+    bool has_own_limit() const {
+        return streaming_ && streaming_->events.has_own_limit && !streaming_->ending;
+    }
 
     // --- Reading ---
 
@@ -195,17 +216,16 @@ private:
 
     // An idle connection holds little.
     void give_back_room() {
-        if (output_.capacity() > output_bytes_kept) output_ = {};
-        if (!reading_ && input_.size() > input_bytes_idle) input_ = {};
+        if (output_.capacity() > output_bytes_kept) let_go_of(output_);
+        if (!reading_ && input_.size() > input_bytes_idle) let_go_of(input_);
     }
 
     // Streams are many and long, and nothing more is asked on this connection.
     void let_go_of_request() {
         request.target = {};
         request.headers = {};
-        request.body = {};
         parameters = {};
-        output_ = {};
+        let_go_of(output_);
         if (reading_ || filled_ != 0) return;
         input_ = {};
         input_.resize(input_bytes_streaming);
@@ -215,11 +235,9 @@ private:
     void read() {
         if (reading_) return;
         if (half_closed_) return owes_an_answer() ? void() : close();
-        if (filled_ == input_.size()) {
-            const auto least = parser_ != nullptr && parser_->header_complete() ? input_bytes_body
-                                                                                : input_bytes_idle;
-            input_.resize(std::max(least, 2 * input_.size()));
-        }
+        if (filled_ == input_.size()) input_.resize(std::max(input_bytes_idle, 2 * input_.size()));
+        const auto so_far = parser_ != nullptr ? parser_->body_bytes() : lingered_;
+        input_.resize(std::max(input_.size(), std::min(2 * so_far, input_bytes_body)));
         reading_ = true;
         stream_.async_read_some(
             asio::buffer(input_.data() + filled_, input_.size() - filled_),
@@ -291,15 +309,29 @@ private:
             set_deadline(options.header_time);
         }
         const bool in_header = !parser_->header_complete();
+        const auto before = parser_->body_bytes();
         const auto taken = parser_->feed({input_.data(), filled_});
         filled_ -= taken;
         if (taken > 0 && filled_ > 0) std::memmove(input_.data(), input_.data() + taken, filled_);
         if (parser_->state() == RequestParser::State::failed)
             return refuse_part(parser_->problem());
+        if (!make_room_for_body(before)) return refuse_part(no_room_for_request());
         if (parser_->state() == RequestParser::State::complete) return handle();
         if (in_header && parser_->header_complete()) set_deadline(options.body_time);
         if (parser_->wants_continue() && !std::exchange(continued_, true)) return say_continue();
         read();
+    }
+
+    // A body counts as it comes: to announce one costs a client nothing.
+    bool make_room_for_body(std::size_t before) {
+        const auto bytes = parser_->body_bytes();
+        if (bytes / progress_bytes > before / progress_bytes)
+            set_deadline(services.options.body_time);
+        Budget& bodies = worker_->shared().bodies;
+        body_share_.reset();
+        if (!bodies.has_room_for(bytes)) return false;
+        body_share_ = bodies.take(bytes);
+        return true;
     }
 
     void say_continue() {
@@ -334,7 +366,23 @@ private:
         if (const auto problem = refuse(request, door_rules())) {
             return respond(to_response(*problem, request_id));
         }
+        if (body_share_ == nullptr) return dispatch(shared_from_this());
+        worker_->in_turn(request.body.size(), [me = self()] { me->handle_large_body(); });
+    }
+
+    void handle_large_body() {
+        if (is_gone()) return;
+        if (steady_clock::now() - started_ >= services.options.request_timeout / 2) {
+            return respond(to_response(no_room_for_request(), request_id));
+        }
         dispatch(shared_from_this());
+        // A wait may take minutes, and its command has all that it needs.
+        if (waiting != nullptr) let_go_of_body();
+    }
+
+    void let_go_of_body() {
+        let_go_of(request.body);
+        body_share_.reset();
     }
 
     DoorRules door_rules() const {
@@ -398,13 +446,40 @@ private:
 
     // --- Writing ---
 
-    void write() {
+    // A write has its time for as long as the client takes anything.
+    void note_progress(steady_clock::time_point now) {
+        const std::uint64_t taken = sent_ + sending_ - bytes_unacknowledged(stream_);
+        if (std::exchange(taken_, taken) != taken || has_own_limit()) {
+            deadline_ = now + services.options.write_time;
+        }
+        if (taken >= progressed_to_ + progress_bytes) {
+            progressed_to_ = taken;
+            progressed_at_ = now;
+        }
+    }
+
+    template <class Buffers, class Done>
+    void send(const Buffers& buffers, Done done) {
         set_deadline(services.options.write_time);
-        const std::array<asio::const_buffer, 2> pieces{asio::buffer(output_),
-                                                       asio::buffer(shared_output_.view())};
-        asio::async_write(stream_, pieces, [me = self()](error_code error, std::size_t count) {
-            me->on_written(error, count);
-        });
+        is_sending_ = true;
+        const auto next_part = [this](error_code error, std::size_t count) {
+            sending_ = count;
+            return error ? 0 : write_bytes_max;
+        };
+        asio::async_write(stream_, buffers, next_part,
+                          [me = self(), done](error_code error, std::size_t count) {
+                              me->is_sending_ = false;
+                              me->sent_ += count;
+                              ((*me).*done)(error, count);
+                          });
+    }
+
+    void write() {
+        const std::string_view body = own_output_.empty() ? shared_output_.view() : own_output_;
+        // In the kernel it would take as much memory, beside the budget.
+        if (body.size() > write_bytes_max) bound_unsent(stream_, write_bytes_max);
+        send(std::array<asio::const_buffer, 2>{asio::buffer(output_), asio::buffer(body)},
+             &StreamConnection::on_written);
     }
 
     void on_written(error_code error, std::size_t count) {
@@ -412,13 +487,24 @@ private:
         if (error) return close();
         services.metrics.bytes_out.fetch_add(count, std::memory_order_relaxed);
         shared_output_ = {};
+        let_go_of(own_output_);
+        output_share_.reset();
+        if (count > write_bytes_max) bound_unsent(stream_, 0);
         if (closing_) return linger();
         next_request();
     }
 
     void flush() {
         auto& out = *streaming_;
-        if (!out.leaving.empty()) return;
+        if (!out.leaving.empty() || out.awaits_turn) return;
+        if (!worker_->may_write_at_once()) {
+            out.awaits_turn = true;
+            return worker_->in_turn(std::min(out.bytes, write_bytes_max), [me = self()] {
+                me->streaming_->awaits_turn = false;
+                me->streaming_->excused = me->streaming_->bytes;
+                if (me->phase_ == Phase::streaming) me->flush();
+            });
+        }
         if (out.queue.empty()) {
             if (out.ending) linger();
             return;
@@ -432,10 +518,7 @@ private:
             out.leaving.push_back(std::move(*at));
         }
         out.queue.erase(out.queue.begin(), end);
-        set_deadline(services.options.write_time);
-        asio::async_write(stream_, buffers, [me = self()](error_code error, std::size_t written) {
-            me->on_flushed(error, written);
-        });
+        send(buffers, &StreamConnection::on_flushed);
     }
 
     void on_flushed(error_code error, std::size_t count) {
@@ -444,8 +527,18 @@ private:
         services.metrics.bytes_out.fetch_add(count, std::memory_order_relaxed);
         streaming_->leaving.clear();
         streaming_->bytes -= count;
+        streaming_->excused = std::min(streaming_->excused, streaming_->bytes);
         deadline_ = steady_clock::time_point::max();
         if (!streaming_->queue.empty() || streaming_->ending) return flush();
+        if (count <= Budget::small_bytes) return tell_drained();
+        // It may be catching up, and the next piece is as much work.
+        worker_->in_turn(count, [me = self(), sent = sent_] {
+            if (me->phase_ == Phase::streaming && me->sent_ == sent && me->streaming_->bytes == 0)
+                me->tell_drained();
+        });
+    }
+
+    void tell_drained() {
         // Taken out while it runs, for it may end the stream or close the connection.
         auto drained = std::exchange(streaming_->events.on_drained, {});
         if (!drained) return;
@@ -485,6 +578,15 @@ private:
     std::size_t lingered_{};
     std::string output_{};
     Bytes shared_output_{};
+    std::string own_output_{};
+    Budget::Share output_share_{};
+    Budget::Share body_share_{};
+    bool is_sending_{};
+    std::size_t sending_{};  // Bytes of the write under way that the kernel has.
+    std::uint64_t sent_{};   // Those of all writes before it.
+    std::uint64_t taken_{};  // By the client, at the last sweep.
+    std::uint64_t progressed_to_{};
+    steady_clock::time_point progressed_at_{};
     std::unique_ptr<Streaming> streaming_{};
     steady_clock::time_point deadline_ = steady_clock::time_point::max();
     steady_clock::time_point started_{};

@@ -211,6 +211,8 @@ RequestParser::State RequestParser::state() const {
 
 bool RequestParser::header_complete() const { return impl_->header_complete; }
 
+std::size_t RequestParser::body_bytes() const { return impl_->request.body.size(); }
+
 bool RequestParser::wants_continue() const {
     return impl_->expects_continue && impl_->header_complete && !impl_->request.http_1_0 &&
            state() == State::needs_more;

@@ -24,6 +24,7 @@ public:
 
     State state() const;
     bool header_complete() const;
+    std::size_t body_bytes() const;  // That have come.
     // The header is complete, the body is not, and the client waits for a word (RFC 9110, 10.1.1).
     bool wants_continue() const;
 

@@ -21,7 +21,7 @@ using std::chrono::steady_clock;
 milliseconds sweep_interval(const ServerOptions& options) {
     const auto shortest =
         std::min({options.header_time, options.body_time, options.idle_time, options.write_time,
-                  options.linger_time, options.bookmark_interval});
+                  options.linger_time, options.pressed_time, options.bookmark_interval});
     return std::clamp(shortest / 4, milliseconds(10), milliseconds(1'000));
 }
 
@@ -74,7 +74,8 @@ Services Worker::services() {
             shared_->watches,
             shared_->backups,
             shared_->options,
-            schemas_};
+            schemas_,
+            shared_->answers};
 }
 
 bool Worker::put_in(Mail mail) {
@@ -146,14 +147,23 @@ void Worker::take_mail() {
     std::size_t handed_out = 0;
     for (auto& mail : taken_) {
         if (mail.task) mail.task();
-        if (!mail.changes.empty()) hub_.on_changes(mail.changes, shared_->gateway.history_id());
-        if (mail.cut) hub_.end_all();
+        if (!mail.changes.empty()) {
+            tell_watchers([&] { hub_.on_changes(mail.changes, shared_->gateway.history_id()); });
+        }
+        if (mail.cut) tell_watchers([this] { hub_.end_all(); });
         for (const auto& change : mail.changes) handed_out += statemachine::footprint(*change);
         mail = {};  // What it holds is let go of in the order of the mail.
     }
     taken_.clear();
     const std::lock_guard lock(mutex_);
     change_bytes_ -= handed_out;
+}
+
+void Worker::tell_watchers(const Task& tell) {
+    tells_watchers_ = true;
+    watchers_told_ = 0;
+    tell();
+    tells_watchers_ = false;
 }
 
 Timer Worker::after(milliseconds delay, Task task) {
@@ -191,7 +201,7 @@ void Worker::sweep() {
     all.reserve(connections_.size());
     for (const auto& [key, connection] : connections_) all.push_back(connection);
     for (const auto& connection : all) connection->sweep(now);
-    hub_.tick(now);
+    tell_watchers([&] { hub_.tick(now); });
 }
 
 void Worker::adopt(Socket socket, bool loopback) {

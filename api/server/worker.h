@@ -17,6 +17,7 @@
 #include "api/call.h"
 #include "api/json/schema_book.h"
 #include "api/metrics.h"
+#include "api/server/chores.h"
 #include "api/server/timers.h"
 #include "api/watch/watch_hub.h"
 
@@ -45,6 +46,8 @@ struct ServerShared {
     Places watches;
     Places backups;
     Places connections;
+    Budget bodies{options.bodies_bytes_max};
+    Budget answers{options.answers_bytes_max};
 };
 
 // One HTTP thread: its loop, its connections, its watchers. Results of the core thread come in
@@ -65,6 +68,7 @@ public:
     void post(Task task) override;
     void post_fenced(Task task) override;
     Timer after(std::chrono::milliseconds delay, Task task) override;
+    void in_turn(std::size_t bytes, Task task) override { chores_.add(bytes, std::move(task)); }
 
     boost::asio::io_context& context() { return context_; }
     ServerShared& shared() { return *shared_; }
@@ -82,6 +86,8 @@ public:
     // For connections, on the worker's thread.
     void remove(Connection* connection);
     bool draining() const { return draining_; }
+    // Where many watchers are told in one go, all but the first write in their turn.
+    bool may_write_at_once() { return !tells_watchers_ || ++watchers_told_ <= 64; }
     std::string_view date();
     std::string make_request_id();
 
@@ -99,6 +105,7 @@ private:
     bool put_in(Mail mail);
     void wake();
     void take_mail();
+    void tell_watchers(const Task& tell);
     void start_sweep();
     void sweep();
     void arm_timer();
@@ -106,6 +113,9 @@ private:
     std::shared_ptr<ServerShared> shared_;
     boost::asio::io_context context_;
     boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_;
+    Chores chores_{context_};
+    bool tells_watchers_{};
+    std::size_t watchers_told_{};
     WatchHub hub_{};
     SchemaBook schemas_{};
     std::shared_ptr<void> subscription_{};

@@ -54,11 +54,12 @@ struct Start {
 };
 
 // On the core thread.
-Start start_at(const Machine& state, const WatchRequest& asked, HistoryId history) {
+Start start_at(const Machine& state, const WatchRequest& asked, HistoryId history,
+               HistoryIndex& index) {
     Start start{.applied = state.applied(), .floor = state.globals().history_floor};
     start.foreign = asked.since && asked.since->contradicts(history);
-    start.piece =
-        HistoryPiece::read(state, asked.since && !start.foreign ? asked.revision() : start.applied);
+    const Revision after = asked.since && !start.foreign ? asked.revision() : start.applied;
+    start.piece = HistoryPiece::read(state, index.skip(state, asked.filter, after));
     if (asked.snapshot != nullptr && (!asked.since || start.is_broken())) {
         start.there = asked.snapshot->read(state, {});
     }
@@ -130,8 +131,9 @@ Problem broken(const Start& start) {
 // as its client has gone: who asks again and again must not take a place for each time.
 class OnceWatcher : public WatchHub::Watcher, public std::enable_shared_from_this<OnceWatcher> {
 public:
-    // None: what matched is not what is waited for. Without a match time is up.
-    using Answer = std::function<std::optional<Response>(const Call& call, const Matched* matched)>;
+    // Sees to the answer. False: what matched is not what is waited for. Without a match time is
+    // up.
+    using Answer = std::function<bool(const CallPtr& call, const Matched* matched)>;
 
     OnceWatcher(CallPtr call, Answer answer, std::shared_ptr<void> place)
         : call_(std::move(call)), answer_(std::move(answer)), place_(std::move(place)) {}
@@ -157,11 +159,7 @@ public:
 private:
     void finish(const Matched* matched) {
         const auto self = shared_from_this();  // The hub's may be the last one.
-        if (done_) return;
-        auto answer = answer_(*call_, matched);
-        if (!answer) return;
-        leave();
-        call_->respond(*std::move(answer));
+        if (!done_ && answer_(call_, matched)) leave();
     }
 
     void leave() {
@@ -225,11 +223,31 @@ std::shared_ptr<void> place_among(Places& places, const CallPtr& call) {
 
 void ask(const CallPtr& call, WatchRequest asked);
 
+// Thousands may wait for the same, and a value may have 1 MiB: they share one answer.
+void answer_poll(const CallPtr& call, const Matched& matched, Position end) {
+    Budget& budget = call->services.answers;
+    const Response& answer = matched.answer([&] {
+        if (!budget.has_room_for(bytes_of(matched.events()))) return Response{.status = 503};
+        Response shared = poll_response(matched.events(), end);
+        shared.share = budget.take(shared.body.size());
+        shared.shared_body = std::exchange(shared.body, {});
+        return shared;
+    });
+    if (answer.status == 503) return respond(call, no_room_for_answer());
+    call->respond(answer);
+}
+
 void start_poll(const CallPtr& call, const WatchRequest& asked, const Start& start) {
     if (start.is_broken()) return respond(call, broken(start));
     const auto events = select(asked.filter, start.piece.changes);
     const Position position{start.piece.through, call->services.gateway.history_id()};
-    if (!events.empty()) return call->respond(poll_response(events, position));
+    if (!events.empty()) {
+        return answer_in_turn(call, bytes_of(events),
+                              [events, position, owners = start.piece.changes] {
+                                  return poll_response(events, position);
+                              });
+    }
+    if (call->is_gone()) return;
     if (!start.piece.is_last) {
         WatchRequest rest = asked;
         rest.since = position;
@@ -239,15 +257,14 @@ void start_poll(const CallPtr& call, const WatchRequest& asked, const Start& sta
     if (left.count() == 0) return call->respond(poll_response(events, position));
     auto place = place_among(call->services.waits, call);
     if (place == nullptr) return;
-    const auto answer = [](const Call& back, const Matched* matched) {
-        const Position end{back.services.hub.position(), back.services.gateway.history_id()};
-        if (matched == nullptr) return poll_response({}, end);
-        // Thousands may wait for the same, and a value may have 1 MiB.
-        return matched->answer([&] {
-            Response shared = poll_response(matched->events(), end);
-            shared.shared_body = std::exchange(shared.body, {});
-            return shared;
-        });
+    const auto answer = [](const CallPtr& back, const Matched* matched) {
+        const Position end{back->services.hub.position(), back->services.gateway.history_id()};
+        if (matched == nullptr) {
+            back->respond(poll_response({}, end));
+        } else {
+            answer_poll(back, *matched, end);
+        }
+        return true;
     };
     std::make_shared<OnceWatcher>(call, answer, std::move(place))
         ->start(asked.filter, left, asked.attention);
@@ -310,8 +327,8 @@ void ask(const CallPtr& call, WatchRequest asked) {
         .watches = true};
     query(
         call, options,
-        [asked, &gateway](const Machine& state) {
-            return start_at(state, asked, gateway.history_id());
+        [asked, &gateway, &index = call->services.hub.index()](const Machine& state) {
+            return start_at(state, asked, gateway.history_id(), index);
         },
         [asked](const CallPtr& back, const Start& start, Revision applied) {
             back->services.hub.advance(applied);
@@ -340,19 +357,31 @@ void watch(const CallPtr& call) {
 
 namespace {
 
-// What the key became that its conditions let through, the latest that they do: one that was
-// deleted may be back already. Else `unchanged` is the answer once time is up.
-std::optional<Response> differing(const Call& call, const Matched& matched,
-                                  const KeyConditions& conditions, Response& unchanged) {
-    const auto& events = matched.events();
-    for (auto at = events.rbegin(); at != events.rend(); ++at) {
-        const auto* put = std::get_if<statemachine::KeyPutEvent>(&(*at)->body);
-        Response response = key_response(call, put != nullptr ? put->value : nullptr, conditions);
-        response.applied = (*at)->revision;
-        if (response.status != 304) return response;
-        if (at == events.rbegin()) unchanged = std::move(response);
+struct KeySeen {
+    Ptr<KeyValue> value{};
+    Revision revision{};
+};
+
+void tell_key(const CallPtr& call, const KeySeen& seen, const KeyConditions& conditions) {
+    answer_in_turn(call, conditions.bytes_of(seen.value), [call, seen, conditions] {
+        Response response = key_response(*call, seen.value, conditions);
+        response.applied = seen.revision;
+        return response;
+    });
+}
+
+// Whether the key became something that its conditions let through. `seen` becomes the latest that
+// they do, for one that was deleted may be back already; else what the key is now.
+bool differs(const Matched& matched, const KeyConditions& conditions, KeySeen& seen) {
+    bool has_differed = false;
+    for (const Event* event : matched.events()) {
+        const auto* put = std::get_if<statemachine::KeyPutEvent>(&event->body);
+        const Ptr<KeyValue> value = put != nullptr ? put->value : nullptr;
+        const bool is_other = !conditions.is_unchanged(value);
+        if (is_other || !has_differed) seen = {value, event->revision};
+        has_differed = has_differed || is_other;
     }
-    return std::nullopt;
+    return has_differed;
 }
 
 }  // namespace
@@ -368,15 +397,16 @@ void wait_for_key(const CallPtr& call, ReadOptions options, milliseconds wait) {
          attention = call->services.hub.attend()](const CallPtr& back, const Ptr<KeyValue>& value,
                                                   Revision applied) {
             back->services.hub.advance(applied);
-            Response now = key_response(*back, value, conditions);
             const auto left = left_until(wait_end);
-            if (now.status != 304 || left.count() == 0) return back->respond(std::move(now));
+            if (!conditions.is_unchanged(value) || left.count() == 0)
+                return tell_key(back, {value, applied}, conditions);
             auto place = place_among(back->services.waits, back);
             if (place == nullptr) return;
-            const auto unchanged = std::make_shared<Response>(std::move(now));
-            const auto answer = [conditions, unchanged](const Call& asker, const Matched* matched) {
-                return matched != nullptr ? differing(asker, *matched, conditions, *unchanged)
-                                          : std::optional(*unchanged);
+            const auto answer = [conditions, seen = KeySeen{value, applied}](
+                                    const CallPtr& asker, const Matched* matched) mutable {
+                if (matched != nullptr && !differs(*matched, conditions, seen)) return false;
+                tell_key(asker, seen, conditions);
+                return true;
             };
             std::make_shared<OnceWatcher>(back, answer, std::move(place))
                 ->start(WatchFilter{.keys = {back->name}}, left, attention);

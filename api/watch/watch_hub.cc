@@ -16,16 +16,31 @@ struct WatchHub::Group {
     std::vector<const Event*> events{};  // Of the present batch.
 };
 
-const std::shared_ptr<const std::string>& Matched::text() const {
-    if (text_ != nullptr) return text_;
+std::size_t bytes_of(const std::vector<const Event*>& events) {
+    std::size_t bytes = 0;
+    for (const Event* event : events) {
+        const auto* put = std::get_if<statemachine::KeyPutEvent>(&event->body);
+        bytes += 128 + subject_of(event->body).name.size() +
+                 (put != nullptr ? put->value->value.size() : 0);
+    }
+    return bytes;
+}
+
+const std::shared_ptr<const std::string>& Matched::text(Budget& budget) const {
+    if (text_ == nullptr && (!budget.is_overdrawn() || bytes_of(events_) <= Budget::small_bytes)) {
+        text_ = budget.hold(text());
+    }
+    return text_;
+}
+
+std::string Matched::text() const {
     std::string text;
     for (std::size_t i = 0; i < events_.size(); ++i) {
         const bool last =
             i + 1 == events_.size() || events_[i + 1]->revision != events_[i]->revision;
         text += stream_event(*events_[i], history_, last);
     }
-    text_ = std::make_shared<const std::string>(std::move(text));
-    return text_;
+    return text;
 }
 
 std::vector<const Event*> select(
@@ -89,7 +104,7 @@ void WatchHub::erase(Group& group) {
 
 void WatchHub::add(WatchFilter filter, std::shared_ptr<Watcher> watcher, Attention attention) {
     Group& group = group_of(std::move(filter));
-    where_[watcher.get()] = {&group, std::move(attention)};
+    where_[watcher.get()] = {&group, std::move(attention), group.watchers.size()};
     group.watchers.push_back(std::move(watcher));
 }
 
@@ -97,8 +112,11 @@ void WatchHub::remove(const Watcher* watcher) {
     const auto at = where_.find(watcher);
     if (at == where_.end()) return;
     Group& group = *at->second.group;
+    const std::size_t index = at->second.index;
+    where_.at(group.watchers.back().get()).index = index;
+    std::swap(group.watchers[index], group.watchers.back());
     where_.erase(at);
-    std::erase_if(group.watchers, [&](const auto& each) { return each.get() == watcher; });
+    group.watchers.pop_back();
     if (!group.watchers.empty()) return;
     // While a batch is handed out, on_changes() still looks at the group.
     if (touched_.empty()) return erase(group);
@@ -137,8 +155,11 @@ void WatchHub::on_changes(const std::vector<statemachine::Ptr<statemachine::Chan
         for (const auto& event : change->events) match(event);
         position_ = std::max(position_, change->revision);
     }
+    // Filters that differ mostly find the same events, and share their text.
+    std::map<std::vector<const Event*>, Matched> found;
     for (std::size_t i = 0; i < touched_.size(); ++i) {
-        const Matched matched(std::exchange(touched_[i]->events, {}), history);
+        const auto events = std::exchange(touched_[i]->events, {});
+        const Matched& matched = found.try_emplace(events, events, history).first->second;
         // A copy: watchers leave while they are told.
         const auto watchers = touched_[i]->watchers;
         for (const auto& watcher : watchers) watcher->on_changes(matched);

@@ -13,9 +13,11 @@
 #include <unordered_map>
 #include <vector>
 
+#include "api/budget.h"
 #include "api/gateway.h"
 #include "api/http.h"
 #include "api/places.h"
+#include "api/watch/history_index.h"
 #include "api/watch/watch_filter.h"
 #include "statemachine/state.h"
 
@@ -30,7 +32,9 @@ public:
 
     const std::vector<const statemachine::Event*>& events() const { return events_; }
     // As they go over an event stream; whole revisions.
-    const std::shared_ptr<const std::string>& text() const;
+    std::string text() const;
+    // The same, one for all who ask. Null: it is large, and the budget is overdrawn.
+    const std::shared_ptr<const std::string>& text(Budget& budget) const;
     // The answer to long polls, which `make` makes for the first of them: one and the same for all.
     template <class Make>
     const Response& answer(Make make) const {
@@ -48,6 +52,9 @@ private:
 // Those events of `changes`, oldest first, that `filter` wants.
 std::vector<const statemachine::Event*> select(
     const WatchFilter& filter, const std::vector<statemachine::Ptr<statemachine::Change>>& changes);
+
+// What their text takes, about.
+std::size_t bytes_of(const std::vector<const statemachine::Event*>& events);
 
 // Hands each change, once and in order, to those on its HTTP thread who watch for it.
 //
@@ -103,12 +110,14 @@ public:
     // A query ran at `applied`: what it saw has passed.
     void advance(statemachine::Revision applied);
     std::size_t size() const { return where_.size(); }
+    HistoryIndex& index() { return index_; }
 
 private:
     struct Group;
     struct Place {
         Group* group{};
         Attention attention{};
+        std::size_t index{};  // Among the watchers of its group.
     };
     struct TextHash {
         using is_transparent = void;
@@ -138,6 +147,7 @@ private:
     std::unordered_map<const Watcher*, Place> where_{};
     Places attention_{std::numeric_limits<std::size_t>::max()};
     Index by_key_{};
+    HistoryIndex index_{};
     PrefixIndex by_prefix_{};
     PrefixIndex by_lock_{};
     std::vector<Group*> of_members_{};

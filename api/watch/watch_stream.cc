@@ -49,7 +49,7 @@ public:
     void on_changes(const Matched& matched) override {
         if (gone_) return;
         if (!has_caught_up()) return meanwhile(matched);
-        if (!call_->write_stream(matched.text())) cut();
+        send(matched.text(budget()));
     }
 
     void on_tick(steady_clock::time_point now) override {
@@ -79,12 +79,13 @@ protected:
     const WatchFilter& filter() const { return filter_; }
     bool gone() const { return gone_; }
     WatchHub& hub() const { return call_->services.hub; }
+    Budget& budget() const { return call_->services.answers; }
     HistoryId history_id() const { return call_->services.gateway.history_id(); }
 
     void note_bookmark(steady_clock::time_point at) { last_bookmark_ = at; }
     void send(std::string text) { send(std::make_shared<const std::string>(std::move(text))); }
     void send(std::shared_ptr<const std::string> text) {
-        if (!call_->write_stream(std::move(text))) cut();
+        if (text == nullptr || !call_->write_stream(std::move(text))) cut();
     }
 
     // Never skipped: what it got is whole up to its last id, where it may resume.
@@ -138,8 +139,10 @@ protected:
 
     void meanwhile(const Matched& matched) override {
         if (!piece_.is_last) return;  // The next piece will have it.
-        kept_bytes_ += matched.text()->size();
-        kept_.push_back(matched.text());
+        const auto& text = matched.text(budget());
+        if (text == nullptr) return cut();
+        kept_bytes_ += text->size();
+        kept_.push_back(text);
         if (kept_bytes_ <= room()) return;
         forget_kept();
         piece_.is_last = false;
@@ -151,11 +154,11 @@ protected:
         // Whole revisions, for a piece may be the last one sent.
         std::string text;
         while (next_ < piece_.changes.size() && text.size() < replay_bytes) {
-            text += *Matched(select(filter(), {piece_.changes[next_++]}), history_id()).text();
+            text += Matched(select(filter(), {piece_.changes[next_++]}), history_id()).text();
         }
         // Of a piece that shows nothing no drain follows.
         const bool shows = !text.empty();
-        if (shows) send_own(std::make_shared<const std::string>(std::move(text)));
+        if (shows) send_own(std::move(text));
         if (gone() || next_ < piece_.changes.size()) return;
         piece_.changes = {};
         next_ = 0;
@@ -163,6 +166,10 @@ protected:
         if (!shows) read_on();
     }
 
+    void send_own(std::string text) {
+        if (text.size() > Budget::small_bytes && budget().is_overdrawn()) return cut();
+        send_own(budget().hold(std::move(text)));
+    }
     void send_own(std::shared_ptr<const std::string> text) {
         leaving_bytes_ += text->size();
         send(std::move(text));
@@ -196,8 +203,9 @@ private:
         auto self = std::static_pointer_cast<HistoryStream>(shared_from_this());
         query(
             call(), {.stale = true, .timeout = call()->services.options.request_timeout},
-            [after = piece_.through](const Machine& state) {
-                return HistoryPiece::read(state, after);
+            [after = piece_.through, &index = hub().index(),
+             wanted = filter()](const Machine& state) {
+                return HistoryPiece::read(state, index.skip(state, wanted, after));
             },
             [self](const CallPtr& back, HistoryPiece piece, Revision applied) {
                 self->reading_ = false;
@@ -282,7 +290,7 @@ private:
         if (closes_at_ && changed_.size() == 0) text += closing_bookmark();
         // A piece that shows nothing, of free locks only, goes unnoticed, and no drain follows it.
         if (text.empty()) return go_on();
-        send_own(std::make_shared<const std::string>(std::move(text)));
+        send_own(std::move(text));
         if (is_closed_) HistoryStream::go_on();
     }
 

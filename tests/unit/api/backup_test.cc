@@ -27,6 +27,8 @@ TEST(BackupResource, SendsAPieceWhenTheOneBeforeHasLeft) {
     call->events.on_drained();
     desk.take_mail();
     EXPECT_EQ(call->stream, "onetwothree");
+    EXPECT_FALSE(call->ended) << "the last piece has as much time as the others";
+    call->events.on_drained();
     EXPECT_TRUE(call->ended);
     EXPECT_EQ(desk.gateway.backups_open, 0) << "it is closed at its end";
 }
@@ -57,7 +59,9 @@ TEST(BackupResource, EndsEarlyWhenItCannotGoOn) {
 
     desk.gateway.backup_pieces = {"one", "two", "three"};
     const auto slow = desk.get("/v1/backup");
-    desk.pass(std::chrono::hours(1) - std::chrono::milliseconds(1));
+    desk.pass(std::chrono::minutes(9));
+    slow->events.on_drained();
+    desk.pass(std::chrono::minutes(10) - std::chrono::milliseconds(1));
     EXPECT_FALSE(slow->ended);
     desk.pass(std::chrono::milliseconds(1));
     EXPECT_TRUE(slow->ended) << "it holds pages of the state";

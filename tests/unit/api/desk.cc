@@ -94,7 +94,7 @@ void Desk::pass(std::chrono::milliseconds time) {
 std::shared_ptr<FakeCall> Desk::send(Method method, const std::string& target,
                                      const std::string& body, Headers headers) {
     const Services services{gateway, *this,   hub,     metrics, waits,
-                            watches, backups, options, schemas};
+                            watches, backups, options, schemas, answers};
     auto call = std::make_shared<FakeCall>(services);
     call->request.method = method;
     call->request.target = target;

@@ -23,6 +23,7 @@ public:
     ~FakeCall() override;
 
     void respond(Response response) override;
+    bool is_gone() const override { return gone; }
     void start_stream(Response head, StreamEvents given) override;
     bool write_stream(std::shared_ptr<const std::string> piece) override;
     void end_stream() override { ended = true; }
@@ -39,6 +40,7 @@ public:
     int answers_too_many{};
     bool streaming{};
     bool ended{};
+    bool gone{};
     bool takes{true};  // The client reads what it is sent.
     std::string stream{};
     StreamEvents events{};
@@ -57,6 +59,7 @@ public:
     void post(Task task) override { mail_.push_back(std::move(task)); }
     void post_fenced(Task task) override { mail_.push_back(std::move(task)); }
     Timer after(std::chrono::milliseconds delay, Task task) override;
+    void in_turn(std::size_t, Task task) override { mail_.push_back(std::move(task)); }
 
     bool take_one();
     void take_mail();
@@ -83,6 +86,7 @@ public:
     Places waits{options.waits_max};
     Places watches{options.watches_max};
     Places backups{options.backups_max};
+    Budget answers{options.answers_bytes_max};
 
 private:
     std::deque<Task> mail_{};

@@ -84,9 +84,7 @@ public:
         return read_response();
     }
 
-    bool head_only{};  // Responses are to HEAD.
-
-private:
+    // Up to 16 KiB, which the calls above then find. False: the connection has ended.
     bool read_some() {
         char bytes[16'384];
         const auto count = ::recv(socket_, bytes, sizeof(bytes), 0);
@@ -95,6 +93,9 @@ private:
         return true;
     }
 
+    bool head_only{};  // Responses are to HEAD.
+
+private:
     int socket_;
     bool connected_{};
     std::string buffer_{};

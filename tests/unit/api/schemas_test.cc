@@ -455,7 +455,7 @@ TEST_F(SchemasOverHttp, AreAsManyAsThereMayBe) {
 
 class SchemaBookOf : public ::testing::Test {
 protected:
-    static constexpr int count = 40;
+    static constexpr int count = 80;
     // One for each of the keys k1/a, k2/a, …
     static Gateway::Schemas schemas_of(const std::string& text) {
         std::vector<statemachine::Ptr<statemachine::Schema>> all;
@@ -502,6 +502,37 @@ TEST_F(SchemaBookOf, ManyForgetsWhatItReadWhenItIsTooMuch) {
     const auto schemas = schemas_of("{}");
     EXPECT_EQ(book.judge(schemas, "other", "text/plain", "x", effort).schema, nullptr);
     EXPECT_EQ(book.judge(nullptr, "k1/a", "text/plain", "x", effort).schema, nullptr);
+}
+
+TEST_F(SchemaBookOf, ManyKeepsWhatIsUsedWhenItForgetsOthers) {
+    std::string text = R"({"allOf":[)";
+    for (int i = 0; i < 15; ++i) text += R"({"pattern":".{4095}"},)";
+    const auto schemas = schemas_of(text + "true]}");
+    const auto is_kept = [&](const std::string& key) {
+        Effort effort;
+        book.judge(schemas, key, "application/json", "1", effort);
+        return Effort::most - effort.left < text.size() * 20;
+    };
+    judge(schemas, "k1/a", "1");
+
+    for (int i = 2; i <= count; ++i) {
+        judge(schemas, "k" + std::to_string(i) + "/a", "1");
+        ASSERT_TRUE(is_kept("k1/a")) << i;
+    }
+
+    EXPECT_FALSE(is_kept("k2/a"));
+}
+
+TEST_F(SchemaBookOf, ManyKeepsEqualFieldsOfASchemaOnceAndNamesTheOneThatIsViolated) {
+    std::string text = R"({"properties":{"last":{"maxLength":2})";
+    for (int i = 0; i < 900; ++i) text += ",\"f" + std::to_string(i) + R"(":{"maxLength":1})";
+    const auto schemas = schemas_of(text + "}}");
+
+    const auto verdict = judge(schemas, "k1/a", R"({"last":"ab","f1":"a","f7":"ab"})");
+
+    ASSERT_THAT(verdict.reasons, SizeIs(1));
+    EXPECT_EQ(verdict.reasons[0].pointer, "/f7");
+    EXPECT_LT(book.kept_bytes(), 100'000U);
 }
 
 // The memory of one that is read is not that of its text.

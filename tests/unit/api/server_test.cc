@@ -13,7 +13,7 @@
 #include <thread>
 
 #include "tests/unit/api/fake_gateway.h"
-#include "tests/unit/api/raw_client.h"
+#include "tests/unit/api/running.h"
 
 namespace gavel::api {
 namespace {
@@ -21,52 +21,16 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::steady_clock;
 using ::testing::AllOf;
+using testing::eventually;
 using testing::FakeGateway;
+using testing::get;
 using ::testing::HasSubstr;
+using testing::metric;
 using ::testing::Not;
+using testing::put;
 using testing::RawClient;
+using testing::Running;
 using ::testing::StartsWith;
-
-struct Running {
-    explicit Running(ServerOptions options = {}) : server(gateway, std::move(options)) {
-        const auto bound = server.listen({{"127.0.0.1", 0}});
-        EXPECT_TRUE(bound);
-        port = bound ? *bound : std::uint16_t{0};
-        server.start();
-    }
-    RawClient client() { return RawClient(port); }
-
-    FakeGateway gateway{};
-    Server server;
-    std::uint16_t port{};
-};
-
-bool eventually(const std::function<bool()>& holds) {
-    const auto deadline = steady_clock::now() + std::chrono::seconds(20);
-    while (!holds()) {
-        if (steady_clock::now() > deadline) return false;
-        std::this_thread::sleep_for(milliseconds(2));  // poll
-    }
-    return true;
-}
-
-std::string get(const std::string& target, const std::string& fields = "") {
-    return "GET " + target + " HTTP/1.1\r\nHost: localhost\r\n" + fields + "\r\n";
-}
-std::string put(const std::string& target, const std::string& body,
-                const std::string& fields = "") {
-    return "PUT " + target +
-           " HTTP/1.1\r\nHost: localhost\r\nContent-Length: " + std::to_string(body.size()) +
-           "\r\n" + fields + "\r\n" + body;
-}
-
-std::string metric(Running& running, const std::string& name) {
-    const auto page = running.client().ask(get("/metrics"));
-    const auto at = page.find("\n" + name + " ");
-    if (at == std::string::npos) return "";
-    const auto start = at + name.size() + 2;
-    return page.substr(start, page.find('\n', start) - start);
-}
 
 TEST(Server, AnswersManyRequestsOnOneConnection) {
     Running running;

@@ -15,7 +15,8 @@ using ::testing::IsEmpty;
 struct Recorder : WatchHub::Watcher {
     void on_changes(const Matched& matched) override {
         for (const auto* event : matched.events()) revisions.push_back(event->revision);
-        texts.push_back(matched.text());
+        Budget budget(1 << 20);
+        texts.push_back(matched.text(budget));
         if (then) then();
     }
     void on_tick(std::chrono::steady_clock::time_point) override { ++ticks; }

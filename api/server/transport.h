@@ -1,0 +1,48 @@
+#pragma once
+
+#include <linux/sockios.h>
+#include <netinet/tcp.h>
+#include <sys/ioctl.h>
+
+#include <cstddef>
+#include <string_view>
+
+#include "api/server/worker.h"
+
+// What a connection needs of the transport below it. A TLS stream adds its own overloads.
+namespace gavel::api {
+
+inline void configure(Worker::Socket& socket) {
+    boost::system::error_code ignored;
+    socket.set_option(boost::asio::ip::tcp::no_delay(true), ignored);
+}
+
+inline void shut_down_sending(Worker::Socket& socket) {
+    boost::system::error_code ignored;
+    socket.shutdown(boost::asio::socket_base::shutdown_send, ignored);
+}
+
+inline std::size_t send_if_there_is_room(Worker::Socket& socket, std::string_view text) {
+    boost::system::error_code ignored;
+    socket.non_blocking(true, ignored);
+    return socket.write_some(boost::asio::buffer(text), ignored);
+}
+
+inline void close_now(Worker::Socket& socket) {
+    boost::system::error_code ignored;
+    socket.close(ignored);
+}
+
+// What the kernel holds for the client: megabytes, so a slow one takes long to make room for more.
+inline std::size_t bytes_unacknowledged(Worker::Socket& socket) {
+    int bytes = 0;
+    return ::ioctl(socket.native_handle(), SIOCOUTQ, &bytes) == 0 ? static_cast<std::size_t>(bytes)
+                                                                  : 0;
+}
+
+// The kernel takes about so much that it cannot send yet. 0: as much as it likes.
+inline void bound_unsent(Worker::Socket& socket, int bytes) {
+    ::setsockopt(socket.native_handle(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, &bytes, sizeof bytes);
+}
+
+}  // namespace gavel::api
