@@ -12,6 +12,11 @@
 #include "daemon/recover/recover.h"
 #include "daemon/service.h"
 
+// Without a thread of its own, jemalloc keeps what the state's writer freed until the next commit.
+extern "C" {
+const char* malloc_conf = "background_thread:true,max_background_threads:1";
+}
+
 namespace {
 
 constexpr int exit_usage = 2;

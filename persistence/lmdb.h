@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <lmdb.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -60,6 +61,37 @@ public:
     }
 
     MDB_env* get() const { return env_.get(); }
+
+    // LMDB keeps the memory of its largest transaction until it is closed. No transaction may be
+    // open, and tables have to be opened anew. False: it stays as it is, for its files are no
+    // longer there.
+    bool reopen(MDB_dbi tables_max) {
+        const char* path = nullptr;
+        int file = -1;
+        check(mdb_env_get_path(get(), &path), "ask for its folder");
+        check(mdb_env_get_fd(get(), &file), "ask for its file");
+        const std::string folder = path;
+        const std::string data = folder + "/data.mdb";
+        struct stat held {};
+        struct stat named {};
+        const bool is_there = ::fstat(file, &held) == 0 && ::stat(data.c_str(), &named) == 0 &&
+                              held.st_dev == named.st_dev && held.st_ino == named.st_ino;
+        if (!is_there || ::access(data.c_str(), R_OK | W_OK) != 0 ||
+            ::access((folder + "/lock.mdb").c_str(), R_OK | W_OK) != 0)
+            return false;
+        const std::uint64_t bytes = map_bytes();
+        env_.reset();
+        while (env_ == nullptr) {
+            try {
+                *this = Environment(folder, bytes, tables_max);
+            } catch (const DiskError& error) {
+                // Connections may have taken the descriptors. Those that are too many end soon.
+                if (error.code != EMFILE && error.code != ENFILE) throw;
+                ::usleep(1'000);
+            }
+        }
+        return true;
+    }
 
     // Bytes of the file that pages may stand in, whether they are in use or free again.
     std::uint64_t bytes_reached() const {

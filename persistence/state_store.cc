@@ -58,6 +58,7 @@ struct Tables {
     MDB_dbi meta{};
     MDB_dbi pieces{};
     std::array<MDB_dbi, row_tables.size()> rows{};
+    bool operator==(const Tables&) const = default;
 };
 
 Tables open_tables(Transaction& transaction, unsigned flags) {
@@ -105,14 +106,17 @@ struct StateStore::Impl {
         }
     }
 
-    void write(Transaction& transaction, std::span<const Row> changed) const;
+    void write(Transaction& transaction, std::span<const Row> changed);
     void pass_a_commit() const;
-    void write_table(Transaction& transaction, std::span<const Row> changed) const;
+    void free_memory();
+    void write_table(Transaction& transaction, std::span<const Row> changed);
     Result<std::optional<Globals>, StorageError> read_globals(const Transaction& transaction) const;
     std::optional<StorageError> read_rows(const Transaction& transaction, Table table,
                                           const std::function<void(Row)>& row) const;
 
     lmdb::Environment environment;
+    const std::uint64_t map_bytes = environment.map_bytes();
+    std::mutex reopening;  // Held while another thread begins or ends a transaction.
     Tables tables;
     Identity owner;
     RecordTable meta;
@@ -120,7 +124,8 @@ struct StateStore::Impl {
     CommitsRead snapshots{};
     RoomWait room_wait{};
     std::uint64_t beyond_bytes = 0;
-    bool has_committed = false;  // At the last try of this run.
+    std::uint64_t written_bytes = 0;  // Of pages, about, since the environment was opened.
+    bool has_committed = false;       // At the last try of this run.
 };
 
 namespace {
@@ -198,9 +203,7 @@ StateStore::StateStore(StateStore&&) noexcept = default;
 StateStore& StateStore::operator=(StateStore&&) noexcept = default;
 
 const Identity& StateStore::owner() const { return impl_->owner; }
-std::uint64_t StateStore::map_bytes() const {
-    return impl_->environment.map_bytes() - impl_->beyond_bytes;
-}
+std::uint64_t StateStore::map_bytes() const { return impl_->map_bytes - impl_->beyond_bytes; }
 
 RoomWait& StateStore::room_wait() const { return impl_->room_wait; }
 
@@ -217,12 +220,27 @@ void StateStore::commit(std::span<const Row> rows, const Globals& globals) {
             transaction.commit();
             impl_->has_committed = true;
         });
+        impl_->free_memory();
     } catch (const DiskError& error) {
         end_process(state_environment, error);
     }
 }
 
-void StateStore::Impl::write(Transaction& transaction, std::span<const Row> changed) const {
+// The pages of a small commit are not worth it, and an open snapshot leaves it to a later one.
+void StateStore::Impl::free_memory() {
+    constexpr std::uint64_t kept_bytes_max = 16 << 20;
+    const std::lock_guard guard(reopening);
+    if (written_bytes < kept_bytes_max || snapshots.oldest() ||
+        !environment.reopen(state_tables_max))
+        return;
+    written_bytes = 0;
+    Transaction transaction(environment, Transaction::Kind::read);
+    invariant(open_tables(transaction, 0) == tables,
+              "tables that are opened in one order get the same handles");
+    transaction.commit();
+}
+
+void StateStore::Impl::write(Transaction& transaction, std::span<const Row> changed) {
     while (!changed.empty()) {
         std::size_t count = 1;
         while (count < changed.size() && changed[count].key.table == changed[0].key.table) ++count;
@@ -232,18 +250,21 @@ void StateStore::Impl::write(Transaction& transaction, std::span<const Row> chan
 }
 
 // Rows of one table. What lies beyond its last key is appended, which fills the pages.
-void StateStore::Impl::write_table(Transaction& transaction, std::span<const Row> changed) const {
+void StateStore::Impl::write_table(Transaction& transaction, std::span<const Row> changed) {
     const RecordTable& table = rows[index_of(changed[0].key.table)];
     std::string last;
     if (const auto item = lmdb::Cursor(transaction, table.handle()).last()) last = item->key;
     for (const auto& row : changed) {
+        written_bytes += 4'096;
         const std::string& key = row.key.key;
         if (std::holds_alternative<std::monostate>(row.value)) {
             table.erase(transaction, key);
             continue;
         }
         const bool beyond = key > last;
-        table.put(transaction, key, proto::encode(row.value), beyond);
+        const std::string value = proto::encode(row.value);
+        written_bytes += value.size();
+        table.put(transaction, key, value, beyond);
         if (beyond) last = key;
     }
 }
@@ -327,6 +348,7 @@ void StateStore::replace(std::span<const Row> rows, const Globals& globals) {
         });
         // The next commit needs the pages of the old state.
         impl_->room_wait.run([&] { impl_->pass_a_commit(); });
+        impl_->free_memory();
     } catch (const DiskError& error) {
         end_process(state_environment, error);
     }
@@ -367,11 +389,15 @@ struct StateReader::Impl {
 };
 
 StateReader::StateReader(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
-StateReader::~StateReader() = default;
+StateReader::~StateReader() {
+    const std::lock_guard guard(impl_->store.reopening);
+    impl_.reset();
+}
 
 const Globals& StateReader::globals() const { return impl_->globals; }
 
 Result<std::unique_ptr<StateReader>, StorageError> StateStore::snapshot() const {
+    const std::lock_guard guard(impl_->reopening);
     try {
         Transaction transaction(impl_->environment, Transaction::Kind::read);
         auto globals = impl_->read_globals(transaction);
@@ -416,6 +442,7 @@ Result<StateReader::Piece, StorageError> StateReader::read(const statemachine::R
 }
 
 std::uint64_t StateStore::bytes_held() const {
+    const std::lock_guard guard(impl_->reopening);
     const auto oldest = impl_->snapshots.oldest();
     if (!oldest) return 0;
     try {
@@ -427,6 +454,7 @@ std::uint64_t StateStore::bytes_held() const {
 }
 
 std::uint64_t StateStore::bytes_used() const {
+    const std::lock_guard guard(impl_->reopening);
     try {
         const Transaction transaction(impl_->environment, Transaction::Kind::read);
         std::uint64_t bytes =

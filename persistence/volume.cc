@@ -40,9 +40,12 @@ Space Volume::look() const {
             .lost_a_file = journal_.is_removed() || log_.is_removed() || state_.is_removed()};
 }
 
-void Volume::reserve(std::uint64_t log_bytes_max, std::uint64_t state_bytes_max) {
+void Volume::reserve(std::uint64_t log_bytes_max, std::uint64_t state_bytes_max,
+                     std::uint64_t unwritten_bytes) {
     log_.reserve(log_reserve_bytes, log_bytes_max);
-    state_.reserve(state_reserve_bytes + std::min(state_.size(), delete_reserve_bytes),
+    // A reserve is made anew only when a quarter of it is missing.
+    state_.reserve(state_reserve_bytes + std::min(state_.size(), delete_reserve_bytes) +
+                       unwritten_bytes / 3 * 4,
                    state_bytes_max);
 }
 

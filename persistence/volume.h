@@ -30,8 +30,10 @@ public:
     Space look() const;
     // Takes some blocks behind the ends of the log's and the state's file, so that the member can
     // cut, delete and vote when another program has filled the volume. No file gets more than its
-    // bound by that. A file system that cannot reserve is left as it is.
-    void reserve(std::uint64_t log_bytes_max, std::uint64_t state_bytes_max);
+    // bound by that. A file system that cannot reserve is left as it is. `unwritten_bytes`: what
+    // the state's next commit adds.
+    void reserve(std::uint64_t log_bytes_max, std::uint64_t state_bytes_max,
+                 std::uint64_t unwritten_bytes);
 
 private:
     class OpenFile {

@@ -1,5 +1,6 @@
 #include "daemon/node/clients.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace gavel::daemon {
@@ -9,6 +10,8 @@ using api::Failure;
 using statemachine::Machine;
 using Waiting = Clients::Waiting;
 
+constexpr std::chrono::milliseconds rest_max{100};  // The process may have been stopped meanwhile.
+
 // What an answer of the core is to him who waits for one of that kind.
 
 void tell(Waiting& waiting, core::Turn::Submitted& answer, const Machine&) {
@@ -17,7 +20,7 @@ void tell(Waiting& waiting, core::Turn::Submitted& answer, const Machine&) {
 void tell(Waiting& waiting, core::Turn::ReadReady& answer, const Machine& machine) {
     auto* large = std::get_if<Clients::LargeRead>(&waiting);
     if (large != nullptr && !answer.failure && std::chrono::steady_clock::now() > large->deadline) {
-        answer.failure = Failure{Failure::Kind::timed_out};
+        answer.failure = Failure{Failure::Kind::overloaded};
     }
     auto& query = large != nullptr ? large->query : std::get<api::Query>(waiting);
     query(answer.failure ? nullptr : &machine, answer.failure);
@@ -89,14 +92,24 @@ bool Clients::deliver(std::vector<core::Turn::Answer> answers, const Machine& ma
         const auto* read = std::get_if<core::Turn::ReadReady>(&answer);
         if (read == nullptr) {
             deliver(std::move(answer), machine);
+        } else if (read->failure || !is_large(*read)) {
+            reads_.push_back(*read);
+        } else if (large_reads_.size() < large_reads_max) {
+            large_reads_.push_back(*read);
         } else {
-            (is_large(*read) ? large_reads_ : reads_).push_back(*read);
+            reads_.push_back({read->ticket, Failure{Failure::Kind::overloaded}});
         }
     }
-    const auto end = std::chrono::steady_clock::now() + reads_time;
+    const auto end = callbacks_.now() + reads_time;
     serve(reads_, machine, end);
+    if (large_reads_.empty()) return reads_.empty();
+
+    const auto began = callbacks_.now();
+    if (began < rests_until_) return reads_.empty();
     serve(large_reads_, machine, end);
-    return reads_.empty() && large_reads_.empty();
+    const auto ended = callbacks_.now();
+    rests_until_ = ended + std::min<std::chrono::nanoseconds>(2 * (ended - began), rest_max);
+    return reads_.empty() && (large_reads_.empty() || ended < rests_until_);
 }
 
 bool Clients::is_large(const core::Turn::ReadReady& read) const {
@@ -109,7 +122,7 @@ void Clients::serve(Reads& reads, const Machine& machine,
     while (!reads.empty()) {
         deliver(reads.front(), machine);
         reads.pop_front();
-        if (std::chrono::steady_clock::now() >= end) break;
+        if (callbacks_.now() >= end) break;
     }
 }
 

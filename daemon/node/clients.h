@@ -30,6 +30,7 @@ public:
         api::Query query{};
         std::chrono::steady_clock::time_point deadline{};
     };
+    static constexpr std::size_t large_reads_max = 256;
     // One that waits for an answer of the core, by what it is told.
     using Waiting =
         std::variant<std::function<void(api::SubmitResult)>, api::Query, LargeRead,
@@ -39,6 +40,7 @@ public:
     struct Callbacks {
         std::function<void(Call)> post{};  // To the core thread.
         Call on_entered{};                 // Everything that had come has been called.
+        std::function<std::chrono::steady_clock::time_point()> now = std::chrono::steady_clock::now;
     };
 
     explicit Clients(Callbacks callbacks) : callbacks_(std::move(callbacks)) {}
@@ -52,8 +54,8 @@ public:
     void deliver(core::Turn::Answer answer, const statemachine::Machine& machine);
     // All of a turn. Some reads take long, and meanwhile nobody hears of this member: one is
     // served, and more for as long as that takes no more than `reads_time`. So it is with large
-    // ones, which come behind the others: each of those would wait for all of these. False: some
-    // wait for the next call.
+    // ones, which come behind the others and take at most a third of the time. False: the next
+    // call is due at once.
     bool deliver(std::vector<core::Turn::Answer> answers, const statemachine::Machine& machine,
                  std::chrono::milliseconds reads_time);
     // No answer comes any more: everyone is told why, and of a command that what becomes of it is
@@ -84,6 +86,7 @@ private:
     boost::unordered_flat_map<std::uint64_t, Waiting> waiting_;
     Reads reads_;
     Reads large_reads_;
+    std::chrono::steady_clock::time_point rests_until_{};  // From large reads.
     std::vector<std::weak_ptr<Sink>> sinks_;
 };
 

@@ -69,12 +69,13 @@ Disk::Disk(persistence::LogStore log, persistence::StateStore state,
     log_.set_room(room_.for_log());
 }
 
-void Disk::look_at_volume() {
+void Disk::look_at_volume(std::uint64_t unwritten_bytes) {
     if (std::exchange(looking_, true)) return;
     const auto space = std::make_shared<persistence::Space>();
     run_aside(
-        [this, space, room = room_] {
-            volume_.reserve(room.for_log(), std::min(room.for_state(), room.state_map_bytes));
+        [this, space, unwritten_bytes, room = room_] {
+            volume_.reserve(room.for_log(), std::min(room.for_state(), room.state_map_bytes),
+                            unwritten_bytes);
             *space = volume_.look();
         },
         [this, space] {

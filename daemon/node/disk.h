@@ -44,7 +44,7 @@ public:
 
     // As of the last look at the volume, which runs aside.
     const Room& room() const { return room_; }
-    void look_at_volume();
+    void look_at_volume(std::uint64_t unwritten_bytes);
     // A writer has found the volume full, and tries again until it is not.
     bool waits_for_room() const {
         return log_.room_wait().is_waiting() || state_.room_wait().is_waiting();

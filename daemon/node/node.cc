@@ -147,12 +147,16 @@ void Node::Impl::turn() {
             peers_->send(outgoing.to, outgoing.message);
     }
     for (const auto& wanted : turn.log_reads) {
-        peers_->send(wanted.to, paxos::Message(disk_.read(wanted)));
+        auto answer = disk_.read(wanted);
+        // Of what the durable state holds, either the log or a snapshot can tell.
+        if (answer.values.empty()) state_wanted_ = std::max(state_wanted_, wanted.from.number);
+        peers_->send(wanted.to, paxos::Message(std::move(answer)));
     }
     peers_->flush();
     disk_.append(std::move(turn.records), std::move(turn.once_durable));
     clients_.publish(std::move(turn.changes));
-    if (!clients_.deliver(std::move(turn.answers), core_->machine(), tick_interval)) {
+    if (!clients_.deliver(std::move(turn.answers), core_->machine(), tick_interval) ||
+        turn.has_more) {
         schedule_turn();
     }
     if (core_->has_left() && !std::exchange(has_left_, true)) clients_.cut_watchers();
@@ -162,8 +166,7 @@ void Node::Impl::turn() {
     if (turn.snapshot && !leaving_ && may_take(*turn.snapshot)) {
         return begin_anew_from(std::move(*turn.snapshot));
     }
-    const bool many_bytes = core_->dirty_bytes() >= disk_.room().for_a_commit() / 2;
-    if (many_bytes || core_->dirty_rows() >= options_.state_commit_rows) hand_state_over(true);
+    if (core_->dirty_bytes() >= disk_.room().for_a_commit() / 2) hand_state_over(true);
 }
 
 void Node::Impl::note_schemas(const statemachine::Machine& machine) {
@@ -176,6 +179,7 @@ void Node::Impl::note_schemas(const statemachine::Machine& machine) {
 void Node::Impl::note_history() {
     const auto founded_at = globals().founded_at;
     if (founded_at == 0 || history_id() != 0) return;
+    state_wanted_ = globals().applied;  // So the directory tells of which founding it is.
     const auto hash = hash64(identity_.cluster_id, static_cast<std::uint64_t>(founded_at));
     history_id_.store(static_cast<api::HistoryId>(hash >> 32U) | 1U, std::memory_order_relaxed);
 }
@@ -196,9 +200,14 @@ void Node::Impl::release(std::vector<core::Outgoing> messages) {
 void Node::Impl::hand_state_over(bool now) {
     const bool nothing_new = core_->machine().applied() == disk_.durable_applied();
     if (!disk_.state_is_idle() || nothing_new) return;
-    const auto since = Clock::now() - state_handed_at_;
-    if (!now && since < std::chrono::milliseconds(options_.state_commit_ms)) return;
-    state_handed_at_ = Clock::now();
+    const StateRhythm::Unwritten unwritten{.from = disk_.durable_applied(),
+                                           .to = globals().applied,
+                                           .rows = core_->dirty_rows(),
+                                           .weight = core_->dirty_weight(),
+                                           .room_is_tight = room_is_tight()};
+    const bool is_wanted = now || state_wanted_ > unwritten.from;
+    if (!rhythm_.is_due(unwritten, Clock::now()) && !is_wanted) return;
+    rhythm_.on_written(Clock::now());
     bound_snapshots();
     disk_.commit_state(core_->take_state_batch());
 }
@@ -307,7 +316,7 @@ api::Status Node::Impl::status() const {
     status.log_bytes = disk_.log().bytes_used();
     status.log_bytes_max = disk_.log().map_bytes();
     status.log_oldest = disk_.log().oldest().number;
-    status.state_bytes = disk_.state().bytes_used();
+    status.state_bytes = disk_.state_bytes();
     status.state_bytes_max = disk_.state().map_bytes();
     status.is_stopping = leaving_;
     status.lacks_state = lacks_state();

@@ -37,9 +37,6 @@ public:
         paxos::Options protocol{};
         std::uint64_t log_retain = 100'000;         // Entries kept for members that are behind.
         std::uint64_t peer_queue_bytes = 32 << 20;  // Bulk that waits for one member.
-        std::uint64_t state_commit_ms = 2'000;
-        // A transaction of LMDB holds the pages it changes in memory, and keeps them for the next.
-        std::size_t state_commit_rows = 32 * 1024;
         core::Core::Limits limits{};
         statemachine::Limits state_limits{};
         std::set<paxos::Slot> skipped_slots{};  // As Core::Config::skipped.

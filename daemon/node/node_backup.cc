@@ -38,17 +38,21 @@ void Node::Impl::backup(statemachine::Revision least, std::chrono::milliseconds 
                         std::function<void(api::BackupResult)> done) {
     if (!core_ || lacks_state()) return done(api::Failure{unavailable()});
     // Of a state from nothing there is no copy.
-    waiting_backups_.push_back(
-        {std::max<statemachine::Revision>(least, 1), Clock::now() + timeout, std::move(done)});
+    waiting_backups_.push_back({.least = std::max<statemachine::Revision>(least, 1),
+                                .wished = cannot_write() ? 0 : globals().applied,
+                                .wished_until = Clock::now() + timeout / 2,
+                                .deadline = Clock::now() + timeout,
+                                .done = std::move(done)});
+    state_wanted_ = globals().applied;
     serve_backups();
 }
 
-// The state follows the log within two seconds.
 void Node::Impl::serve_backups() {
     for (auto& waiting : std::exchange(waiting_backups_, {})) {
+        if (Clock::now() >= waiting.wished_until) waiting.wished = 0;
         if (!core_ || leaving_) {
             waiting.done(api::Failure{unavailable()});
-        } else if (disk_.durable_applied() >= waiting.least) {
+        } else if (disk_.durable_applied() >= std::max(waiting.least, waiting.wished)) {
             auto snapshot = disk_.snapshot();
             if (snapshot == nullptr) {
                 waiting.done(api::Failure{api::Failure::Kind::overloaded});

@@ -26,6 +26,7 @@
 #include "daemon/node/disk.h"
 #include "daemon/node/lobby.h"
 #include "daemon/node/node.h"
+#include "daemon/node/state_rhythm.h"
 #include "daemon/peers/peers.h"
 
 namespace gavel::daemon {
@@ -106,6 +107,7 @@ private:
     bool cannot_write() const { return volume_ >= VolumeIs::full; }
     bool is_left_behind() const;
     bool lacks_room() const;
+    bool room_is_tight() const;
     void tell_room();
     void add_room_to(api::Status& status) const;
     std::uint64_t state_bytes_allowed() const { return disk_.room().state_map_bytes / 2; }
@@ -133,7 +135,9 @@ private:
     // Backups.
     class OpenBackup;
     struct WaitingBackup {
-        statemachine::Revision least{};  // The disk has to hold so much.
+        statemachine::Revision least{};   // The disk has to hold so much.
+        statemachine::Revision wished{};  // And so much, unless that takes long.
+        Clock::time_point wished_until{};
         Clock::time_point deadline{};
         std::function<void(api::BackupResult)> done{};
     };
@@ -177,6 +181,8 @@ private:
     Lobby lobby_;
     Clients clients_;
     Disk disk_;
+    StateRhythm rhythm_{identity_.member, Clock::now()};
+    statemachine::Revision state_wanted_ = 0;  // Somebody waits for that slot to be on the disk.
     core::SnapshotSource source_;
     std::vector<WaitingBackup> waiting_backups_{};
     std::vector<std::weak_ptr<BackupWriter>> open_backups_{};
@@ -213,7 +219,6 @@ private:
     Clock::time_point wished_at_{};
     Clock::time_point began_at_ = Clock::now();  // Its start, founding or latest installation.
     Clock::time_point full_until_{};  // After a Hello that found no room; its sender dials again.
-    Clock::time_point state_handed_at_{};
     Clock::time_point noted_at_ = Clock::now();
 
     std::atomic<api::Gateway::Schemas> schemas_{};

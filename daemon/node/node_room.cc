@@ -1,5 +1,6 @@
 // Node: what it does when its maps or its volume fill.
 
+#include <algorithm>
 #include <utility>
 
 #include "core/alarms.h"
@@ -49,7 +50,9 @@ bool Node::Impl::is_left_behind() const {
 void Node::Impl::watch_volume() {
     if (Clock::now() - looked_at_ >= volume_interval) {
         looked_at_ = Clock::now();
-        disk_.look_at_volume();
+        // A value stands in the state up to three times. Pages that are only written anew have a
+        // reserve of their own.
+        disk_.look_at_volume(core_ ? std::min(core_->dirty_bytes(), 3 * core_->dirty_weight()) : 0);
     }
     const VolumeIs before = std::exchange(volume_, judge_volume());
     if (!std::exchange(was_left_behind_, is_left_behind()) && was_left_behind_) {
@@ -75,10 +78,18 @@ void Node::Impl::watch_volume() {
 bool Node::Impl::lacks_room() const {
     if (cannot_write()) return true;
     if (!core_) return false;
-    if (core_->dirty_bytes() > disk_.room().for_a_commit() && !disk_.state_is_idle()) return true;
+    // Behind a slow disk neither the next commit nor the next start may grow without end.
+    const bool is_much = core_->dirty_bytes() > disk_.room().for_a_commit() ||
+                         core_->dirty_weight() > 8 * StateRhythm::weight_max;
+    if (is_much && !disk_.state_is_idle()) return true;
     if (!disk_.log_is_nearly_full()) return false;
     const std::uint64_t durable = disk_.durable_applied();
     return core_->machine().applied() > durable || disk_.log().oldest().number <= durable;
+}
+
+bool Node::Impl::room_is_tight() const {
+    return volume_ != VolumeIs::roomy || disk_.state_bytes() > state_bytes_allowed() / 2 ||
+           options_.log_retain < StateRhythm::commands_max;
 }
 
 void Node::Impl::tell_room() {

@@ -103,6 +103,11 @@ class Member:
             except OSError:
                 pass
 
+    def shrink_volume(self) -> bool:
+        """To what is used, which is quicker than filling a large one. False: it has grown meanwhile."""
+        options = f'remount,size={shutil.disk_usage(self.volume).used}'
+        return subprocess.run(['mount', '--options-mode=ignore', '-o', options, self.volume]).returncode == 0
+
     def free_volume(self) -> None:
         (self.volume / 'filler').unlink(missing_ok=True)
 

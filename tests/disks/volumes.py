@@ -128,6 +128,21 @@ def test_the_reserve_holds_what_a_delete_writes(run: Run) -> None:
         assert member.stop() == 0, 'the state has found no room'
 
 
+def test_the_reserve_holds_what_is_not_written_yet(run: Run) -> None:
+    with Cluster(run, 1, volume_mib=16_384) as cluster:
+        member, = cluster.members
+        cluster.start()
+        for number in range(120):
+            cluster.write(f'grown/{number}', MIB // 2)
+        state = member.volume / 'data/state/data.mdb'
+        await_that('room is reserved', lambda: state.stat().st_blocks * 512 > 200 * MIB, 9)
+        await_that('the volume is full', member.shrink_volume, 9)
+
+        delete_what_has_grown(cluster)
+
+        assert member.stop() == 0, 'the state has found no room'
+
+
 def test_members_that_can_write_nothing_wait_and_heed_a_stop(run: Run) -> None:
     with Cluster(run, options=['--request-timeout=1s'], seam=True) as cluster:
         cluster.start()

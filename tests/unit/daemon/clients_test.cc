@@ -71,10 +71,12 @@ protected:
 
     std::deque<Clients::Call> posted{};
     int entered = 0;
+    TimePoint now{};
     std::vector<std::string> told{};
     Machine machine{{}, 8, {{.id = 1}}};
     Clients clients{{.post = [this](Clients::Call call) { posted.push_back(std::move(call)); },
-                     .on_entered = [this] { ++entered; }}};
+                     .on_entered = [this] { ++entered; },
+                     .now = [this] { return now; }}};
 };
 
 TEST_F(ClientsTest, WakeTheCoreOnceForAllThatCameMeanwhile) {
@@ -149,6 +151,35 @@ TEST_F(ClientsTest, AreNotHeldUpByLargeReadsOfOthers) {
     EXPECT_TRUE(clients.deliver({core::Turn::ReadReady{next, {}}}, machine, milliseconds(0)));
     EXPECT_THAT(told,
                 ElementsAre("reader at 0", "first large at 0", "next at 0", "second large at 0"));
+}
+
+TEST_F(ClientsTest, LeaveTheCoreTwoThirdsOfItsTimeBesideLargeReads) {
+    using std::chrono::milliseconds;
+    const auto slow = clients.await(Clients::LargeRead{
+        [this](const Machine*, std::optional<Failure>) { now += milliseconds(20); }, later});
+    const auto next = large_read("next", later);
+    clients.deliver({core::Turn::ReadReady{slow, {}}, core::Turn::ReadReady{next, {}}}, machine,
+                    milliseconds(10));
+
+    now += milliseconds(39);
+    EXPECT_TRUE(
+        clients.deliver({core::Turn::ReadReady{read("reader"), {}}}, machine, milliseconds(10)));
+    EXPECT_THAT(told, ElementsAre("reader at 0"));
+
+    now += milliseconds(1);
+    clients.deliver({}, machine, milliseconds(10));
+    EXPECT_THAT(told, ElementsAre("reader at 0", "next at 0"));
+}
+
+TEST_F(ClientsTest, AreRefusedAtOnceWhenTooManyLargeReadsWait) {
+    std::vector<core::Turn::Answer> ready;
+    for (std::size_t i = 0; i <= Clients::large_reads_max; ++i) {
+        ready.emplace_back(core::Turn::ReadReady{large_read(std::to_string(i), later), {}});
+    }
+
+    clients.deliver(std::move(ready), machine, std::chrono::milliseconds(0));
+
+    EXPECT_THAT(told, ElementsAre("256 failed", "0 at 0"));
 }
 
 TEST_F(ClientsTest, AreToldWhenTheirLargeReadsComeTooLate) {

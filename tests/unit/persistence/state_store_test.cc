@@ -228,6 +228,35 @@ TEST_F(State, IsHandedOnTableByTableInTheirOrder) {
     EXPECT_EQ(read_all(*reader, 1), rows_of(state)) << "row by row";
 }
 
+// A large commit opens the environment anew, unless a snapshot reads from it.
+TEST_F(State, StaysWholeOverLargeCommitsBesideReaders) {
+    StateStore state = store();
+    const auto commit = [&](Revision slot) {
+        std::vector<Row> rows;
+        for (int key = 10'000; key < 15'000; ++key) {
+            rows.push_back(key_row(std::to_string(key), std::to_string(slot)));
+        }
+        state.commit(rows, {.applied = slot});
+    };
+    commit(1);
+    const Rows first = rows_of(state);
+    auto reader = state.snapshot().value();
+    commit(2);
+    EXPECT_EQ(read_all(*reader, 1 << 20), first);
+    reader.reset();
+
+    std::atomic<bool> is_done = false;
+    std::thread other([&] {
+        while (!is_done) EXPECT_GT(state.bytes_used(), 0U);
+    });
+    for (Revision slot = 3; slot < 9; ++slot) commit(slot);
+    is_done = true;
+    other.join();
+
+    EXPECT_EQ(read_all(*state.snapshot().value(), 1 << 20), rows_of(state));
+    EXPECT_EQ(state.snapshot().value()->globals().applied, 8U);
+}
+
 TEST_F(State, IsHandedOnByOtherThreads) {
     Prng prng(3);
     StateStore state = store();

@@ -1,0 +1,63 @@
+#include "daemon/node/state_rhythm.h"
+
+#include <gtest/gtest.h>
+
+#include <set>
+#include <vector>
+
+namespace gavel::daemon {
+namespace {
+
+using namespace std::chrono_literals;
+
+// The slots at which a member writes its state, of so many commands that come at that pace.
+std::vector<std::uint64_t> commits_of(std::uint16_t member, std::uint64_t commands,
+                                      std::chrono::microseconds pace, bool room_is_tight = false) {
+    StateRhythm::Time now{};
+    StateRhythm rhythm(member, now);
+    std::vector<std::uint64_t> commits;
+    for (std::uint64_t slot = 1; slot <= commands; ++slot) {
+        now += pace;
+        const std::uint64_t from = commits.empty() ? 0 : commits.back();
+        if (!rhythm.is_due({.from = from, .to = slot, .room_is_tight = room_is_tight}, now))
+            continue;
+        rhythm.on_written(now);
+        commits.push_back(slot);
+    }
+    return commits;
+}
+
+TEST(StateRhythm, WritesEveryFiftyThousandCommandsAndEachMemberAtAnotherSlot) {
+    std::set<std::uint64_t> thousands;
+    for (std::uint16_t member = 1; member <= 5; ++member) {
+        const auto commits = commits_of(member, 100'000, 100us);
+
+        ASSERT_EQ(commits.size(), 2U);
+        EXPECT_EQ(commits[1] - commits[0], 50'000U);
+        EXPECT_TRUE(thousands.insert(commits[0] / 5'000).second);
+    }
+}
+
+TEST(StateRhythm, WritesATrickleEachMinuteOrEveryTwoSecondsWhereRoomIsTight) {
+    EXPECT_EQ(commits_of(1, 1'200, 100ms), (std::vector<std::uint64_t>{600, 1'200}));
+    EXPECT_EQ(commits_of(1, 40, 100ms, true), (std::vector<std::uint64_t>{20, 40}));
+}
+
+TEST(StateRhythm, WritesWhenNoCommandHasComeForASecond) {
+    const StateRhythm::Time start{};
+    StateRhythm rhythm(1, start);
+
+    EXPECT_FALSE(rhythm.is_due({.to = 1}, start + 5s));
+    EXPECT_FALSE(rhythm.is_due({.to = 1}, start + 5'999ms));
+    EXPECT_TRUE(rhythm.is_due({.to = 1}, start + 6s));
+}
+
+TEST(StateRhythm, WritesFewCommandsThatChangeMuchAtOnce) {
+    StateRhythm rhythm(1, {});
+
+    EXPECT_TRUE(rhythm.is_due({.to = 1, .rows = StateRhythm::rows_max}, {}));
+    EXPECT_TRUE(rhythm.is_due({.to = 1, .weight = StateRhythm::weight_max}, {}));
+}
+
+}  // namespace
+}  // namespace gavel::daemon
