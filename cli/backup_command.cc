@@ -22,7 +22,7 @@ namespace {
 
 using std::chrono::milliseconds;
 
-// The state follows the log within two seconds; then a piece comes each time one was taken.
+// The member writes its state first; then a piece comes each time one was taken.
 constexpr milliseconds silence_limit{30'000};
 
 struct BackupOptions {
@@ -51,6 +51,7 @@ public:
             if (!file) return complain(file.error());
             file_.emplace(std::move(*file));
         }
+        const auto patient_until = std::chrono::steady_clock::now() + Call{}.patience;
         for (std::size_t tries = 1;; ++tries) {
             const auto answer = fetch();
             if (const auto signal = signals_ ? signals_->take() : std::nullopt) {
@@ -61,8 +62,13 @@ public:
             const std::string why = answer ? "the backup is not complete: its end is missing"
                                            : describe(answer.error());
             const bool again = !answer && !answer.error().retryable ? false : may_begin_anew();
-            if (!again || tries >= context_.endpoints.size()) {
-                return context_.fail(why);
+            if (!again) return context_.fail(why);
+            if (tries >= context_.endpoints.size()) {
+                const bool is_busy = !answer && answer.error().code == "overloaded";
+                if (!is_busy || std::chrono::steady_clock::now() >= patient_until)
+                    return context_.fail(why);
+                client_->pause(milliseconds(250));
+                continue;
             }
             context_.say(why + "; beginning anew at the next endpoint");
             if (answer) client_->use_next_endpoint();

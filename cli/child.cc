@@ -28,10 +28,12 @@ namespace {
 
 // A descriptor of the terminal that we are started from, whatever was redirected; -1: of none.
 int our_terminal() {
+    // The first call comes before any fork().
+    static const int by_name = ::open("/dev/tty", O_RDWR | O_NONBLOCK | O_CLOEXEC);
     for (const int number : {STDIN_FILENO, STDERR_FILENO, STDOUT_FILENO}) {
         if (::tcgetpgrp(number) >= 0) return number;
     }
-    return -1;
+    return by_name;
 }
 
 bool we_own_the_terminal() { return ::tcgetpgrp(our_terminal()) == ::getpgrp(); }

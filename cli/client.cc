@@ -65,6 +65,18 @@ Client::Client(std::vector<Endpoint> endpoints, int interrupt_fd)
 }
 
 Result<HttpResponse, Failure> Client::call(const Call& call) {
+    bool may_be_done = false;
+    auto answer = repeat(call, may_be_done);
+    if (answer || !call.needs_key || !may_be_done || !answer.error().retryable) return answer;
+    // What the last attempt says of itself must not pass for the fate of the write.
+    Failure failure = answer.error();
+    if (failure.code != "outcome-unknown") {
+        failure.detail = "the write may have been done; its last attempt: " + failure.detail;
+    }
+    return failure;
+}
+
+Result<HttpResponse, Failure> Client::repeat(const Call& call, bool& may_be_done) {
     const auto deadline = Clock::now() + call.patience;
     Call keyed = with_key(call);
     std::size_t refused_in_a_row = 0;
@@ -73,6 +85,9 @@ Result<HttpResponse, Failure> Client::call(const Call& call) {
         auto answer = attempt(keyed);
         if (answer || !answer.error().retryable) return answer;
 
+        // These two say that nothing was done.
+        may_be_done =
+            may_be_done || (answer.error().code != "refused" && answer.error().status != 503);
         refused_in_a_row = answer.error().code == "refused" ? refused_in_a_row + 1 : 0;
         if (refused_in_a_row == endpoints_.size()) {
             Failure failure = answer.error();

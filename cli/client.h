@@ -59,6 +59,7 @@ public:
     const std::vector<Endpoint>& endpoints() const { return endpoints_; }
 
 private:
+    Result<HttpResponse, Failure> repeat(const Call& call, bool& may_be_done);
     void look_up_all(HttpRequest& request) const;
     Result<HttpResponse, Failure> judge(Result<HttpResponse, HttpFailure> answer,
                                         const std::string& request_id);

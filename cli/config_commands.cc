@@ -98,6 +98,10 @@ int put(const Context& context, const PutOptions& options) {
     if (!value) {
         return context.fail(complaint.text);
     }
+    if (value->empty() && !options.value && options.file.empty()) {
+        context.say("no value was given and standard input is empty: putting an empty value",
+                    Tone::warning);
+    }
     Client client(context.endpoints);
     Call call{.method = "PUT",
               .target = key_target(options.key),

@@ -10,6 +10,26 @@
 
 namespace gavel::cli {
 
+namespace {
+
+// A member takes no JSON that is nested more deeply.
+bool is_shallow_json(const std::string& text) {
+    constexpr int levels_max = 512;
+    if (!nlohmann::json::accept(text)) return false;
+    int levels = 0;
+    bool in_text = false;
+    for (std::size_t at = 0; at < text.size() && levels <= levels_max; ++at) {
+        const char c = text[at];
+        if (c == '\\') ++at;
+        if (c == '"') in_text = !in_text;
+        if (!in_text && (c == '[' || c == '{')) ++levels;
+        if (!in_text && (c == ']' || c == '}')) --levels;
+    }
+    return levels <= levels_max;
+}
+
+}  // namespace
+
 std::string default_content_type(const std::string& value) {
     constexpr const char* bytes = "application/octet-stream";
     if (value.find('\0') != std::string::npos) return bytes;
@@ -18,7 +38,7 @@ std::string default_content_type(const std::string& value) {
         first != std::string::npos && (value[first] == '{' || value[first] == '[');
     // One with a number such as 1e400 is not called JSON unasked: many programs could not read a
     // list that it stands in.
-    if (maybe_json && nlohmann::json::accept(value)) return "application/json";
+    if (maybe_json && is_shallow_json(value)) return "application/json";
     try {
         const auto quoted = nlohmann::json(value).dump();
         return quoted.empty() ? "" : "text/plain; charset=utf-8";

@@ -238,6 +238,7 @@ private:
                           .session = session_,
                           .on_lost = options_.on_lost,
                           .within_another = !context_.held_lock.empty(),
+                          .within_a_watch = ::getenv("GAVEL_EVENT") != nullptr,
                           .shares_terminal = share_terminal},
                          [this](const std::string& message, Tone tone) { mention(message, tone); });
     }

@@ -70,6 +70,7 @@ public:
           keeper_(keeper),
           on_lost_(tenure.on_lost),
           within_another_(tenure.within_another),
+          is_run_by_gavel_(tenure.within_another || tenure.within_a_watch),
           shares_terminal_(tenure.shares_terminal),
           say_(say),
           jeopardy_(tenure.lock, tenure.session, tenure.on_lost),
@@ -219,11 +220,11 @@ private:
         const bool asks = child_.asks_for_terminal();
         if (!asks && BootClock::now() >= given_ + told_too_late) return;
         if (!asks) child_.wake_others();
-        if (asks && within_another_ && stage_ == LossStage::held) ask_for_terminal();
+        if (asks && is_run_by_gavel_ && stage_ == LossStage::held) ask_for_terminal();
         wake_up_ = std::min(wake_up_, BootClock::now() + terminal_interval);
     }
 
-    // The `gavel lock` around us gives the terminal to who is stopped for want of it. Our child is,
+    // The `gavel` around us gives the terminal to who is stopped for want of it. Our child is,
     // and is not woken before the lease was looked at.
     void ask_for_terminal() {
         ::kill(0, SIGTTIN);
@@ -270,6 +271,7 @@ private:
     const SessionKeeper& keeper_;
     const OnLost on_lost_;
     const bool within_another_;
+    const bool is_run_by_gavel_;
     const bool shares_terminal_;
     const std::function<void(const std::string&, Tone)>& say_;
     BootTimer timer_{};
@@ -308,11 +310,13 @@ int wait_for(Child& child, SignalQueue& signals, int& signalled) {
             }
         }
         if (const auto code = child.poll()) return *code;
-        // By ^Z, or because it asked for the terminal from the background: stop as well, so that
-        // the shell sees its job stopped and, at `fg`, gives us the terminal and wakes us.
         // What a script starts with & ignores INT, and must leave the script its terminal.
-        if (!is_ignored(SIGINT) && child.give_terminal()) continue;
-        if (child.take_stopped() && (child.wants_terminal() || child.has_terminal())) {
+        if (!is_ignored(SIGINT) && child.asks_for_terminal()) {
+            // In the background our whole job asks in its turn: of a shell, or of a `gavel` around.
+            if (!child.give_terminal()) ::kill(0, SIGTTIN);
+            if (!child.asks_for_terminal()) continue;
+        } else if (child.take_stopped() && (child.wants_terminal() || child.has_terminal())) {
+            // The shell sees its job stopped and, at `fg`, gives us the terminal and wakes us.
             // The script around us has to stop, too, or its shell never comes back.
             const bool by_key = child.has_terminal() && child.stopped_by() == SIGTSTP;
             child.take_terminal_back();

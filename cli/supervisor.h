@@ -19,6 +19,7 @@ struct Tenure {
     std::string session{};
     OnLost on_lost = OnLost::term;
     bool within_another = false;   // Another `gavel lock` runs this one.
+    bool within_a_watch = false;   // `gavel watch --exec` does.
     bool shares_terminal = false;  // With others of our group, who get it when they ask for it.
 };
 

@@ -62,6 +62,13 @@ def test_a_last_message_that_nobody_reads_holds_neither_the_lock_nor_a_signal(ru
         await_that('TERM ends it', has_ended, 9)
 
 
+def test_a_put_without_any_value_says_that_it_empties_the_key(run: Run) -> None:
+    with Desk(run) as desk:
+        code, said = desk.run('gavel', 'put', 'k')
+        assert code == 0 and b'putting an empty value' in said
+        assert b'empty' not in desk.run('gavel', 'put', 'k', '')[1]
+
+
 def test_the_playground_ignores_the_options_of_a_real_member(run: Run) -> None:
     with Desk(run) as desk:
         playground = desk.start(f'GAVELD_JOIN=http://127.0.0.1:{free_ports(1)[0]}', 'gavel', 'playground',

@@ -80,6 +80,36 @@ def test_the_command_of_a_watch_may_ask_at_the_terminal(run: Run) -> None:
         assert terminal.process.wait(20) == 0
 
 
+def test_a_command_under_both_watch_and_lock_may_ask_at_the_terminal(run: Run) -> None:
+    with Desk(run) as desk:
+        assert desk.ask('PUT', '/v1/config/k', b'v').ok
+        (desk.folder / 'ask').write_text('echo asks; read word </dev/tty; echo "got $word"')
+        watch, lock = 'gavel watch k --snapshot --count=1 --exec', 'gavel lock a --'
+        for command in (f'{watch} {lock} sh ask', f'{lock} {watch} sh ask </dev/null',
+                        f'{watch} {lock} sh ask 2>&1 | cat', f'echo | {lock} sh ask 2>&1 | cat'):
+            terminal = Terminal(desk, 'bash', '--norc', '-i')
+            terminal.type(f'{command}; echo "ended $?"\n')
+            terminal.expect('asks')
+            terminal.type('yes\n')
+            terminal.expect('got yes')
+            terminal.expect('ended 0')
+
+
+def test_the_editor_of_a_script_goes_on_after_bg_and_fg(run: Run) -> None:
+    with Desk(run) as desk:
+        (desk.folder / 'ask').write_text('echo asks; read word; echo "got $word"')
+        (desk.folder / 'script').write_text('EDITOR="sh ask" gavel edit k; echo "ended $?"')
+        terminal = Terminal(desk, 'bash', '--norc', '-i', '-b')
+        terminal.type('bash script\n')
+        terminal.expect('asks')
+        for keys in '\x1a', 'bg\n':
+            terminal.type(keys)
+            terminal.expect('Stopped')
+        terminal.type('fg\nyes\n')
+        terminal.expect('got yes')
+        terminal.expect('ended 0')
+
+
 def test_top_gives_the_screen_back_while_it_is_stopped(run: Run) -> None:
     with Desk(run) as desk:
         terminal = Terminal(desk, 'bash', '--norc', '-i')

@@ -1,11 +1,13 @@
 """Slow lines, long lists, and servers that are not Gavel."""
 import json
 import os
+import re
 import socket
 import threading
 import time
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
+from asking import await_that
 from desk import Desk
 from parts import Run
 
@@ -80,3 +82,35 @@ def test_a_list_of_several_pages_is_printed_whole_and_completed_no_further_than_
         assert text == json.dumps(json.loads(text), indent=2) + '\n'
         offered = desk.run('gavel', '__complete', 'fish', 'get', 'k')[1].splitlines()
         assert os.path.commonprefix(offered) == b'k'
+
+
+def test_a_write_whose_answer_was_lost_is_not_said_to_be_undone(run: Run) -> None:
+    with Desk(run) as desk:
+        with socket.create_server(('127.0.0.1', 0)) as server:
+            server.settimeout(20)
+            put = ['gavel', f'--endpoint=127.0.0.1:{server.getsockname()[1]}', 'put', 'k', 'v']
+            writer = desk.start(*put)
+            link = server.accept()[0]
+        link.close()
+        assert b'the write may have been done' in writer.communicate(timeout=60)[0]
+        assert b'may have been done' not in desk.run(*put)[1]
+
+
+def test_a_backup_waits_for_its_turn(run: Run) -> None:
+    with Desk(run) as desk:
+        for number in range(8):
+            assert desk.ask('PUT', f'/v1/config/k{number}', PIECES * PIECE).ok
+        stalled = [desk.start('gavel', 'backup', '-') for _ in range(2)]
+        assert all(each.stdout and each.stdout.read(1) for each in stalled)
+        third = desk.start('gavel', 'backup', 'file')
+        await_that('it is refused twice', lambda: re.search(
+            rb'backup.*"503"} ([2-9]|\d\d)', desk.ask('GET', '/metrics').body), 9)
+        assert stalled[0].communicate(timeout=60)[0] and stalled[0].returncode == 0
+        assert third.wait(30) == 0
+
+
+def test_json_that_is_too_deep_for_a_member_is_put_as_text(run: Run) -> None:
+    with Desk(run) as desk:
+        for levels, kind in (512, 'application/json'), (513, 'text/plain'):
+            assert desk.run('gavel', 'put', 'k', '[' * levels + r'"\"["' + ']' * levels)[0] == 0
+            assert desk.ask('GET', '/v1/config/k?meta=true').json()['content_type'].startswith(kind)

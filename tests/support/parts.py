@@ -23,14 +23,15 @@ class Run:
 
 @dataclass
 class Namespace:
-    """What is made in it needs no privilege, is seen by nobody else, and goes with the process."""
+    """What is made in it is seen by nobody else, and goes with the process."""
 
     kinds: list[str]  # Options of unshare(1).
     probe: str  # A command that fails where the system allows too little.
+    has_other_users: bool = False  # Only then does it need a privilege.
 
     def enter(self) -> None:
         os.environ['PATH'] += ':/usr/sbin:/sbin'
-        unshare = ['unshare', '--map-root-user', *self.kinds]
+        unshare = ['unshare', *([] if self.has_other_users else ['--map-root-user']), *self.kinds]
         if subprocess.run([*unshare, 'sh', '-c', self.probe]).returncode != 0:
             sys.exit(77)
         os.execvp('unshare', [*unshare, *sys.argv, '--in-namespace'])
