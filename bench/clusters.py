@@ -24,9 +24,9 @@ def free_ports(count):
         return [each.getsockname()[1] for each in sockets]
 
 
-def ask(url, body=None):
+def ask(url, body=None, seconds=2):
     request = urllib.request.Request(url, None if body is None else json.dumps(body).encode())
-    with urllib.request.urlopen(request, timeout=2) as answer:
+    with urllib.request.urlopen(request, timeout=seconds) as answer:
         return json.loads(answer.read() or b'{}')
 
 
