@@ -4,7 +4,6 @@
 
 #include "base/invariant.h"
 #include "core/roster.h"
-#include "core/row_room.h"
 
 namespace gavel::core {
 namespace {
@@ -141,30 +140,9 @@ Turn Core::end_turn() {
 
 // ---- State on its way to the disk ---------------------------------------------------------------
 
-void Core::mark_dirty(statemachine::Row row) {
-    // These rows are written once. One that is dropped before it was ever handed over needs no
-    // write at all.
-    const bool gone = std::holds_alternative<std::monostate>(row.value);
-    const auto table = row.key.table;
-    if (gone && (table == statemachine::Table::history || table == statemachine::Table::versions)) {
-        const auto dirty = dirty_.find(row.key);
-        if (dirty != dirty_.end() && !std::holds_alternative<std::monostate>(dirty->second)) {
-            dirty_bytes_ -= room_to_commit(dirty->first, dirty->second);
-            dirty_.erase(dirty);
-            return;
-        }
-    }
-    dirty_bytes_ += room_to_commit(row.key, row.value);
-    const auto [at, fresh] = dirty_.try_emplace(std::move(row.key));
-    if (!fresh) dirty_bytes_ -= room_to_commit(at->first, at->second);
-    at->second = std::move(row.value);
-}
-
 StateBatch Core::take_state_batch() {
-    StateBatch batch{.globals = machine_.globals(), .bytes = std::exchange(dirty_bytes_, 0)};
-    batch.rows.reserve(dirty_.size());
-    for (auto& [key, value] : dirty_) batch.rows.push_back({key, std::move(value)});
-    dirty_.clear();
+    StateBatch batch{.globals = machine_.globals(), .bytes = dirty_.bytes()};
+    batch.rows = dirty_.take();
     dirty_weight_ = 0;
     return batch;
 }

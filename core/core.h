@@ -1,7 +1,6 @@
 #pragma once
 
 #include <array>
-#include <boost/unordered/unordered_flat_map.hpp>
 #include <cstdint>
 #include <deque>
 #include <map>
@@ -16,7 +15,7 @@
 
 #include "api/gateway.h"
 #include "api/member_plan.h"
-#include "base/hash.h"
+#include "core/dirty_rows.h"
 #include "core/hash_book.h"
 #include "core/lease_book.h"
 #include "core/lock_line.h"
@@ -182,7 +181,7 @@ public:
     // Of all that was executed since: a start would have to do that again.
     std::uint64_t dirty_weight() const { return dirty_weight_; }
     std::size_t dirty_rows() const { return dirty_.size(); }
-    std::uint64_t dirty_bytes() const { return dirty_bytes_; }  // As StateBatch::bytes.
+    std::uint64_t dirty_bytes() const { return dirty_.bytes(); }  // As StateBatch::bytes.
 
     // What clients want is not proposed while the log has no room for it. When that goes on for too
     // long another member leads, if there is one that could.
@@ -341,7 +340,6 @@ private:
               bool repeated = false);
     void end_leases(const statemachine::Entry& entry, const statemachine::Applied& applied);
     void answer(std::uint64_t ticket, api::SubmitResult result);
-    void mark_dirty(statemachine::Row row);
     void on_role(const paxos::RoleReport& role);
     void on_read_confirmed(const paxos::ReadConfirmed& confirmed);
     void on_question_confirmed(std::uint64_t read);
@@ -467,13 +465,7 @@ private:
 
     // State on its way to the disk.
     statemachine::Revision durable_applied_;
-    struct RowKeyHash {
-        std::size_t operator()(const statemachine::RowKey& key) const {
-            return hash64(key.key, static_cast<std::uint64_t>(key.table));
-        }
-    };
-    boost::unordered_flat_map<statemachine::RowKey, statemachine::RowValue, RowKeyHash> dirty_;
-    std::uint64_t dirty_bytes_ = 0;
+    DirtyRows dirty_;
     std::uint64_t dirty_weight_ = 0;
 
     // Others.

@@ -50,7 +50,7 @@ void Core::execute(const paxos::Chosen& chosen) {
             const auto* change = std::get_if<statemachine::Ptr<statemachine::Change>>(&row.value);
             if (change != nullptr) turn_.changes.push_back(*change);
             if (row.key.table == statemachine::Table::schemas) turn_.schemas_changed = true;
-            mark_dirty(std::move(row));
+            dirty_.mark(std::move(row));
         }
     }
     if (slot % HashBook::every_slots == 0) {

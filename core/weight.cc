@@ -16,7 +16,7 @@ constexpr std::size_t names_counted = weight_max / name_weight;
 // One wait is cheap, but those of a crowd come together. With other claims a search may follow.
 constexpr std::size_t crowd = 64;
 constexpr std::uint64_t wait_weight = 8U << 10U;
-constexpr std::uint64_t search_weight = 32U << 10U;
+constexpr std::uint64_t search_weight = 128U << 10U;
 
 struct Scales {
     const Machine& state;
