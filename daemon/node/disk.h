@@ -144,7 +144,7 @@ private:
     // Last, so that they end before what their jobs touch.
     Writer log_writer_;
     Writer log_keeper_;
-    Writer state_writer_;
+    Writer state_writer_{Writer::Priority::low};
     Writer aside_;
 };
 

@@ -1,12 +1,21 @@
 #include "daemon/node/writer.h"
 
+#include <unistd.h>
+
+#include <tuple>
 #include <utility>
 
 #include "base/invariant.h"
 
 namespace gavel::daemon {
 
-Writer::Writer() : thread_([this] { run(); }) {}
+Writer::Writer(Priority priority)
+    : thread_([this, priority] {
+          // On Linux it is the thread's own. A refusal costs only latency.
+          constexpr int nicer_by = 10;
+          if (priority == Priority::low) std::ignore = ::nice(nicer_by);
+          run();
+      }) {}
 
 Writer::~Writer() {
     {

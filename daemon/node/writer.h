@@ -14,7 +14,10 @@ class Writer {
 public:
     using Job = std::function<void()>;
 
-    Writer();
+    // Where processors are few, work that no client waits for leaves them to the other threads.
+    enum class Priority : bool { normal, low };
+
+    explicit Writer(Priority priority = Priority::normal);
     ~Writer();  // Waits for the job under way.
     Writer(const Writer&) = delete;
     Writer& operator=(const Writer&) = delete;
