@@ -27,19 +27,12 @@ std::uint64_t ms(std::chrono::milliseconds duration) {
 
 void Core::submit(std::uint64_t ticket, api::Submission submission) {
     const std::uint64_t weight = weight_of(submission.command, machine_);
-    const bool is_heavy = sluice_.is_heavy(weight);
-    if (lock_line_.is_for(submission.command, is_heavy)) {
-        // A crowd must not keep the holder from letting go.
-        if (lock_line_.is_full() && acquire_of(submission.command))
-            return answer(ticket, Failure{Failure::Kind::overloaded});
-        lock_line_.hold(weight, {ticket, std::move(submission), now_});
-    } else if (is_heavy) {
-        for (const auto refused : sluice_.hold(weight, {ticket, std::move(submission), now_})) {
-            answer(refused, Failure{Failure::Kind::overloaded});
-        }
-    } else {
-        return send_off(ticket, std::move(submission));
-    }
+    const auto line = lock_line_.line_for(submission.command, machine_);
+    if (!line && !sluice_.is_heavy(weight)) return send_off(ticket, std::move(submission));
+    Sluice::Held held{ticket, std::move(submission), now_};
+    const auto refused = line ? lock_line_.hold(*line, weight, std::move(held))
+                              : sluice_.hold(weight, std::move(held));
+    for (const auto one : refused) answer(one, Failure{Failure::Kind::overloaded});
     let_heavy_ones_go();
 }
 

@@ -1,41 +1,75 @@
 #include "core/lock_line.h"
 
-#include <algorithm>
-#include <utility>
+#include <vector>
+
+#include "core/weight.h"
 
 namespace gavel::core {
 namespace {
 
-std::vector<const std::string*> locks_named_by(const statemachine::Command& command) {
-    if (const auto* one = std::get_if<statemachine::AcquireLock>(&command)) return {&one->name};
-    if (const auto* one = std::get_if<statemachine::ReleaseLock>(&command)) return {&one->name};
-    std::vector<const std::string*> names;
-    if (const auto* several = std::get_if<statemachine::AcquireLocks>(&command)) {
-        for (const auto& one : several->locks) names.push_back(&one.name);
+struct LocksAsked {
+    statemachine::SessionId session{};
+    bool waits{};
+    std::vector<const std::string*> names{};  // None: it is no acquire.
+};
+
+LocksAsked locks_asked_by(const statemachine::Command& command) {
+    if (const auto* one = std::get_if<statemachine::AcquireLock>(&command)) {
+        return {one->session, one->wait > 0, {&one->name}};
     }
-    return names;
+    const auto* several = std::get_if<statemachine::AcquireLocks>(&command);
+    if (several == nullptr) return {};
+    LocksAsked asked{several->session, several->wait > 0};
+    for (const auto& one : several->locks) asked.names.push_back(&one.name);
+    return asked;
+}
+
+bool lets_go(const Sluice::Held& held) {
+    return std::holds_alternative<statemachine::ReleaseLock>(held.submission.command);
 }
 
 }  // namespace
 
-bool LockLine::is_for(const statemachine::Command& command, bool is_heavy) const {
-    if (!is_heavy && waiting_.empty()) return false;
-    return std::ranges::any_of(locks_named_by(command), [&](const std::string* name) {
-        return is_heavy || named_.contains(*name);
-    });
+std::optional<LockLine::Line> LockLine::line_for(const statemachine::Command& command,
+                                                 const statemachine::Machine& state) const {
+    if (const auto* release = std::get_if<statemachine::ReleaseLock>(&command)) {
+        if (!release->session || asked_.empty()) return std::nullopt;
+        const auto own = asked_.find({*release->session, release->name});
+        return own == asked_.end() ? std::nullopt : std::optional(own->second.line);
+    }
+    const LocksAsked asked = locks_asked_by(command);
+    if (!asked.waits && lines_.empty()) return std::nullopt;
+    for (const auto* name : asked.names) {
+        Line line{*name, asked.session != 0 && state.place(*name, asked.session) != 0};
+        if (lines_.contains(line) || (asked.waits && is_crowded(*name, state))) return line;
+    }
+    return std::nullopt;
 }
 
-void LockLine::hold(std::uint64_t weight, Sluice::Held held) {
-    for (const auto* name : locks_named_by(held.submission.command)) ++named_[*name];
-    waiting_.push_back({weight, std::move(held)});
+Sluice::Refused LockLine::hold(const Line& line, std::uint64_t weight, Sluice::Held held) {
+    const auto present = lines_.find(line);
+    const bool is_full = present != lines_.end() && present->second.size() >= limits_.waiting;
+    if (is_full && !lets_go(held)) return {held.ticket};
+    const LocksAsked asked = locks_asked_by(held.submission.command);
+    for (const auto* name : asked.names) {
+        Asked& own = asked_[{asked.session, *name}];
+        own = {line, own.times + 1};
+    }
+    lines_[line].push_back({weight, std::move(held)});
+    return {};
 }
 
 std::optional<Sluice::Held> LockLine::let_go(paxos::Tick now) {
-    if (waiting_.empty() || (weight_ > 0 && weight_ + waiting_.front().weight > limits_.under_way))
-        return std::nullopt;
-    auto [weight, held] = std::move(waiting_.front());
-    waiting_.pop_front();
-    forget_locks_of(held);
+    if (lines_.empty()) return std::nullopt;
+    auto next = lines_.upper_bound(served_last_);
+    if (next == lines_.end()) next = lines_.begin();
+    auto& waiting = next->second;
+    if (weight_ > 0 && weight_ + waiting.front().weight > limits_.under_way) return std::nullopt;
+    auto [weight, held] = std::move(waiting.front());
+    waiting.pop_front();
+    served_last_ = next->first;
+    if (waiting.empty()) lines_.erase(next);
+    forget(held);
     weight_ += weight;
     under_way_[held.ticket] = weight;
     held.submission.timeout -= held.waited(now);
@@ -49,18 +83,23 @@ void LockLine::on_done(std::uint64_t ticket) {
 
 Sluice::Refused LockLine::expire(paxos::Tick now, bool all) {
     Sluice::Refused refused;
-    std::erase_if(waiting_, [&](const Waiting& one) {
-        if (!all && !one.held.is_over(now)) return false;
-        forget_locks_of(one.held);
+    // What a release waits behind is older, and so over by the time that it would be.
+    const auto goes = [&](const Waiting& one) {
+        if (!all && (lets_go(one.held) || !one.held.is_over(now))) return false;
+        forget(one.held);
         refused.push_back(one.held.ticket);
         return true;
-    });
+    };
+    for (auto& line : lines_) std::erase_if(line.second, goes);
+    std::erase_if(lines_, [](const auto& line) { return line.second.empty(); });
     return refused;
 }
 
-void LockLine::forget_locks_of(const Sluice::Held& held) {
-    for (const auto* name : locks_named_by(held.submission.command)) {
-        if (--named_.at(*name) == 0) named_.erase(*name);
+void LockLine::forget(const Sluice::Held& held) {
+    const LocksAsked asked = locks_asked_by(held.submission.command);
+    for (const auto* name : asked.names) {
+        const auto own = asked_.find({asked.session, *name});
+        if (--own->second.times == 0) asked_.erase(own);
     }
 }
 

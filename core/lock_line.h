@@ -5,29 +5,36 @@
 #include <map>
 #include <optional>
 #include <string>
-#include <vector>
+#include <utility>
 
 #include "core/sluice.h"
+#include "statemachine/machine.h"
 
 namespace gavel::core {
 
 // Lets the waits for crowded locks go a few at a time, as the Sluice does with other heavy
-// commands. Their order decides who gets a lock, so none overtakes another. Whatever else names a
-// lock for which something waits here lines up behind it.
+// commands. Their order decides who gets a lock, so each lock has a line in which nobody overtakes.
+// The lines take turns.
 class LockLine {
 public:
-    struct Limits {  // Of weights (core/weight.h).
-        std::uint64_t under_way = 1U << 20U;
-        std::size_t waiting = 8'192;  // Commands.
+    struct Limits {
+        std::uint64_t under_way = 1U << 20U;  // Of weights (core/weight.h), from all lines.
+        std::size_t waiting = 8'192;          // Acquires in one line.
+    };
+    struct Line {
+        std::string lock{};
+        bool asks_again{};  // Its place would lapse behind a crowd of newcomers.
+        auto operator<=>(const Line&) const = default;
     };
 
     explicit LockLine(Limits limits) : limits_(limits) {}
 
-    bool is_for(const statemachine::Command& command, bool is_heavy) const;
-    bool is_full() const { return waiting_.size() >= limits_.waiting; }
+    // None: it passes by. A release lines up only behind a wait of its own session.
+    std::optional<Line> line_for(const statemachine::Command& command,
+                                 const statemachine::Machine& state) const;
 
-    // These four are as those of the Sluice.
-    void hold(std::uint64_t weight, Sluice::Held held);
+    // These four are as those of the Sluice. A release is never refused.
+    Sluice::Refused hold(const Line& line, std::uint64_t weight, Sluice::Held held);
     std::optional<Sluice::Held> let_go(paxos::Tick now);
     void on_done(std::uint64_t ticket);
     Sluice::Refused expire(paxos::Tick now, bool all);
@@ -37,12 +44,18 @@ private:
         std::uint64_t weight{};
         Sluice::Held held{};
     };
+    struct Asked {
+        Line line{};
+        std::size_t times{};
+    };
 
-    void forget_locks_of(const Sluice::Held& held);
+    void forget(const Sluice::Held& held);
 
     Limits limits_;
-    std::deque<Waiting> waiting_;
-    std::map<std::string, std::size_t> named_;          // By how many of these.
+    std::map<Line, std::deque<Waiting>> lines_;  // None is empty.
+    Line served_last_{};
+    std::map<std::pair<statemachine::SessionId, std::string>, Asked>
+        asked_;                                         // By session and lock.
     std::map<std::uint64_t, std::uint64_t> under_way_;  // Weights, by ticket.
     std::uint64_t weight_ = 0;                          // Their sum.
 };

@@ -75,8 +75,7 @@ struct Scales {
     }
 
     std::uint64_t waiting(const std::string& name, SessionId session) const {
-        const auto lock = state.lock(name, {.holders = 0, .waiters = 0});
-        if (!lock || lock->queue_length + lock->holder_count < crowd) return 0;
+        if (!is_crowded(name, state)) return 0;
         const bool has_claims =
             state.held_count_of(session) + state.waited_for_count_of(session) > 0;
         return has_claims && state.place(name, session) == 0 ? search_weight : wait_weight;
@@ -84,6 +83,11 @@ struct Scales {
 };
 
 }  // namespace
+
+bool is_crowded(const std::string& lock, const Machine& state) {
+    const auto view = state.lock(lock, {.holders = 0, .waiters = 0});
+    return view && view->queue_length + view->holder_count >= crowd;
+}
 
 std::uint64_t weight_of(const Command& command, const Machine& state) {
     return std::min(std::visit(Scales{state}, command), weight_max);

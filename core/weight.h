@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 
 #include "statemachine/machine.h"
 
@@ -9,5 +10,8 @@ namespace gavel::core {
 // What a command will cost each member if it meets that state, about: as much as a put of so many
 // bytes. It decides only when a command runs, never what it does.
 std::uint64_t weight_of(const statemachine::Command& command, const statemachine::Machine& state);
+
+// So many hold or want that lock that their waits may come together.
+bool is_crowded(const std::string& lock, const statemachine::Machine& state);
 
 }  // namespace gavel::core

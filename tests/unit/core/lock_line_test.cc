@@ -71,14 +71,42 @@ TEST_F(CrowdedLock, LetsNoLeaveOvertakeItsWait) {
 TEST_F(CrowdedLock, RefusesWaitsBeyondTheLineButNoRelease) {
     for (std::size_t who = 64; who < 67; ++who) ask(who);
     const auto beyond = ask(67);
-    const auto released = leave(0);
+    const auto left = leave(66);
 
     cluster.settle();
 
     EXPECT_EQ(std::get<api::Failure>(cluster.submitted.at(beyond)).kind,
               api::Failure::Kind::overloaded);
-    EXPECT_TRUE(cluster.outcome<statemachine::LockReleased>(cluster.submitted.at(released)));
-    EXPECT_EQ(position(66), 65U);
+    EXPECT_TRUE(cluster.outcome<statemachine::LeftQueue>(cluster.submitted.at(left)));
+}
+
+TEST_F(CrowdedLock, LetsItsHolderAndWhoAsksAgainPassTheNewcomers) {
+    for (std::size_t who = 64; who < 67; ++who) ask(who);
+    ask(5);
+    const auto released = leave(0);
+
+    cluster.settle();
+
+    const auto& state = core.machine();
+    EXPECT_LT(std::get<api::Executed>(cluster.submitted.at(released)).revision,
+              state.place("a", sessions[65]));
+    EXPECT_GT(state.attempt("a", sessions[5]), state.place("a", sessions[64]));
+    EXPECT_LT(state.attempt("a", sessions[5]), state.place("a", sessions[66]));
+}
+
+TEST_F(CrowdedLock, TakesTurnsWithAnother) {
+    const auto ask_for_b = [&](std::size_t who) {
+        send(statemachine::AcquireLock{.name = "b", .session = sessions[who], .wait = 9'000});
+    };
+    for (std::size_t who = 0; who < 64; ++who) ask_for_b(who);
+    cluster.settle();
+    for (std::size_t who = 64; who < 67; ++who) ask(who);
+    ask_for_b(69);
+
+    cluster.settle();
+
+    EXPECT_EQ(core.machine().position("b", sessions[69]), 64U);
+    EXPECT_LT(core.machine().place("b", sessions[69]), core.machine().place("a", sessions[65]));
 }
 
 TEST_F(CrowdedLock, GivesNoPlaceToAWaitThatWasGivenUpInTheLine) {
