@@ -37,7 +37,9 @@ SchemaBook::Verdict SchemaBook::judge(const Gateway::Schemas& schemas, std::stri
     if (schema == nullptr) {
         verdict.reasons = {{"", std::string(too_much_effort)}};
     } else if (*schema) {
+        const std::uint64_t before = effort.left;
         verdict.reasons = judge(**schema, content_type, value, effort);
+        kept_.at(verdict.schema->revision).last_effort = before - effort.left;
     } else {
         verdict.reasons = {{"", "cannot be judged: " + schema->error().why}};
     }

@@ -30,6 +30,12 @@ public:
                                                  std::string_view content_type,
                                                  std::string_view value, Effort& effort);
 
+    // What the last value took that was judged by it; 0 when that is not known.
+    std::uint64_t last_effort(const statemachine::Schema& schema) const {
+        const auto kept = kept_.find(schema.revision);
+        return kept == kept_.end() ? 0 : kept->second.last_effort;
+    }
+
     static constexpr std::size_t kept_bytes_max = 64 << 20;  // Of memory, about.
     std::size_t kept_bytes() const { return kept_bytes_; }
 
@@ -41,6 +47,7 @@ private:
         Result<JsonSchema, Unfit> schema;
         std::size_t bytes{};
         std::uint64_t last_use{};
+        std::uint64_t last_effort{};
     };
     std::map<statemachine::Revision, Kept> kept_;
     std::uint64_t uses_ = 0;

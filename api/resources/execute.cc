@@ -135,7 +135,10 @@ std::size_t bytes_to_judge(const Call& call, statemachine::Command& command) {
     std::size_t bytes = 0;
     for (const auto& put : puts_of(command)) {
         const auto schema = SchemaBook::governing(schemas, put.key);
-        if (schema != nullptr) bytes += schema->text.size() + put.value.size();
+        if (schema == nullptr) continue;
+        // A unit of effort takes about as long as a byte.
+        bytes +=
+            schema->text.size() + put.value.size() + call.services.schemas.last_effort(*schema);
     }
     return bytes;
 }

@@ -405,6 +405,7 @@ void wait_for_key(const CallPtr& call, ReadOptions options, milliseconds wait) {
             const auto answer = [conditions, seen = KeySeen{value, applied}](
                                     const CallPtr& asker, const Matched* matched) mutable {
                 if (matched != nullptr && !differs(*matched, conditions, seen)) return false;
+                if (matched == nullptr) seen.revision = asker->services.hub.position();
                 tell_key(asker, seen, conditions);
                 return true;
             };

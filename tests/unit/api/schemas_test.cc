@@ -533,6 +533,7 @@ TEST_F(SchemaBookOf, ManyKeepsEqualFieldsOfASchemaOnceAndNamesTheOneThatIsViolat
     ASSERT_THAT(verdict.reasons, SizeIs(1));
     EXPECT_EQ(verdict.reasons[0].pointer, "/f7");
     EXPECT_LT(book.kept_bytes(), 100'000U);
+    EXPECT_GT(book.last_effort(*verdict.schema), 0U);
 }
 
 // The memory of one that is read is not that of its text.

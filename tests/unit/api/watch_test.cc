@@ -660,5 +660,18 @@ TEST(KeyWait, DoesNotBlockWhenItDiffersAlready) {
     EXPECT_EQ(desk.get("/v1/config/b?wait=1s", {{"if-none-match", "\"9\""}})->status(), 404U);
 }
 
+TEST(KeyWait, EndsWithTheRevisionUpToWhichNothingChanged) {
+    testing::Desk desk;
+    desk.gateway.put("a", "v");
+    const auto call = desk.get("/v1/config/a?wait=1s", {{"if-none-match", "*"}});
+    const auto latest = desk.gateway.put("other", "v");
+    desk.take_mail();
+
+    desk.pass(std::chrono::seconds(1));
+
+    ASSERT_EQ(call->status(), 304U);
+    EXPECT_EQ(call->answer->applied, latest);
+}
+
 }  // namespace
 }  // namespace gavel::api
