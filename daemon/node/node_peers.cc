@@ -116,6 +116,7 @@ void Node::Impl::on_connected(const proto::Hello& hello) {
     tend_at_ = {};
     if (core_) {
         core_->connected({hello.member});
+        core_->report_soon();  // It may have just started, and judges plans by our reports.
         schedule_turn();
     }
     if (core_ || founding_ || leaving_ || installing_ || !may_vote()) return;

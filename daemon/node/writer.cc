@@ -12,7 +12,8 @@ namespace gavel::daemon {
 Writer::Writer(Priority priority)
     : thread_([this, priority] {
           // On Linux it is the thread's own. A refusal costs only latency.
-          constexpr int nicer_by = 10;
+          // Half of a normal share: backups and removals wait for this work on a busy machine, too.
+          constexpr int nicer_by = 3;
           if (priority == Priority::low) std::ignore = ::nice(nicer_by);
           run();
       }) {}

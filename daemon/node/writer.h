@@ -14,7 +14,7 @@ class Writer {
 public:
     using Job = std::function<void()>;
 
-    // Where processors are few, work that no client waits for leaves them to the other threads.
+    // Where processors are few, long work leaves more of them to the threads that answer clients.
     enum class Priority : bool { normal, low };
 
     explicit Writer(Priority priority = Priority::normal);
