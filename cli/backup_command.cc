@@ -52,6 +52,7 @@ public:
             file_.emplace(std::move(*file));
         }
         const auto patient_until = std::chrono::steady_clock::now() + Call{}.patience;
+        std::optional<std::size_t> busy_at;  // The last try that a member had no room for.
         for (std::size_t tries = 1;; ++tries) {
             const auto answer = fetch();
             if (const auto signal = signals_ ? signals_->take() : std::nullopt) {
@@ -63,8 +64,10 @@ public:
                                            : describe(answer.error());
             const bool again = !answer && !answer.error().retryable ? false : may_begin_anew();
             if (!again) return context_.fail(why);
+            if (!answer && answer.error().code == "overloaded") busy_at = tries;
             if (tries >= context_.endpoints.size()) {
-                const bool is_busy = !answer && answer.error().code == "overloaded";
+                const bool is_busy =
+                    !answer && busy_at && tries < *busy_at + context_.endpoints.size();
                 if (!is_busy || std::chrono::steady_clock::now() >= patient_until)
                     return context_.fail(why);
                 client_->pause(milliseconds(250));

@@ -61,6 +61,9 @@ OnLost task_of_warden(const Tenure& tenure) {
     return tenure.within_another && tenure.on_lost == OnLost::term ? OnLost::kill : tenure.on_lost;
 }
 
+// What a script starts with & ignores INT and reads no terminal. It must leave the script its own.
+bool may_take_terminal() { return !is_ignored(SIGINT) || ::isatty(STDIN_FILENO) == 1; }
+
 class Supervisor {
 public:
     Supervisor(Child& child, SignalQueue& signals, const SessionKeeper& keeper,
@@ -92,7 +95,7 @@ public:
                                ? cut_short_.value_or(*code)
                                : exit_lock_lost;
                 wait();
-            } else if (child_.give_terminal()) {
+            } else if (may_take_terminal() && child_.give_terminal()) {
                 given_ = BootClock::now();
             } else if (child_.take_stopped() && is_stopped_by_user()) {
                 stop_with_child();
@@ -220,7 +223,8 @@ private:
         const bool asks = child_.asks_for_terminal();
         if (!asks && BootClock::now() >= given_ + told_too_late) return;
         if (!asks) child_.wake_others();
-        if (asks && is_run_by_gavel_ && stage_ == LossStage::held) ask_for_terminal();
+        if (asks && is_run_by_gavel_ && may_take_terminal() && stage_ == LossStage::held)
+            ask_for_terminal();
         wake_up_ = std::min(wake_up_, BootClock::now() + terminal_interval);
     }
 
@@ -310,8 +314,7 @@ int wait_for(Child& child, SignalQueue& signals, int& signalled) {
             }
         }
         if (const auto code = child.poll()) return *code;
-        // What a script starts with & ignores INT, and must leave the script its terminal.
-        if (!is_ignored(SIGINT) && child.asks_for_terminal()) {
+        if (may_take_terminal() && child.asks_for_terminal()) {
             // In the background our whole job asks in its turn: of a shell, or of a `gavel` around.
             if (!child.give_terminal()) ::kill(0, SIGTTIN);
             if (!child.asks_for_terminal()) continue;

@@ -4,3 +4,9 @@ foreach(part shells processes transfers starters)
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run $<TARGET_FILE_DIR:gaveld> ${part})
   set_tests_properties(neighbours-${part} PROPERTIES TIMEOUT 300 LABELS cluster SKIP_RETURN_CODE 77)
 endforeach()
+
+# Heavy clients beside a small one. A busy machine decides the times, so only the refusals count.
+add_test(NAME neighbours-crowds COMMAND ${CMAKE_SOURCE_DIR}/bench/neighbours large-puts=100 --seconds 3
+  --bin $<TARGET_FILE_DIR:gaveld> --dir ${CMAKE_CURRENT_BINARY_DIR})
+set_tests_properties(neighbours-crowds PROPERTIES TIMEOUT 120 LABELS cluster
+  PASS_REGULAR_EXPRESSION "refused 0, .* heavy {\"20" FAIL_REGULAR_EXPRESSION "Traceback")

@@ -1,5 +1,6 @@
 """Keys that a user types at real shells."""
 import signal
+from pathlib import Path
 
 from asking import await_that
 from desk import Desk, Terminal, lives
@@ -93,6 +94,19 @@ def test_a_command_under_both_watch_and_lock_may_ask_at_the_terminal(run: Run) -
             terminal.type('yes\n')
             terminal.expect('got yes')
             terminal.expect('ended 0')
+
+
+def test_a_lock_that_a_script_starts_in_the_background_leaves_it_the_terminal(run: Run) -> None:
+    with Desk(run) as desk:
+        (desk.folder / 'script').write_text(
+            "gavel lock a -- sh -c 'echo $$ >command; read word </dev/tty' >log 2>&1 &\n"
+            'read word; echo "got $word"; read word; echo "got $word"')
+        terminal = Terminal(desk, 'sh', 'script')
+        status = Path(f'/proc/{desk.pid_in("command")}/status')
+        await_that('the command asks in vain', lambda: '(stopped)' in status.read_text(), 9)
+        for word in 'one', 'two':
+            terminal.type(f'{word}\n')
+            terminal.expect(f'got {word}')
 
 
 def test_the_editor_of_a_script_goes_on_after_bg_and_fg(run: Run) -> None:

@@ -35,7 +35,7 @@ class Machine(Desk):
 
     def mount(self, where: str, *options: str) -> None:
         subprocess.run(['mount', *options, 'none', where], check=True)
-        self.callback(subprocess.run, ['umount', '--lazy', where], check=True)
+        self.callback(lambda: subprocess.run(['umount', '--lazy', where], check=True))
 
     def await_the_end_of(self, command: int) -> None:
         await_that('the lock is free', lambda: not self.is_held('a'), 9)

@@ -10,6 +10,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from asking import await_that
 from desk import Desk
 from parts import Run
+from ports import free_ports
 
 PIECES = 64
 PIECE = b'x' * 16_384
@@ -102,7 +103,8 @@ def test_a_backup_waits_for_its_turn(run: Run) -> None:
             assert desk.ask('PUT', f'/v1/config/k{number}', PIECES * PIECE).ok
         stalled = [desk.start('gavel', 'backup', '-') for _ in range(2)]
         assert all(each.stdout and each.stdout.read(1) for each in stalled)
-        third = desk.start('gavel', 'backup', 'file')
+        endpoints = (f'--endpoint=127.0.0.1:{port}' for port in (desk.port, *free_ports(1)))
+        third = desk.start('gavel', *endpoints, 'backup', 'file')
         await_that('it is refused twice', lambda: re.search(
             rb'backup.*"503"} ([2-9]|\d\d)', desk.ask('GET', '/metrics').body), 9)
         assert stalled[0].communicate(timeout=60)[0] and stalled[0].returncode == 0
