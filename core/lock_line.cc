@@ -40,7 +40,11 @@ std::optional<LockLine::Line> LockLine::line_for(const statemachine::Command& co
     const LocksAsked asked = locks_asked_by(command);
     if (!asked.waits && lines_.empty()) return std::nullopt;
     for (const auto* name : asked.names) {
-        Line line{*name, asked.session != 0 && state.place(*name, asked.session) != 0};
+        Line line{*name, asked.session != 0 && (state.place(*name, asked.session) != 0 ||
+                                                state.holder(*name, asked.session) != nullptr)};
+        const auto ahead =
+            asked.waits && !line.asks_again ? elsewhere_.find(*name) : elsewhere_.end();
+        if (ahead != elsewhere_.end()) return ahead->second.line;
         if (lines_.contains(line) || (asked.waits && is_crowded(*name, state))) return line;
     }
     return std::nullopt;
@@ -54,6 +58,9 @@ Sluice::Refused LockLine::hold(const Line& line, std::uint64_t weight, Sluice::H
     for (const auto* name : asked.names) {
         Asked& own = asked_[{asked.session, *name}];
         own = {line, own.times + 1};
+        if (*name == line.lock) continue;
+        Asked& other = elsewhere_[*name];
+        other = {line, other.times + 1};
     }
     lines_[line].push_back({weight, std::move(held)});
     return {};
@@ -69,7 +76,7 @@ std::optional<Sluice::Held> LockLine::let_go(paxos::Tick now) {
     waiting.pop_front();
     served_last_ = next->first;
     if (waiting.empty()) lines_.erase(next);
-    forget(held);
+    forget(served_last_, held);
     weight_ += weight;
     under_way_[held.ticket] = weight;
     held.submission.timeout -= held.waited(now);
@@ -84,22 +91,24 @@ void LockLine::on_done(std::uint64_t ticket) {
 Sluice::Refused LockLine::expire(paxos::Tick now, bool all) {
     Sluice::Refused refused;
     // What a release waits behind is older, and so over by the time that it would be.
-    const auto goes = [&](const Waiting& one) {
-        if (!all && (lets_go(one.held) || !one.held.is_over(now))) return false;
-        forget(one.held);
-        refused.push_back(one.held.ticket);
-        return true;
-    };
-    for (auto& line : lines_) std::erase_if(line.second, goes);
+    for (auto& line : lines_) {
+        std::erase_if(line.second, [&](const Waiting& one) {
+            if (!all && (lets_go(one.held) || !one.held.is_over(now))) return false;
+            forget(line.first, one.held);
+            refused.push_back(one.held.ticket);
+            return true;
+        });
+    }
     std::erase_if(lines_, [](const auto& line) { return line.second.empty(); });
     return refused;
 }
 
-void LockLine::forget(const Sluice::Held& held) {
+void LockLine::forget(const Line& line, const Sluice::Held& held) {
     const LocksAsked asked = locks_asked_by(held.submission.command);
     for (const auto* name : asked.names) {
         const auto own = asked_.find({asked.session, *name});
         if (--own->second.times == 0) asked_.erase(own);
+        if (*name != line.lock && --elsewhere_.at(*name).times == 0) elsewhere_.erase(*name);
     }
 }
 

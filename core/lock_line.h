@@ -5,6 +5,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <tuple>
 #include <utility>
 
 #include "core/sluice.h"
@@ -23,8 +24,11 @@ public:
     };
     struct Line {
         std::string lock{};
-        bool asks_again{};  // Its place would lapse behind a crowd of newcomers.
-        auto operator<=>(const Line&) const = default;
+        bool asks_again{};  // It holds the lock or has a place, and need not wait for newcomers.
+
+        bool operator<(const Line& other) const {
+            return std::tie(lock, asks_again) < std::tie(other.lock, other.asks_again);
+        }
     };
 
     explicit LockLine(Limits limits) : limits_(limits) {}
@@ -49,13 +53,14 @@ private:
         std::size_t times{};
     };
 
-    void forget(const Sluice::Held& held);
+    void forget(const Line& line, const Sluice::Held& held);
 
     Limits limits_;
     std::map<Line, std::deque<Waiting>> lines_;  // None is empty.
     Line served_last_{};
     std::map<std::pair<statemachine::SessionId, std::string>, Asked>
-        asked_;                                         // By session and lock.
+        asked_;                               // By session and lock.
+    std::map<std::string, Asked> elsewhere_;  // Locks that are asked for in the line of another.
     std::map<std::uint64_t, std::uint64_t> under_way_;  // Weights, by ticket.
     std::uint64_t weight_ = 0;                          // Their sum.
 };

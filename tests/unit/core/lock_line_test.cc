@@ -94,6 +94,26 @@ TEST_F(CrowdedLock, LetsItsHolderAndWhoAsksAgainPassTheNewcomers) {
     EXPECT_LT(state.attempt("a", sessions[5]), state.place("a", sessions[66]));
 }
 
+TEST_F(CrowdedLock, TellsItsHolderAheadOfNewcomers) {
+    for (std::size_t who = 64; who < 67; ++who) ask(who);
+    const auto repeated = ask(0);
+
+    cluster.settle();
+
+    EXPECT_TRUE(cluster.outcome<statemachine::LockGranted>(cluster.submitted.at(repeated)));
+}
+
+TEST_F(CrowdedLock, KeepsTheOrderOnAnotherLockThatIsAskedForWithIt) {
+    ask(64);
+    send(statemachine::AcquireLocks{
+        .session = sessions[65], .locks = {{.name = "a"}, {.name = "b"}}, .wait = 9'000});
+    send(statemachine::AcquireLock{.name = "b", .session = sessions[66], .wait = 9'000});
+
+    cluster.settle();
+
+    EXPECT_EQ(core.machine().position("b", sessions[66]), 2U);
+}
+
 TEST_F(CrowdedLock, TakesTurnsWithAnother) {
     const auto ask_for_b = [&](std::size_t who) {
         send(statemachine::AcquireLock{.name = "b", .session = sessions[who], .wait = 9'000});
