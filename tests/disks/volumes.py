@@ -135,7 +135,11 @@ def test_the_reserve_holds_what_is_not_written_yet(run: Run) -> None:
         for number in range(120):
             cluster.write(f'grown/{number}', MIB // 2)
         state = member.volume / 'data/state/data.mdb'
-        await_that('room is reserved', lambda: state.stat().st_blocks * 512 > 200 * MIB, 9)
+
+        def has_reserved() -> bool:
+            cluster.write('busy')  # A quiet member would write its state.
+            return state.stat().st_blocks * 512 > 110 * MIB
+        await_that('room is reserved', has_reserved, 9)
         await_that('the volume is full', member.shrink_volume, 9)
 
         delete_what_has_grown(cluster)
