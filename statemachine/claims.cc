@@ -42,7 +42,16 @@ const Claim& Claims::of(SessionId session) const {
     return at == claims_.end() ? nothing : at->second;
 }
 
-bool Claims::drop_if_empty(std::map<SessionId, Claim>::iterator at) {
+std::size_t Claims::checked_count(std::size_t most) const {
+    std::size_t count = 0;
+    for (const auto& [session, claim] : claims_) {
+        invariant(claim.size() <= most, "a session keeps to its locks");
+        count += claim.size();
+    }
+    return count;
+}
+
+bool Claims::drop_if_empty(BySession::iterator at) {
     if (at->second.size() != 0) return false;
     claims_.erase(at);
     return true;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <boost/unordered/unordered_map.hpp>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -33,12 +34,16 @@ public:
     // Where it waits for the lock, if it does.
     std::optional<Revision> place(SessionId session, std::string_view lock) const;
     const Claim& of(SessionId session) const;
-    const std::map<SessionId, Claim>& all() const { return claims_; }
+    // How many there are in all. No session may have more than `most`.
+    std::size_t checked_count(std::size_t most) const;
 
 private:
-    bool drop_if_empty(std::map<SessionId, Claim>::iterator at);
+    // A search for deadlocks looks up thousands. It is walked only to count: no order leaves here.
+    using BySession = boost::unordered_map<SessionId, Claim>;
 
-    std::map<SessionId, Claim> claims_;  // Of sessions that hold or wait for anything.
+    bool drop_if_empty(BySession::iterator at);
+
+    BySession claims_;  // Of sessions that hold or wait for anything.
 };
 
 }  // namespace gavel::statemachine

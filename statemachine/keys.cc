@@ -87,7 +87,11 @@ Outcome Keys::remove_prefix(Step& step, const DeletePrefix& command) {
     if (auto itself = find(command.key)) doomed.insert(doomed.begin(), std::move(itself));
     if (doomed.empty()) return KeyNotFound{};
     if (doomed.size() > limits_.deleted_at_once) return TooMuch{TooMuch::What::keys_deleted};
-    for (const auto& value : doomed) change(step, {value, nullptr});
+    auto at = keys_.end();
+    for (const auto& value : doomed) {
+        if (at == keys_.end() || at->value != value) at = keys_.find(std::string_view(value->key));
+        change(step, at++, {value, nullptr});
+    }
     return PrefixDeleted{doomed.size()};
 }
 

@@ -1,6 +1,7 @@
 // Locks: whether an acquire, if it waited, would wait for itself.
 
 #include <algorithm>
+#include <boost/unordered/unordered_flat_map.hpp>
 #include <set>
 #include <utility>
 
@@ -58,9 +59,10 @@ private:
 
     // A session is taken to let go of nothing while it waits for anything.
     void look_at_session(SessionId session) {
-        std::set<Revision> places;
-        for (const auto& [name, place] : locks_.claims_.of(session).places) {
-            if (!places.insert(place).second) continue;
+        const auto& places = locks_.claims_.of(session).places;
+        std::set<Revision> seen;
+        for (const auto& [name, place] : places) {
+            if (places.size() > 1 && !seen.insert(place).second) continue;
             waits_[place] = {session, name};
             graph_.need(session_node(session), {}, wait_node(place));
         }
@@ -139,7 +141,7 @@ private:
     const Locks& locks_;
     const Asked& asked_;
     WaitGraph graph_;
-    std::map<Revision, Wait> waits_;
+    boost::unordered_flat_map<Revision, Wait> waits_;  // Never walked.
 };
 
 // Not queued if it could never be granted without somebody giving up. Found for certain: who cannot

@@ -245,11 +245,7 @@ void Locks::check_invariants() const {
               "no more locks are held and waited for than allowed");
     invariant(idle_.size() <= limits_.free_locks, "no more free locks are kept than allowed");
 
-    std::size_t claims = 0;
-    for (const auto& [session, claim] : claims_.all()) {
-        claims += claim.size();
-        invariant(claim.size() <= limits_.locks_per_session, "a session keeps to its locks");
-    }
+    const std::size_t claims = claims_.checked_count(limits_.locks_per_session);
     invariant(claims == held_ + waiting_, "a session claims only what it has");
 }
 

@@ -1,10 +1,14 @@
 #include "statemachine/rows.h"
 
 #include <algorithm>
+#include <array>
+#include <numeric>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
 
+#include "base/complete.h"
 #include "base/hash.h"
 #include "statemachine/limits.h"
 #include "statemachine/row_hash.h"
@@ -12,6 +16,9 @@
 namespace gavel::statemachine {
 
 namespace {
+
+constexpr auto table_max = static_cast<std::size_t>(Table::holders);
+static_assert(is_last_enumerator<Table::holders>);
 
 // The most significant byte first: bytewise order is numeric order.
 template <int width>
@@ -30,6 +37,27 @@ std::uint64_t number_in(const RowKey& row) {
         number = number << 8U | static_cast<unsigned char>(byte);
     }
     return number;
+}
+
+// Stable. The rows of one table come in a few long runs, so most halves need no merging.
+void sort_runs(std::span<Row*> rows) {
+    if (rows.size() < 2) return;
+    const auto by_key = [](const Row* a, const Row* b) { return a->key < b->key; };
+    const std::size_t half = rows.size() / 2;
+    sort_runs(rows.first(half));
+    sort_runs(rows.subspan(half));
+    if (!by_key(rows[half], rows[half - 1])) return;
+    std::ranges::inplace_merge(rows, rows.begin() + static_cast<std::ptrdiff_t>(half), by_key);
+}
+
+std::vector<Row*> in_order(std::vector<Row>& rows) {
+    std::array<std::size_t, table_max + 2> starts{};
+    for (const Row& row : rows) ++starts.at(static_cast<std::size_t>(row.key.table) + 1);
+    std::partial_sum(starts.begin(), starts.end(), starts.begin());
+    std::vector<Row*> ordered(rows.size());
+    for (Row& row : rows) ordered[starts[static_cast<std::size_t>(row.key.table)]++] = &row;
+    sort_runs(ordered);
+    return ordered;
 }
 
 }  // namespace
@@ -54,7 +82,10 @@ RowKey key_row(std::string_view key) { return {Table::keys, std::string(key)}; }
 RowKey history_row(Revision revision) { return {Table::history, big_endian<8>(revision)}; }
 
 RowKey version_row(std::string_view key, Revision revision) {
-    return {Table::versions, std::string(key) + big_endian<8>(revision)};
+    RowKey row{Table::versions};
+    row.key.reserve(key.size() + sizeof revision);
+    row.key.append(key).append(big_endian<8>(revision));
+    return row;
 }
 
 RowKey request_row(const RequestId& request, std::uint64_t window) {
@@ -93,17 +124,15 @@ std::uint64_t Rows::load(const RowKey& key, const RowValue& value) {
 }
 
 std::vector<Row> Rows::take_changed() {
-    std::stable_sort(changed_.begin(), changed_.end(),
-                     [](const Row& a, const Row& b) { return a.key < b.key; });
-    // Of the values that one row went through, the last one stays.
-    auto kept = changed_.begin();
-    for (auto row = changed_.begin(); row != changed_.end(); ++row) {
-        if (kept != changed_.begin() && std::prev(kept)->key == row->key) --kept;
-        if (kept != row) *kept = std::move(*row);
-        ++kept;
+    std::vector<Row> taken;
+    taken.reserve(changed_.size());
+    for (Row* row : in_order(changed_)) {
+        // Of the values that one row went through, the last one stays.
+        if (!taken.empty() && taken.back().key == row->key) taken.pop_back();
+        taken.push_back(std::move(*row));
     }
-    changed_.erase(kept, changed_.end());
-    return std::exchange(changed_, {});
+    changed_.clear();  // Its room serves the next command.
+    return taken;
 }
 
 }  // namespace gavel::statemachine

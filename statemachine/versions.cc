@@ -64,34 +64,34 @@ Ptr<KeyValue> Versions::note(Step& step, const Ptr<KeyValue>& before, const Ptr<
         return created_after(revision_of(past->back()), after);
     }
     invariant(before->modified < step.revision, "a command changes a key once");
-    add(step, before);
+    const auto at = pasts_.try_emplace(before->key).first;
+    add(step, at, before);
     if (!after) {
-        bury(step, before);
+        bury(step, at, before);
     } else if (after->created == step.revision) {
         return created_after(step.revision, after);
     }
     return after;
 }
 
-void Versions::bury(Step& step, const Ptr<KeyValue>& last) {
-    add(step, std::make_shared<const KeyDeletion>(KeyDeletion{.key = last->key,
-                                                              .revision = step.revision,
-                                                              .version = last->version,
-                                                              .at = step.time,
-                                                              .author = std::string(step.author),
-                                                              .reason = std::string(step.reason)}));
+void Versions::bury(Step& step, Pasts::iterator at, const Ptr<KeyValue>& last) {
+    add(step, at,
+        std::make_shared<const KeyDeletion>(KeyDeletion{.key = last->key,
+                                                        .revision = step.revision,
+                                                        .version = last->version,
+                                                        .at = step.time,
+                                                        .author = std::string(step.author),
+                                                        .reason = std::string(step.reason)}));
 }
 
-void Versions::add(Step& step, KeyRecord change) {
-    const std::string& name = name_of(change);
+void Versions::add(Step& step, Pasts::iterator at, KeyRecord change) {
     const Revision revision = statemachine::revision_of(change);
     auto version = std::make_shared<const PastVersion>(
-        PastVersion{.change = change, .over = step.revision, .over_at = step.time});
-    const std::uint64_t hash = step.rows.put(version_row(name, revision), version);
+        PastVersion{.change = std::move(change), .over = step.revision, .over_at = step.time});
+    const std::uint64_t hash = step.rows.put(version_row(at->first, revision), version);
 
-    const auto at = pasts_.try_emplace(name).first;
     bytes_ += footprint(*version);
-    turns_.insert(turns_.end(), turn_of(at->first, *version));
+    turns_.insert(turns_.end(), turn_of(at->first, *version, at));
     at->second.push_back({std::move(version), hash});
     if (at->second.size() > limits_.versions_per_key) forget_first(step, at);
 }
@@ -114,15 +114,14 @@ void Versions::trim(Step& step) {
 void Versions::forget_next(Step& step) {
     const auto next = turns_.begin();
     invariant(next != turns_.end(), "a past that is empty takes no room");
-    const auto at = pasts_.find(next->key);
-    invariant(at != pasts_.end() && revision_of(at->second.front()) == next->revision,
+    invariant(revision_of(next->past->second.front()) == next->revision,
               "a past is forgotten from its beginning");
-    forget_first(step, at);
+    forget_first(step, next->past);
 }
 
 void Versions::forget_first(Step& step, Pasts::iterator at) {
     Past& past = at->second;
-    const Piece first = past.front();
+    const Piece first = std::move(past.front());
     drop(step, at->first, first);
     past.erase(past.begin());
     if (!past.empty()) return;
@@ -132,22 +131,27 @@ void Versions::forget_first(Step& step, Pasts::iterator at) {
 
 void Versions::drop(Step& step, std::string_view key, const Piece& piece) {
     bytes_ -= footprint(*piece.version);
-    turns_.erase(turn_of(key, *piece.version));
+    const Turn turn = turn_of(key, *piece.version);
+    const auto at = *turns_.begin() < turn ? turns_.find(turn) : turns_.begin();
+    invariant(at != turns_.end() && !(turn < *at), "a piece that goes had its turn");
+    turns_.erase(at);
     step.rows.erase(version_row(key, revision_of(piece)), piece.hash);
 }
 
 // `name` is what the past is kept under, which lives longest.
-Versions::Turn Versions::turn_of(std::string_view name, const PastVersion& version) const {
+Versions::Turn Versions::turn_of(std::string_view name, const PastVersion& version,
+                                 Pasts::iterator past) {
     return {.over = version.over,
             .key = name,
             .revision = statemachine::revision_of(version.change),
-            .over_at = version.over_at};
+            .over_at = version.over_at,
+            .past = past};
 }
 
 void Versions::load(Ptr<PastVersion> version, std::uint64_t hash) {
     const auto at = pasts_.try_emplace(name_of(version->change)).first;
     bytes_ += footprint(*version);
-    turns_.insert(turn_of(at->first, *version));
+    turns_.insert(turn_of(at->first, *version, at));
     at->second.push_back({std::move(version), hash});
 }
 

@@ -8,6 +8,7 @@
 #include <tuple>
 #include <vector>
 
+#include "base/invariant.h"
 #include "statemachine/limits.h"
 #include "statemachine/past.h"
 #include "statemachine/step.h"
@@ -32,7 +33,9 @@ public:
     };
     using Past = std::vector<Piece>;  // Oldest first, never empty.
 
-    explicit Versions(const Limits& limits) : limits_(limits) {}
+    explicit Versions(const Limits& limits) : limits_(limits) {
+        invariant(limits.versions_per_key > 0, "a past keeps its newest piece");
+    }
 
     // A key is changed, once by a command; null: it was not there, or is not any more. Returns what
     // is to take the place of `after`: of one that is created it says which deletion it follows.
@@ -72,24 +75,26 @@ public:
     void check_invariants() const;
 
 private:
+    using Pasts = std::map<std::string, Past, std::less<>>;
     // The order in which pieces are forgotten. Along a key's past it never goes back.
     struct Turn {
         Revision over{};
         std::string_view key{};
         Revision revision{};
         std::int64_t over_at{};
+        Pasts::iterator past{};
         bool operator<(const Turn& other) const {
             return std::tie(over, key, revision) < std::tie(other.over, other.key, other.revision);
         }
     };
-    using Pasts = std::map<std::string, Past, std::less<>>;
 
-    void bury(Step& step, const Ptr<KeyValue>& last);
-    void add(Step& step, KeyRecord change);
+    void bury(Step& step, Pasts::iterator at, const Ptr<KeyValue>& last);
+    void add(Step& step, Pasts::iterator at, KeyRecord change);
     void forget_first(Step& step, Pasts::iterator at);
     void forget_next(Step& step);
     void drop(Step& step, std::string_view key, const Piece& piece);
-    Turn turn_of(std::string_view name, const PastVersion& version) const;
+    static Turn turn_of(std::string_view name, const PastVersion& version,
+                        Pasts::iterator past = {});
 
     const Limits& limits_;
     Pasts pasts_;
