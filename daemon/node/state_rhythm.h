@@ -12,7 +12,11 @@ class StateRhythm {
 public:
     using Time = std::chrono::steady_clock::time_point;
     static constexpr std::uint64_t commands_max = 50'000;
-    static constexpr std::size_t rows_max = 256U << 10U;      // LMDB holds their pages in memory.
+    static constexpr std::size_t rows_max = 256U << 10U;  // LMDB holds their pages in memory.
+    // Commands that change many rows seldom change them again: to gather more saves little, and
+    // makes the commit a long one.
+    static constexpr std::size_t rows_in_bulk = 64U << 10U;
+    static constexpr std::size_t rows_per_command = 8;
     static constexpr std::uint64_t weight_max = 128U << 20U;  // core/weight.h
     static constexpr std::chrono::seconds quiet{1};
     static constexpr std::chrono::seconds brisk{2};
@@ -37,6 +41,7 @@ public:
         const auto round_of = [this](std::uint64_t slot) { return (slot + shift_) / commands_max; };
         if (round_of(state.to) != round_of(state.from)) return true;
         if (state.rows >= rows_max || state.weight >= weight_max) return true;
+        if (state.rows >= rows_in_bulk + rows_per_command * (state.to - state.from)) return true;
         const bool may_be_soon = state.room_is_tight || now - moved_at_ >= quiet;
         return now - written_at_ >= (may_be_soon ? brisk : longest);
     }

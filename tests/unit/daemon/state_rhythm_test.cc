@@ -59,5 +59,12 @@ TEST(StateRhythm, WritesFewCommandsThatChangeMuchAtOnce) {
     EXPECT_TRUE(rhythm.is_due({.to = 1, .weight = StateRhythm::weight_max}, {}));
 }
 
+TEST(StateRhythm, GathersFewerRowsOfCommandsThatChangeManyEach) {
+    StateRhythm rhythm(1, {});
+
+    EXPECT_TRUE(rhythm.is_due({.to = 200, .rows = 70'000}, {}));
+    EXPECT_FALSE(rhythm.is_due({.to = 20'000, .rows = 70'000}, {}));
+}
+
 }  // namespace
 }  // namespace gavel::daemon
