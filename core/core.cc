@@ -51,7 +51,7 @@ Core::Core(Config config, statemachine::Machine machine, const paxos::Durable& d
     step(paxos::Start{});
     // Nobody waits for a turn yet.
     while (!chosen_.empty()) {
-        turn_weight_ = 0;
+        begin_executing_anew();
         execute_some();
     }
 }
@@ -134,7 +134,7 @@ Turn Core::end_turn() {
     turn_.retired = is_dismissed(config_.self.number);
     turn_.undecodable = undecodable_;
     turn_.has_more = !chosen_.empty();
-    turn_weight_ = 0;
+    begin_executing_anew();
     return std::exchange(turn_, {});
 }
 

@@ -318,8 +318,10 @@ private:
     void step(const paxos::Input& input);
     void spend(paxos::Effects effects);
     void take_messages(std::vector<paxos::Envelope>& from, std::vector<Outgoing>& into);
+    void begin_executing_anew();
     void execute_some();
-    void execute(const paxos::Chosen& chosen);
+    // False: it is left for the next turn.
+    bool execute(const paxos::Chosen& chosen, bool may_wait);
     void note_named_slots();
     std::optional<statemachine::Entry> command_in(const paxos::Chosen& chosen);
     static std::optional<Acquire> acquire_of(const statemachine::Command& command);
@@ -419,6 +421,7 @@ private:
     std::deque<paxos::Chosen> chosen_;
     std::size_t chosen_bytes_ = 0;
     std::uint64_t turn_weight_ = 0;
+    paxos::Slot announced_{};  // Was known to be chosen when the last turn ended.
     bool is_executing_ = false;
 
     // Own clients.

@@ -26,12 +26,17 @@ std::uint64_t ms(std::chrono::milliseconds duration) {
 }  // namespace
 
 void Core::submit(std::uint64_t ticket, api::Submission submission) {
-    const std::uint64_t weight = weight_of(submission.command, machine_);
-    const auto line = lock_line_.line_for(submission.command, machine_);
-    if (!line && !sluice_.is_heavy(weight)) return send_off(ticket, std::move(submission));
+    auto lines = lock_line_.lines_for(submission.command, machine_);
+    const bool lines_up = !lines.empty();
+    std::uint64_t weight = weight_of(submission.command, machine_);
+    if (lines_up && weight == 0) weight = weight_in_a_crowd(submission.command, machine_);
+    if (!lines_up && !sluice_.is_heavy(weight)) {
+        lock_line_.pass_by(ticket, submission.command);
+        return send_off(ticket, std::move(submission));
+    }
     Sluice::Held held{ticket, std::move(submission), now_};
-    const auto refused = line ? lock_line_.hold(*line, weight, std::move(held))
-                              : sluice_.hold(weight, std::move(held));
+    const auto refused = lines_up ? lock_line_.hold(std::move(lines), weight, std::move(held))
+                                  : sluice_.hold(weight, std::move(held));
     for (const auto one : refused) answer(one, Failure{Failure::Kind::overloaded});
     let_heavy_ones_go();
 }

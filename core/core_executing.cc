@@ -12,6 +12,11 @@ namespace gavel::core {
 
 using statemachine::Revision;
 
+void Core::begin_executing_anew() {
+    turn_weight_ = 0;
+    if (!chosen_.empty()) announced_ = chosen_.back().slot;
+}
+
 // A turn ends in time for heartbeats and for others. But a member that falls too far behind takes
 // nothing in until it has caught up: that is what slows its leader down.
 void Core::execute_some() {
@@ -21,24 +26,32 @@ void Core::execute_some() {
         const bool may_wait = chosen_.size() <= limits.unexecuted &&
                               chosen_bytes_ <= limits.unexecuted_bytes && undecodable_.empty();
         if (may_wait && turn_weight_ >= limits.turn_weight) break;
-        const paxos::Chosen next = std::move(chosen_.front());
+        paxos::Chosen next = std::move(chosen_.front());
         chosen_.pop_front();
         chosen_bytes_ -= next.value.command.size();
-        execute(next);
+        if (execute(next, may_wait && !config_.skipped.contains(next.slot))) continue;
+        chosen_bytes_ += next.value.command.size();
+        chosen_.push_front(std::move(next));
+        break;
     }
     is_executing_ = false;
 }
 
-void Core::execute(const paxos::Chosen& chosen) {
+bool Core::execute(const paxos::Chosen& chosen, bool may_wait) {
     const Revision slot = chosen.slot.number;
     const auto entry = command_in(chosen);
     // Skipping it unasked would let this member's state drift from the others'.
-    if (!undecodable_.empty()) return;
+    if (!undecodable_.empty()) return true;
     if (!entry) {
         machine_.apply_noop(slot);
     } else {
-        if (leader_started_) note_lock_delays(entry->command);
         const std::uint64_t weight = weight_of(entry->command, machine_);
+        // The others first hear that a long command is chosen. So all execute it at the same time,
+        // and not one after the other.
+        const bool is_long = weight >= config_.limits.turn_weight && sluice_.is_heavy(weight) &&
+                             chosen.value.command.size() < weight / 2;
+        if (is_long && may_wait && chosen.slot > announced_) return false;
+        if (leader_started_) note_lock_delays(entry->command);
         if (entry->request.member != 0 && !sluice_.is_heavy(weight)) sluice_.on_light(now_);
         auto applied = machine_.apply(slot, *entry);
         constexpr std::uint64_t row_weight = 256;
@@ -62,6 +75,7 @@ void Core::execute(const paxos::Chosen& chosen) {
     const auto& newest = machine_.globals().epochs.back();
     if (newest.first_slot == slot + machine_.globals().alpha) executed.left = to_paxos(newest);
     step(executed);
+    return true;
 }
 
 std::optional<Core::Acquire> Core::acquire_of(const statemachine::Command& command) {

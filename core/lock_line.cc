@@ -1,6 +1,6 @@
 #include "core/lock_line.h"
 
-#include <vector>
+#include <algorithm>
 
 #include "core/weight.h"
 
@@ -10,12 +10,15 @@ namespace {
 struct LocksAsked {
     statemachine::SessionId session{};
     bool waits{};
-    std::vector<const std::string*> names{};  // None: it is no acquire.
+    std::vector<const std::string*> names{};  // None: it is no acquire and no release.
 };
 
 LocksAsked locks_asked_by(const statemachine::Command& command) {
     if (const auto* one = std::get_if<statemachine::AcquireLock>(&command)) {
         return {one->session, one->wait > 0, {&one->name}};
+    }
+    if (const auto* release = std::get_if<statemachine::ReleaseLock>(&command)) {
+        return {release->session.value_or(0), false, {&release->name}};
     }
     const auto* several = std::get_if<statemachine::AcquireLocks>(&command);
     if (several == nullptr) return {};
@@ -24,92 +27,145 @@ LocksAsked locks_asked_by(const statemachine::Command& command) {
     return asked;
 }
 
-bool lets_go(const Sluice::Held& held) {
-    return std::holds_alternative<statemachine::ReleaseLock>(held.submission.command);
+bool lets_go(const statemachine::Command& command) {
+    return std::holds_alternative<statemachine::ReleaseLock>(command);
 }
 
 }  // namespace
 
-std::optional<LockLine::Line> LockLine::line_for(const statemachine::Command& command,
-                                                 const statemachine::Machine& state) const {
-    if (const auto* release = std::get_if<statemachine::ReleaseLock>(&command)) {
-        if (!release->session || asked_.empty()) return std::nullopt;
-        const auto own = asked_.find({*release->session, release->name});
-        return own == asked_.end() ? std::nullopt : std::optional(own->second.line);
-    }
+LockLine::Lines LockLine::lines_for(const statemachine::Command& command,
+                                    const statemachine::Machine& state) const {
     const LocksAsked asked = locks_asked_by(command);
-    if (!asked.waits && lines_.empty()) return std::nullopt;
+    if (!asked.waits && lines_.empty()) return {};
+    Lines lines;
+    bool lines_up = false;
     for (const auto* name : asked.names) {
-        Line line{*name, asked.session != 0 && (state.place(*name, asked.session) != 0 ||
-                                                state.holder(*name, asked.session) != nullptr)};
-        const auto ahead =
-            asked.waits && !line.asks_again ? elsewhere_.find(*name) : elsewhere_.end();
-        if (ahead != elsewhere_.end()) return ahead->second.line;
-        if (lines_.contains(line) || (asked.waits && is_crowded(*name, state))) return line;
+        const auto own = asked_.find({asked.session, *name});
+        const bool follows_its_own = own != asked_.end();
+        const bool asks_again = follows_its_own ? own->second.line.asks_again
+                                                : state.place(*name, asked.session) != 0 ||
+                                                      state.holder(*name, asked.session) != nullptr;
+        const auto line = lines_.find(lines.emplace_back(Line{*name, asks_again}));
+        const bool follows_others = line != lines_.end() && !lets_go(command) &&
+                                    (asked.waits || line->second.for_this_lock > 0);
+        const bool is_reason = follows_its_own || follows_others ||
+                               (asked.waits && is_crowded(*name, state, coming_for(*name)));
+        if (is_reason && !std::exchange(lines_up, true)) std::swap(lines.front(), lines.back());
     }
-    return std::nullopt;
+    if (!lines_up) lines.clear();
+    return lines;
 }
 
-Sluice::Refused LockLine::hold(const Line& line, std::uint64_t weight, Sluice::Held held) {
-    const auto present = lines_.find(line);
-    const bool is_full = present != lines_.end() && present->second.size() >= limits_.waiting;
-    if (is_full && !lets_go(held)) return {held.ticket};
-    const LocksAsked asked = locks_asked_by(held.submission.command);
+void LockLine::pass_by(std::uint64_t ticket, const statemachine::Command& command) {
+    const LocksAsked asked = locks_asked_by(command);
+    if (!asked.waits) return;
     for (const auto* name : asked.names) {
-        Asked& own = asked_[{asked.session, *name}];
-        own = {line, own.times + 1};
-        if (*name == line.lock) continue;
-        Asked& other = elsewhere_[*name];
-        other = {line, other.times + 1};
+        const auto coming = coming_.try_emplace(*name).first;
+        ++coming->second;
+        passing_.emplace(ticket, coming);
     }
-    lines_[line].push_back({weight, std::move(held)});
+}
+
+std::size_t LockLine::coming_for(const std::string& lock) const {
+    const auto coming = coming_.find(lock);
+    return coming == coming_.end() ? 0 : coming->second;
+}
+
+Sluice::Refused LockLine::hold(Lines lines, std::uint64_t weight, Sluice::Held held) {
+    const auto is_full = [this](const Line& line) {
+        const auto present = lines_.find(line);
+        return present != lines_.end() && present->second.numbers.size() >= limits_.waiting;
+    };
+    const auto& command = held.submission.command;
+    if (!lets_go(command) && std::ranges::any_of(lines, is_full)) return {held.ticket};
+    const Number number = ++last_number_;
+    Waiting& one = waiting_[number];
+    one.session = locks_asked_by(command).session;
+    one.weight = weight;
+    one.held = std::move(held);
+    for (Line& line : lines) {
+        Standing& standing = lines_[line];
+        if (!standing.numbers.insert(number).second) continue;  // It names the lock twice.
+        if (standing.numbers.size() > 1) ++one.behind;
+        if (one.lines.empty()) ++standing.for_this_lock;
+        if (one.session != 0) {
+            Asked& own = asked_[{one.session, line.lock}];
+            own = {line, own.times + 1};
+        }
+        one.lines.push_back(std::move(line));
+    }
+    if (one.behind == 0) make_ready(number);
     return {};
 }
 
-std::optional<Sluice::Held> LockLine::let_go(paxos::Tick now) {
-    if (lines_.empty()) return std::nullopt;
-    auto next = lines_.upper_bound(served_last_);
-    if (next == lines_.end()) next = lines_.begin();
-    auto& waiting = next->second;
-    if (weight_ > 0 && weight_ + waiting.front().weight > limits_.under_way) return std::nullopt;
-    auto [weight, held] = std::move(waiting.front());
-    waiting.pop_front();
+void LockLine::make_ready(Number number) {
+    const Waiting& one = waiting_.at(number);
+    if (one.weight == 0) {
+        weightless_.insert(number);
+    } else {
+        ready_.emplace(one.lines.front(), number);
+    }
+}
+
+std::optional<LockLine::Number> LockLine::next_turn() {
+    if (!weightless_.empty()) return *weightless_.begin();
+    if (ready_.empty()) return std::nullopt;
+    auto next = ready_.upper_bound(served_last_);
+    if (next == ready_.end()) next = ready_.begin();
+    const std::uint64_t weight = waiting_.at(next->second).weight;
+    if (weight_ > 0 && weight_ + weight > limits_.under_way) return std::nullopt;
     served_last_ = next->first;
-    if (waiting.empty()) lines_.erase(next);
-    forget(served_last_, held);
-    weight_ += weight;
-    under_way_[held.ticket] = weight;
-    held.submission.timeout -= held.waited(now);
-    return std::move(held);
+    return next->second;
+}
+
+std::optional<Sluice::Held> LockLine::let_go(paxos::Tick now) {
+    const auto number = next_turn();
+    if (!number) return std::nullopt;
+    Waiting one = take(*number);
+    weight_ += one.weight;
+    under_way_[one.held.ticket] = one.weight;
+    one.held.submission.timeout -= one.held.waited(now);
+    return std::move(one.held);
 }
 
 void LockLine::on_done(std::uint64_t ticket) {
     const auto passage = under_way_.extract(ticket);
     if (!passage.empty()) weight_ -= passage.mapped();
+    while (const auto passed = passing_.extract(ticket)) {
+        if (--passed.mapped()->second == 0) coming_.erase(passed.mapped());
+    }
 }
 
 Sluice::Refused LockLine::expire(paxos::Tick now, bool all) {
     Sluice::Refused refused;
     // What a release waits behind is older, and so over by the time that it would be.
-    for (auto& line : lines_) {
-        std::erase_if(line.second, [&](const Waiting& one) {
-            if (!all && (lets_go(one.held) || !one.held.is_over(now))) return false;
-            forget(line.first, one.held);
-            refused.push_back(one.held.ticket);
-            return true;
-        });
+    for (auto next = waiting_.begin(); next != waiting_.end();) {
+        const auto& [number, one] = *next++;
+        if (all || (!lets_go(one.held.submission.command) && one.held.is_over(now))) {
+            refused.push_back(take(number).held.ticket);
+        }
     }
-    std::erase_if(lines_, [](const auto& line) { return line.second.empty(); });
     return refused;
 }
 
-void LockLine::forget(const Line& line, const Sluice::Held& held) {
-    const LocksAsked asked = locks_asked_by(held.submission.command);
-    for (const auto* name : asked.names) {
-        const auto own = asked_.find({asked.session, *name});
-        if (--own->second.times == 0) asked_.erase(own);
-        if (*name != line.lock && --elsewhere_.at(*name).times == 0) elsewhere_.erase(*name);
+LockLine::Waiting LockLine::take(Number number) {
+    Waiting one = std::move(waiting_.extract(number).mapped());
+    if (one.behind == 0) ready_.erase(one.lines.front());
+    weightless_.erase(number);
+    --lines_.at(one.lines.front()).for_this_lock;
+    for (const Line& line : one.lines) {
+        auto& numbers = lines_.at(line).numbers;
+        const bool was_first = *numbers.begin() == number;
+        numbers.erase(number);
+        if (numbers.empty()) {
+            lines_.erase(line);
+        } else if (was_first && --waiting_.at(*numbers.begin()).behind == 0) {
+            make_ready(*numbers.begin());
+        }
+        const auto own = asked_.find({one.session, line.lock});
+        if (own != asked_.end() && --own->second.times == 0) asked_.erase(own);
     }
+    return one;
 }
 
 }  // namespace gavel::core

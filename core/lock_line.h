@@ -1,12 +1,13 @@
 #pragma once
 
 #include <cstdint>
-#include <deque>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <tuple>
 #include <utility>
+#include <vector>
 
 #include "core/sluice.h"
 #include "statemachine/machine.h"
@@ -14,8 +15,8 @@
 namespace gavel::core {
 
 // Lets the waits for crowded locks go a few at a time, as the Sluice does with other heavy
-// commands. Their order decides who gets a lock, so each lock has a line in which nobody overtakes.
-// The lines take turns.
+// commands. Their order decides who gets a lock, so a command stands in a line of each lock that it
+// names, and goes when it is the first of them all. The lines take turns.
 class LockLine {
 public:
     struct Limits {
@@ -30,39 +31,61 @@ public:
             return std::tie(lock, asks_again) < std::tie(other.lock, other.asks_again);
         }
     };
+    using Lines = std::vector<Line>;  // The first is the reason to line up.
 
     explicit LockLine(Limits limits) : limits_(limits) {}
 
-    // None: it passes by. A release lines up only behind a wait of its own session.
-    std::optional<Line> line_for(const statemachine::Command& command,
-                                 const statemachine::Machine& state) const;
+    // Empty: it passes by. A release lines up only behind a command of its own session.
+    Lines lines_for(const statemachine::Command& command, const statemachine::Machine& state) const;
+
+    // It goes without a line. Until on_done() a wait counts among the crowd of its locks, since the
+    // state shows a burst only when all of it has passed.
+    void pass_by(std::uint64_t ticket, const statemachine::Command& command);
 
     // These four are as those of the Sluice. A release is never refused.
-    Sluice::Refused hold(const Line& line, std::uint64_t weight, Sluice::Held held);
+    Sluice::Refused hold(Lines lines, std::uint64_t weight, Sluice::Held held);
     std::optional<Sluice::Held> let_go(paxos::Tick now);
     void on_done(std::uint64_t ticket);
     Sluice::Refused expire(paxos::Tick now, bool all);
 
 private:
+    using Number = std::uint64_t;  // In the order of arrival.
     struct Waiting {
         std::uint64_t weight{};
         Sluice::Held held{};
+        statemachine::SessionId session{};
+        Lines lines{};
+        std::size_t behind{};  // In so many of them it is not the first.
+    };
+    struct Standing {
+        std::set<Number> numbers{};
+        std::size_t for_this_lock{};  // The others only name it beside a crowded one.
     };
     struct Asked {
         Line line{};
         std::size_t times{};
     };
+    using Coming = std::map<std::string, std::size_t>;  // Waits that passed by, of each lock.
 
-    void forget(const Line& line, const Sluice::Held& held);
+    std::size_t coming_for(const std::string& lock) const;
+    void make_ready(Number number);
+    std::optional<Number> next_turn();
+    Waiting take(Number number);
 
     Limits limits_;
-    std::map<Line, std::deque<Waiting>> lines_;  // None is empty.
+    Number last_number_ = 0;
+    std::map<Number, Waiting> waiting_;
+    std::map<Line, Standing> lines_;  // None is empty.
+    // Who is the first of all its lines: by its reason, or apart if it needs no room.
+    std::map<Line, Number> ready_;
+    std::set<Number> weightless_;
     Line served_last_{};
-    std::map<std::pair<statemachine::SessionId, std::string>, Asked>
-        asked_;                               // By session and lock.
-    std::map<std::string, Asked> elsewhere_;  // Locks that are asked for in the line of another.
+    // A session's commands for one lock share a line, and so keep their order.
+    std::map<std::pair<statemachine::SessionId, std::string>, Asked> asked_;
     std::map<std::uint64_t, std::uint64_t> under_way_;  // Weights, by ticket.
     std::uint64_t weight_ = 0;                          // Their sum.
+    Coming coming_;
+    std::multimap<std::uint64_t, Coming::iterator> passing_;  // By ticket.
 };
 
 }  // namespace gavel::core

@@ -16,10 +16,17 @@ constexpr std::size_t names_counted = weight_max / name_weight;
 // One wait is cheap, but those of a crowd come together. With other claims a search may follow.
 constexpr std::size_t crowd = 64;
 constexpr std::uint64_t wait_weight = 8U << 10U;
-constexpr std::uint64_t search_weight = 128U << 10U;
+constexpr std::uint64_t search_weight_min = 128U << 10U;
+constexpr std::uint64_t search_weight_max = 512U << 10U;  // A search gives up.
+
+std::size_t crowd_at(const std::string& lock, const Machine& state) {
+    const auto view = state.lock(lock, {.holders = 0, .waiters = 0});
+    return view ? view->queue_length + view->holder_count : 0;
+}
 
 struct Scales {
     const Machine& state;
+    bool expects_a_crowd{};
 
     std::uint64_t operator()(const PutKey& put) const { return put.value.size(); }
     std::uint64_t operator()(const SetSchema& schema) const { return schema.text.size(); }
@@ -75,18 +82,23 @@ struct Scales {
     }
 
     std::uint64_t waiting(const std::string& name, SessionId session) const {
-        if (!is_crowded(name, state)) return 0;
+        const std::size_t ahead = crowd_at(name, state);
+        if (!expects_a_crowd && ahead < crowd) return 0;
         const bool has_claims =
             state.held_count_of(session) + state.waited_for_count_of(session) > 0;
-        return has_claims && state.place(name, session) == 0 ? search_weight : wait_weight;
+        if (!has_claims || state.place(name, session) != 0) return wait_weight;
+        return std::clamp(ahead * name_weight, search_weight_min, search_weight_max);
     }
 };
 
 }  // namespace
 
-bool is_crowded(const std::string& lock, const Machine& state) {
-    const auto view = state.lock(lock, {.holders = 0, .waiters = 0});
-    return view && view->queue_length + view->holder_count >= crowd;
+bool is_crowded(const std::string& lock, const Machine& state, std::size_t coming) {
+    return coming + crowd_at(lock, state) >= crowd;
+}
+
+std::uint64_t weight_in_a_crowd(const Command& command, const Machine& state) {
+    return std::min(std::visit(Scales{state, true}, command), weight_max);
 }
 
 std::uint64_t weight_of(const Command& command, const Machine& state) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <string>
 
@@ -11,7 +12,11 @@ namespace gavel::core {
 // bytes. It decides only when a command runs, never what it does.
 std::uint64_t weight_of(const statemachine::Command& command, const statemachine::Machine& state);
 
-// So many hold or want that lock that their waits may come together.
-bool is_crowded(const std::string& lock, const statemachine::Machine& state);
+// So many hold or want that lock that their waits may come together. `coming` are on their way.
+bool is_crowded(const std::string& lock, const statemachine::Machine& state,
+                std::size_t coming = 0);
+// Of an acquire whose locks may be crowded by the time that it is executed.
+std::uint64_t weight_in_a_crowd(const statemachine::Command& command,
+                                const statemachine::Machine& state);
 
 }  // namespace gavel::core

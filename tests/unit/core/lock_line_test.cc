@@ -57,6 +57,36 @@ TEST_F(CrowdedLock, IsOvertakenByOtherLocksAndHeldUpByNoLargeWrite) {
               core.machine().place("a", sessions[65]));
 }
 
+// The state knows nothing of "b" until the whole burst has come.
+TEST_F(CrowdedLock, IsOneAsSoonAsItsCrowdIsOnTheWay) {
+    for (const auto session : sessions) {
+        send(statemachine::AcquireLock{.name = "b", .session = session, .wait = 9'000});
+    }
+    const auto beyond_the_line = ticket - 2;
+
+    cluster.settle();
+
+    EXPECT_EQ(core.machine().position("b", sessions[66]), 66U);
+    EXPECT_EQ(std::get<api::Failure>(cluster.submitted.at(beyond_the_line)).kind,
+              api::Failure::Kind::overloaded);
+}
+
+TEST_F(CrowdedLock, IsNotOneWhoseWaitsCameOneAfterTheOther) {
+    const auto take = [this](std::size_t who) {
+        return send(
+            statemachine::AcquireLock{.name = "b", .session = sessions[who], .wait = 9'000});
+    };
+    for (int i = 0; i < 100; ++i) {
+        take(0);
+        cluster.settle();
+    }
+
+    for (std::size_t who = 1; who <= 10; ++who) take(who);
+    cluster.settle();
+
+    EXPECT_EQ(core.machine().position("b", sessions[10]), 10U);
+}
+
 TEST_F(CrowdedLock, LetsNoLeaveOvertakeItsWait) {
     ask(64);
     ask(65);
@@ -139,6 +169,68 @@ TEST_F(CrowdedLock, GivesNoPlaceToAWaitThatWasGivenUpInTheLine) {
 
     EXPECT_EQ(position(64), 64U);
     EXPECT_EQ(position(65), 0U);
+}
+
+statemachine::Command wait_for(const std::string& lock, statemachine::SessionId session) {
+    return statemachine::AcquireLock{.name = lock, .session = session, .wait = 9'000};
+}
+
+// A line that lets one command go at a time, and one is under way. The state is empty.
+class BusyLine : public testing::Test {
+protected:
+    BusyLine() {
+        for (std::uint64_t i = 0; i < 64; ++i) {
+            line.pass_by(100 + i, wait_for("a", 100 + i));
+            line.pass_by(200 + i, wait_for("b", 100 + i));
+        }
+        hold(99, wait_for("a", 99));
+        line.let_go({});
+    }
+
+    void hold(std::uint64_t ticket, statemachine::Command command, std::uint64_t weight = 1) {
+        auto lines = line.lines_for(command, state);
+        ASSERT_FALSE(lines.empty());
+        line.hold(std::move(lines), weight,
+                  {ticket, {.command = std::move(command), .timeout = 10s}});
+    }
+    std::vector<std::uint64_t> all_in_turn() {
+        std::vector<std::uint64_t> tickets;
+        line.on_done(99);
+        while (const auto next = line.let_go({})) line.on_done(tickets.emplace_back(next->ticket));
+        return tickets;
+    }
+
+    statemachine::Machine state{{}, 1, {{.id = 1, .name = "n1", .peer_address = "h:1"}}};
+    LockLine line{{.under_way = 1}};
+};
+
+TEST_F(BusyLine, LetsAnAcquireOfSeveralLocksOvertakeInNone) {
+    for (std::uint64_t ticket = 1; ticket <= 3; ++ticket) hold(ticket, wait_for("b", ticket));
+    hold(4, statemachine::AcquireLocks{
+                .session = 4, .locks = {{.name = "a"}, {.name = "b"}}, .wait = 1});
+    hold(5, wait_for("b", 5));
+
+    EXPECT_THAT(all_in_turn(), testing::ElementsAre(1, 2, 3, 4, 5));
+}
+
+TEST_F(BusyLine, KeepsTheOrderOfASessionThatGotItsPlaceMeanwhile) {
+    for (std::uint64_t ticket = 7; ticket <= 8; ++ticket) hold(ticket, wait_for("a", ticket));
+    hold(1, wait_for("a", 1));
+    state.apply(1, {.request = {1, 1, 1}, .command = statemachine::OpenSession{.ttl = 9'000}});
+    state.apply(2, {.request = {1, 1, 2}, .command = wait_for("a", 1)});
+    ASSERT_NE(state.holder("a", 1), nullptr);
+    hold(2, wait_for("a", 1));
+
+    EXPECT_THAT(all_in_turn(), testing::ElementsAre(7, 8, 1, 2));
+}
+
+TEST_F(BusyLine, LetsAReleaseGoWhenItsWaitIsOverWhateverOtherLinesHold) {
+    hold(1, wait_for("a", 1));
+    hold(2, statemachine::ReleaseLock{.name = "a", .session = 1}, 0);
+    line.hold({{"b"}}, 1, {3, {.command = wait_for("b", 3), .timeout = 1h}});
+
+    EXPECT_THAT(line.expire({5'000}, false), testing::ElementsAre(1));
+    EXPECT_EQ(line.let_go({5'000}).value_or(Sluice::Held{}).ticket, 2U);
 }
 
 }  // namespace

@@ -141,6 +141,22 @@ TEST(CoreTurn, LeavesChosenCommandsToTheNextOneWhenItHasDoneEnough) {
     EXPECT_THAT(keys_by_turn({.turn_weight = 1, .unexecuted = 2}), ElementsAre(3, 4, 5));
 }
 
+TEST(CoreTurn, EndsBeforeALongCommandSoThatTheOthersHearOfItFirst) {
+    CoreCluster cluster(1, {}, {.turn_weight = 8U << 10U});
+    Core& core = cluster.core(cluster.leader());
+    for (std::uint64_t ticket = 1; ticket <= 20; ++ticket) {
+        core.submit(ticket, {.command = put("a/" + std::to_string(ticket), "v"), .timeout = 1s});
+    }
+    cluster.settle();
+    core.submit(21, {.command = statemachine::DeletePrefix{.key = "a"}, .timeout = 1s});
+    for (auto& own : core.end_turn().once_durable) core.receive({1}, std::move(own.message));
+
+    EXPECT_TRUE(core.end_turn().has_more);
+    EXPECT_EQ(core.machine().key_count(), 20U);
+    EXPECT_FALSE(core.end_turn().has_more);
+    EXPECT_EQ(core.machine().key_count(), 0U);
+}
+
 TEST(Weight, CountsWhatAShortCommandMeetsInTheState) {
     using statemachine::DeletePrefix;
     using statemachine::RollBack;
