@@ -30,6 +30,19 @@ bool take_tag(std::string_view& text, EntityTags& into) {
     return true;
 }
 
+// RFC 9110, section 13.2.2: a write is done where If-Match and If-None-Match both hold.
+Result<Precondition, Unfit> both_of(Precondition match, const Precondition& none_match) {
+    using Kind = Precondition::Kind;
+    if (none_match.kind == Kind::absent) return Precondition{Kind::matches, {}};
+    if (match.kind == Kind::present && !none_match.revisions.empty()) {
+        return Unfit{"If-Match: * cannot be used with entity tags in If-None-Match"};
+    }
+    std::erase_if(match.revisions, [&](Revision revision) {
+        return std::ranges::find(none_match.revisions, revision) != none_match.revisions.end();
+    });
+    return match;
+}
+
 }  // namespace
 
 std::string etag(Revision revision) { return '"' + std::to_string(revision) + '"'; }
@@ -76,7 +89,10 @@ Result<Precondition, Unfit> parse_precondition(const std::string* if_match,
     static_assert(fields_of<statemachine::Precondition> == 2);
     if (if_match == nullptr && if_none_match == nullptr) return Precondition{};
     if (if_match != nullptr && if_none_match != nullptr) {
-        return Unfit{"If-Match and If-None-Match cannot be used together"};
+        const auto first = parse_precondition(if_match, nullptr);
+        if (!first) return first;
+        const auto second = parse_precondition(nullptr, if_none_match);
+        return second ? both_of(*first, *second) : second;
     }
     const auto* text = if_match != nullptr ? if_match : if_none_match;
     const std::string header = if_match != nullptr ? "If-Match" : "If-None-Match";

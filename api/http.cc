@@ -97,6 +97,8 @@ std::string_view reason_phrase(unsigned status) {
             return "Precondition Failed";
         case 413:
             return "Content Too Large";
+        case 414:
+            return "URI Too Long";
         case 415:
             return "Unsupported Media Type";
         case 417:
@@ -109,6 +111,8 @@ std::string_view reason_phrase(unsigned status) {
             return "Too Many Requests";
         case 431:
             return "Request Header Fields Too Large";
+        case 501:
+            return "Not Implemented";
         case 503:
             return "Service Unavailable";
         case 504:

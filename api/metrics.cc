@@ -11,9 +11,9 @@ namespace gavel::api {
 namespace {
 
 // Every status Gavel answers with; 0 stands for any other.
-constexpr std::array<unsigned, 26> known_statuses{200, 201, 202, 204, 304, 400, 403, 404, 405,
-                                                  408, 409, 410, 412, 413, 415, 417, 421, 422,
-                                                  429, 431, 503, 504, 505, 507, 100, 0};
+constexpr std::array<unsigned, 28> known_statuses{200, 201, 202, 204, 304, 400, 403, 404, 405, 408,
+                                                  409, 410, 412, 413, 414, 415, 417, 421, 422, 429,
+                                                  431, 501, 503, 504, 505, 507, 100, 0};
 
 std::size_t position_of(unsigned status) {
     const auto at = std::find(known_statuses.begin(), known_statuses.end() - 1, status);
@@ -140,7 +140,10 @@ void write_http(Samples& samples, const Call& call) {
     const auto& metrics = call.services.metrics;
     write_answers(samples, metrics);
     write_durations(samples, metrics);
-    samples.one("gavel_http_connections", "gauge", "Open connections.", metrics.connections);
+    samples.one("gavel_http_open_connections", "gauge", "Open connections.", metrics.connections);
+    // OpenMetrics would take this name for that of the next family.
+    samples.one("gavel_http_connections", "gauge",
+                "The former name of gavel_http_open_connections.", metrics.connections);
     samples.one("gavel_http_connections_total", "counter", "Connections accepted.",
                 metrics.accepted);
     samples.one("gavel_http_connections_refused_total", "counter", "Connections over the limit.",

@@ -41,7 +41,7 @@ public:
     std::atomic<std::uint64_t> watches_overrun{};
 
 private:
-    static constexpr std::size_t statuses = 26;
+    static constexpr std::size_t statuses = 28;
 
     std::vector<std::array<std::atomic<std::uint64_t>, statuses>> answers_;
     std::array<std::atomic<std::uint64_t>, bounds_us.size() + 1> durations_{};

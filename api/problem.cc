@@ -61,6 +61,7 @@ constexpr std::array kinds{
     ProblemKind{Code::precondition_failed, 412, "precondition-failed", "Precondition failed",
                 false},
     ProblemKind{Code::body_too_large, 413, "body-too-large", "The body is too large", false},
+    ProblemKind{Code::target_too_long, 414, "target-too-long", "The target is too long", false},
     ProblemKind{Code::unsupported_encoding, 415, "unsupported-encoding", "Unsupported encoding",
                 false},
     ProblemKind{Code::header_too_large, 431, "header-too-large", "The header is too large", false},
@@ -79,6 +80,7 @@ constexpr std::array kinds{
                 "The store of keys is full", false},
     ProblemKind{Code::quota_exceeded, 507, "quota-exceeded", "A quota would be exceeded", false},
     ProblemKind{Code::storage_full, 507, "storage-full", "A disk has no room for more", false},
+    ProblemKind{Code::unknown_method, 501, "unknown-method", "Unknown method", false},
     ProblemKind{Code::no_leader, 503, "no-leader", "There is no leader", true},
     ProblemKind{Code::schema_changed, 503, "schema-changed", "The schema keeps changing", true},
     ProblemKind{Code::overloaded, 503, "overloaded", "Too much at once", true},
@@ -248,7 +250,9 @@ Problem refused(const statemachine::RollBackRefused& outcome) {
         case Reason::too_large:
             break;
     }
-    return {Code::rollback_too_large, "it would put back more than 4 MiB"};
+    return {Code::rollback_too_large,
+            "it would put back more than 4 MiB: each changed key counts with its value, name, "
+            "author, reason and 128 bytes"};
 }
 
 Problem limit(statemachine::LimitReached::What what) {

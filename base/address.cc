@@ -56,6 +56,8 @@ Result<Address, ConfigError> parse_address(std::string_view text, std::uint16_t 
     const auto bad = [&](const std::string& why) {
         return ConfigError{"'" + std::string(text) + "' is not HOST:PORT: " + why};
     };
+    if (text.find("://") != std::string_view::npos)
+        return bad("leave out the scheme, such as http://");
     const auto colon = text.rfind(':');
     if (colon == std::string_view::npos) return bad("there is no port");
 

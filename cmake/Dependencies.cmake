@@ -12,6 +12,9 @@ pkg_check_modules(SYSTEMD REQUIRED IMPORTED_TARGET libsystemd)
 add_library(gavel-asio STATIC ${CMAKE_SOURCE_DIR}/cmake/asio.cc)
 target_compile_definitions(gavel-asio PUBLIC
   BOOST_ASIO_SEPARATE_COMPILATION BOOST_BEAST_SEPARATE_COMPILATION BOOST_ASIO_NO_DEPRECATED)
+# Beast 1.81 asserts that five bytes of a last chunk have come, and does right with fewer. No other
+# party may end a program by how it cuts its bytes.
+target_compile_definitions(gavel-asio PRIVATE BOOST_DISABLE_ASSERTS)
 target_link_libraries(gavel-asio PUBLIC Boost::headers Threads::Threads)
 
 # A seventh less time per command than with the C library's allocator, at the same memory

@@ -150,13 +150,6 @@ Error set_name(Options& options, const std::string& text) {
     return std::nullopt;
 }
 
-Error set_initial_cluster(Options& options, const std::string& text) {
-    const auto members = parse_initial_cluster(text);
-    if (members.has_error()) return members.error().what;
-    options.initial_cluster = text;
-    return std::nullopt;
-}
-
 std::string joined(const std::vector<std::string>& names) {
     std::string text;
     for (const auto& name : names) text += (text.empty() ? "" : ",") + name;
@@ -171,6 +164,14 @@ std::vector<std::string> entries_of(std::string_view text) {
             .erase(0, entry.find_first_not_of(" \t\r\n"));
     }
     return entries;
+}
+
+Error set_initial_cluster(Options& options, const std::string& text) {
+    const std::string plain = joined(entries_of(text));
+    const auto members = parse_initial_cluster(plain);
+    if (members.has_error()) return members.error().what;
+    options.initial_cluster = plain;
+    return std::nullopt;
 }
 
 Error set_join(Options& options, const std::string& text) {

@@ -1677,7 +1677,7 @@ components:
     IfMatch:
       name: If-Match
       in: header
-      description: Entity tags (RFC 9110), or `*` for any revision. Not together with If-None-Match in a write.
+      description: Entity tags (RFC 9110), or `*` for any revision. A write takes `*` together with no entity tags in If-None-Match.
       schema: {type: string}
     IfNoneMatch:
       name: If-None-Match
@@ -1749,8 +1749,9 @@ components:
       description: |
         What any request may be answered, whatever it asks for: 400 `malformed-request`, 403
         `origin-not-allowed` (a write), 404 `not-found`, 405 `method-not-allowed`, 408
-        `request-timeout`, 413 `body-too-large`, 417 `expectation-failed`, 421 `host-not-allowed`,
-        431 `header-too-large`, 503 `overloaded` or `shutting-down`, 505 `http-version`.
+        `request-timeout`, 413 `body-too-large`, 414 `target-too-long`, 417 `expectation-failed`,
+        421 `host-not-allowed`, 431 `header-too-large`, 501 `unknown-method`, 503 `overloaded` or
+        `shutting-down`, 505 `http-version`.
       headers:
         Gavel-Revision: {$ref: '#/components/headers/Revision'}
         Gavel-Leader: {$ref: '#/components/headers/Leader'}

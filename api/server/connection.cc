@@ -1,4 +1,3 @@
-#include <array>
 #include <bit>
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/ip/tcp.hpp>
@@ -9,6 +8,7 @@
 
 #include "api/router.h"
 #include "api/server/door.h"
+#include "api/server/output.h"
 #include "api/server/request_parser.h"
 #include "api/server/response_head.h"
 #include "api/server/transport.h"
@@ -24,14 +24,9 @@ using std::chrono::steady_clock;
 constexpr std::size_t input_bytes_idle = 1'024;    // Of a connection that waits for a request.
 constexpr std::size_t input_bytes_streaming = 15;  // That the client has gone is all to be read.
 constexpr std::size_t input_bytes_body = 32'768;   // While a body comes in.
-constexpr std::size_t output_bytes_kept = 4'096;
-constexpr std::size_t pieces_at_once = 32;  // Of a stream, in one write.
 constexpr std::size_t linger_bytes_max = 4 << 20;
-constexpr std::size_t progress_bytes = 64 << 10;    // Give a client its time anew.
-constexpr std::size_t write_bytes_max = 256 << 10;  // In one round of the loop.
-
-// An assignment would keep its memory.
-void let_go_of(std::string& text) { std::string().swap(text); }
+constexpr std::size_t progress_bytes = OutputProgress::stride_bytes;  // Of a body that comes in.
+constexpr std::size_t write_bytes_max = 256 << 10;                    // In one round of the loop.
 
 Problem no_room_for_request() {
     return {ProblemCode::overloaded,
@@ -64,13 +59,17 @@ public:
     }
 
     void sweep(steady_clock::time_point now) override {
-        if (is_sending_) note_progress(now);
+        if (is_sending()) note_progress(now);
         if (now >= deadline_ || is_in_the_way(now)) return on_deadline();
         // A wait that goes on: find out if the client has gone. Short ones need not ask.
         if (phase_ != Phase::handling) return;
         if (half_closed_) return send_ahead();
         skip_empty_lines();
-        if (filled_ == 0) read();
+        if (filled_ == 0) return read();
+        // What was sent ahead stays unread, so the end behind it has to be asked for.
+        const Presence client = presence_of(stream_);
+        if (client == Presence::gone) return close();
+        if (client == Presence::sends_no_more) send_ahead();
     }
 
     void drain() override {
@@ -90,7 +89,6 @@ public:
             if (gone) worker_->post(std::move(gone));
         }
         place_.reset();
-        is_sending_ = false;
         waiting.reset();
         watching.reset();
         worker_->remove(this);
@@ -106,21 +104,13 @@ public:
         note(response.status);
         let_go_of_body();
         closing_ = closing_ || response.close || !request.keep_alive || worker_->draining();
-        output_.clear();
-        append_head(output_, response, common(response, response.streamed));
-        output_.erase(0, sent_ahead_);
-        shared_output_ = {};
+        std::string& head = output_.begin_head();
+        append_head(head, response, common(response, response.streamed));
+        head.erase(0, std::exchange(sent_ahead_, 0));
+        probes_due_ = 0;
         const bool has_body = request.method != Method::head && !response.content().empty() &&
                               response.status != 304 && response.status != 204;
-        if (has_body && response.shared_body.size() > output_bytes_kept) {
-            shared_output_ = response.shared_body;
-            output_share_ = std::move(response.share);
-        } else if (has_body && response.body.size() > output_bytes_kept) {
-            own_output_ = std::move(response.body);
-            output_share_ = services.answers.take(own_output_.size());
-        } else if (has_body) {
-            output_ += response.content();
-        }
+        if (has_body) output_.take_body(response, services.answers);
         if (worker_->may_write_at_once()) return write();
         worker_->in_turn(0, [me = self()] { me->write(); });
     }
@@ -139,21 +129,20 @@ public:
         auto text = std::make_shared<std::string>();
         append_head(*text, head, common(head, true));
         text->erase(0, sent_ahead_);
-        streaming_->bytes += text->size();
-        streaming_->queue.push_back(std::move(text));
+        streaming_->output.add(std::move(text));
         flush();
         let_go_of_request();
-        if (filled_ == 0) read();
+        read();
     }
 
     bool write_stream(std::shared_ptr<const std::string> piece) override {
         if (phase_ != Phase::streaming || streaming_->ending) return false;
         const auto& options = services.options;
-        const auto most = streaming_->awaits_turn ? options.change_bytes_max
-                                                  : options.stream_bytes_max + streaming_->excused;
-        if (streaming_->bytes > most) return false;
-        streaming_->bytes += piece->size();
-        streaming_->queue.push_back(std::move(piece));
+        const auto most = streaming_->awaits_turn
+                              ? options.change_bytes_max
+                              : options.stream_bytes_max + streaming_->output.excused();
+        if (streaming_->output.bytes() > most) return false;
+        streaming_->output.add(std::move(piece));
         flush();
         return true;
     }
@@ -169,12 +158,9 @@ private:
 
     struct Streaming {
         StreamEvents events{};
-        std::vector<std::shared_ptr<const std::string>> queue{};
-        std::vector<std::shared_ptr<const std::string>> leaving{};  // In the write under way.
-        std::size_t bytes{};                                        // Of both.
+        StreamOutput output{};
         bool ending{};
         bool awaits_turn{};
-        std::size_t excused{};  // What gathered meanwhile is not the client's fault.
     };
 
     std::shared_ptr<StreamConnection> self() {
@@ -190,9 +176,12 @@ private:
     bool is_in_the_way(steady_clock::time_point now) const {
         if (now - progressed_at_ < services.options.pressed_time) return false;
         if (phase_ == Phase::reading) return body_share_ && worker_->shared().bodies.is_spent();
-        if (!is_sending_ || has_own_limit() || !services.answers.is_spent()) return false;
-        return streaming_ ? streaming_->bytes > Budget::small_bytes : output_share_ != nullptr;
+        if (!is_sending() || has_own_limit() || !services.answers.is_spent()) return false;
+        return streaming_ ? streaming_->output.bytes() > Budget::small_bytes
+                          : output_.holds_a_share();
     }
+
+    bool is_sending() const { return phase_ != Phase::closed && progress_.is_writing(); }
 
     bool has_own_limit() const {
         return streaming_ && streaming_->events.has_own_limit && !streaming_->ending;
@@ -216,7 +205,7 @@ private:
 
     // An idle connection holds little.
     void give_back_room() {
-        if (output_.capacity() > output_bytes_kept) let_go_of(output_);
+        output_.give_back_room(false);
         if (!reading_ && input_.size() > input_bytes_idle) let_go_of(input_);
     }
 
@@ -225,8 +214,9 @@ private:
         request.target = {};
         request.headers = {};
         parameters = {};
-        let_go_of(output_);
-        if (reading_ || filled_ != 0) return;
+        output_.give_back_room(true);
+        filled_ = 0;
+        if (reading_) return;
         input_ = {};
         input_.resize(input_bytes_streaming);
         input_.shrink_to_fit();
@@ -448,47 +438,38 @@ private:
 
     // A write has its time for as long as the client takes anything.
     void note_progress(steady_clock::time_point now) {
-        const std::uint64_t taken = sent_ + sending_ - bytes_unacknowledged(stream_);
-        if (std::exchange(taken_, taken) != taken || has_own_limit()) {
-            deadline_ = now + services.options.write_time;
-        }
-        if (taken >= progressed_to_ + progress_bytes) {
-            progressed_to_ = taken;
-            progressed_at_ = now;
-        }
+        const auto made = progress_.look(bytes_unacknowledged(stream_));
+        if (made.any || has_own_limit()) deadline_ = now + services.options.write_time;
+        if (made.a_stride) progressed_at_ = now;
     }
 
     template <class Buffers, class Done>
     void send(const Buffers& buffers, Done done) {
         set_deadline(services.options.write_time);
-        is_sending_ = true;
+        progress_.begin_write();
         const auto next_part = [this](error_code error, std::size_t count) {
-            sending_ = count;
+            progress_.on_part(count);
             return error ? 0 : write_bytes_max;
         };
         asio::async_write(stream_, buffers, next_part,
                           [me = self(), done](error_code error, std::size_t count) {
-                              me->is_sending_ = false;
-                              me->sent_ += count;
+                              me->progress_.end_write(count);
                               ((*me).*done)(error, count);
                           });
     }
 
     void write() {
-        const std::string_view body = own_output_.empty() ? shared_output_.view() : own_output_;
+        const auto buffers = output_.buffers();
         // In the kernel it would take as much memory, beside the budget.
-        if (body.size() > write_bytes_max) bound_unsent(stream_, write_bytes_max);
-        send(std::array<asio::const_buffer, 2>{asio::buffer(output_), asio::buffer(body)},
-             &StreamConnection::on_written);
+        if (buffers.back().size() > write_bytes_max) bound_unsent(stream_, write_bytes_max);
+        send(buffers, &StreamConnection::on_written);
     }
 
     void on_written(error_code error, std::size_t count) {
         if (phase_ == Phase::closed) return;
         if (error) return close();
         services.metrics.bytes_out.fetch_add(count, std::memory_order_relaxed);
-        shared_output_ = {};
-        let_go_of(own_output_);
-        output_share_.reset();
+        output_.on_written();
         if (count > write_bytes_max) bound_unsent(stream_, 0);
         if (closing_) return linger();
         next_request();
@@ -496,44 +477,34 @@ private:
 
     void flush() {
         auto& out = *streaming_;
-        if (!out.leaving.empty() || out.awaits_turn) return;
+        if (out.output.is_writing() || out.awaits_turn) return;
         if (!worker_->may_write_at_once()) {
             out.awaits_turn = true;
-            return worker_->in_turn(std::min(out.bytes, write_bytes_max), [me = self()] {
+            return worker_->in_turn(std::min(out.output.bytes(), write_bytes_max), [me = self()] {
                 me->streaming_->awaits_turn = false;
-                me->streaming_->excused = me->streaming_->bytes;
+                me->streaming_->output.excuse();
                 if (me->phase_ == Phase::streaming) me->flush();
             });
         }
-        if (out.queue.empty()) {
+        if (!out.output.has_more()) {
             if (out.ending) linger();
             return;
         }
-        const auto count = std::min(out.queue.size(), pieces_at_once);
-        const auto end = out.queue.begin() + static_cast<std::ptrdiff_t>(count);
-        std::vector<asio::const_buffer> buffers;
-        buffers.reserve(count);
-        for (auto at = out.queue.begin(); at != end; ++at) {
-            buffers.push_back(asio::buffer(**at));
-            out.leaving.push_back(std::move(*at));
-        }
-        out.queue.erase(out.queue.begin(), end);
-        send(buffers, &StreamConnection::on_flushed);
+        send(out.output.begin_write(), &StreamConnection::on_flushed);
     }
 
     void on_flushed(error_code error, std::size_t count) {
         if (phase_ == Phase::closed) return;
         if (error) return close();
         services.metrics.bytes_out.fetch_add(count, std::memory_order_relaxed);
-        streaming_->leaving.clear();
-        streaming_->bytes -= count;
-        streaming_->excused = std::min(streaming_->excused, streaming_->bytes);
+        streaming_->output.on_written(count);
         deadline_ = steady_clock::time_point::max();
-        if (!streaming_->queue.empty() || streaming_->ending) return flush();
+        if (streaming_->output.has_more() || streaming_->ending) return flush();
         if (count <= Budget::small_bytes) return tell_drained();
         // It may be catching up, and the next piece is as much work.
-        worker_->in_turn(count, [me = self(), sent = sent_] {
-            if (me->phase_ == Phase::streaming && me->sent_ == sent && me->streaming_->bytes == 0)
+        worker_->in_turn(count, [me = self(), sent = progress_.written()] {
+            if (me->phase_ == Phase::streaming && me->progress_.written() == sent &&
+                me->streaming_->output.bytes() == 0)
                 me->tell_drained();
         });
     }
@@ -568,7 +539,7 @@ private:
     bool closing_{};            // The connection ends with the present answer.
     bool continued_{};          // 100 was sent for the present request.
     bool half_closed_{};        // The client sends no more.
-    std::size_t sent_ahead_{};  // Bytes of the last answer that left before it was made.
+    std::size_t sent_ahead_{};  // Bytes of the next answer that left before it was made.
     unsigned probes_due_{};     // Ever fewer of them are sent.
     Phase phase_{Phase::reading};
     std::shared_ptr<void> place_;  // Among the bounded number of connections.
@@ -576,16 +547,9 @@ private:
     std::string input_{};  // Its first `filled_` bytes are not parsed yet.
     std::size_t filled_{};
     std::size_t lingered_{};
-    std::string output_{};
-    Bytes shared_output_{};
-    std::string own_output_{};
-    Budget::Share output_share_{};
     Budget::Share body_share_{};
-    bool is_sending_{};
-    std::size_t sending_{};  // Bytes of the write under way that the kernel has.
-    std::uint64_t sent_{};   // Those of all writes before it.
-    std::uint64_t taken_{};  // By the client, at the last sweep.
-    std::uint64_t progressed_to_{};
+    AnswerOutput output_{};
+    OutputProgress progress_{};
     steady_clock::time_point progressed_at_{};
     std::unique_ptr<Streaming> streaming_{};
     steady_clock::time_point deadline_ = steady_clock::time_point::max();

@@ -5,6 +5,7 @@
 #include <boost/asio/buffer.hpp>
 #include <boost/beast/http/basic_parser.hpp>
 #include <boost/beast/http/error.hpp>
+#include <limits>
 #include <optional>
 #include <span>
 
@@ -79,14 +80,23 @@ bool has_folded_line(std::string_view bytes) {
            header.find("\r\n\t") != std::string_view::npos;
 }
 
-Problem parse_problem(error_code error) {
-    if (error == http::error::header_limit) {
-        return {ProblemCode::header_too_large, "the header is longer than it may be"};
+// RFC 9112, section 3.2.2: "http://host/path". Leaves the path and the query in `target`.
+std::optional<std::string> take_authority(std::string& target) {
+    const auto scheme = target.starts_with('/') ? target.npos : target.find("://");
+    if (scheme == target.npos) return std::nullopt;
+    if (const auto name = lower(target.substr(0, scheme)); name != "http" && name != "https") {
+        return std::nullopt;
     }
-    if (error == http::error::body_limit) {
-        return {ProblemCode::body_too_large, "the body is longer than it may be"};
-    }
-    return {ProblemCode::malformed_request, error.message()};
+    const auto end = std::min(target.find_first_of("/?#", scheme + 3), target.size());
+    std::string authority = target.substr(scheme + 3, end - scheme - 3);
+    if (authority.empty() || authority.find('@') != authority.npos) return std::nullopt;
+    target.erase(0, end);
+    if (!target.starts_with('/')) target.insert(0, 1, '/');
+    return authority;
+}
+
+Problem too_long(ProblemCode code, const char* what, std::size_t most) {
+    return {code, std::string(what) + " is longer than " + std::to_string(most) + " bytes"};
 }
 
 }  // namespace
@@ -94,33 +104,26 @@ Problem parse_problem(error_code error) {
 class RequestParser::Impl final : public http::basic_parser<true> {
 public:
     Impl(std::size_t header_bytes_max, std::size_t body_bytes_max)
-        : header_bytes_max_(header_bytes_max) {
-        eager(true);
-        header_limit(static_cast<std::uint32_t>(header_bytes_max));
+        : header_bytes_max_(header_bytes_max), body_bytes_max_(body_bytes_max) {
+        header_limit(std::numeric_limits<std::uint32_t>::max());
         body_limit(body_bytes_max);
     }
 
+    // Beast's own limit holds for one call, and not for chunks. So it sees no more than may be.
     std::size_t feed(std::string_view bytes) {
-        if (!header_complete && has_folded_line(bytes)) {
-            problem = {ProblemCode::malformed_request, "a field is folded over several lines"};
-            return 0;
-        }
-        std::string as_1_1;  // Beast would refuse it.
-        if (!line_complete_ && is_later_minor(bytes.substr(version_at(bytes)))) {
-            as_1_1 = bytes;
-            as_1_1[version_at(bytes) + 7] = '1';
-            bytes = as_1_1;
-        }
-        error_code error;
-        const auto taken = put(boost::asio::const_buffer(bytes.data(), bytes.size()), error);
-        if (error && error != http::error::need_more) problem = parse_problem(error);
-        if (error == http::error::bad_version && is_other_major(bytes.substr(version_at(bytes)))) {
-            problem = {ProblemCode::http_version, "HTTP/1.1 and HTTP/1.0 are served"};
-        }
-        // What is left of a body is the header of a chunk, or a trailer, that has not ended yet:
-        // Beast would wait for its end however long it gets.
-        if (!problem && header_complete && !is_done() && bytes.size() - taken > header_bytes_max_) {
-            problem = parse_problem(http::error::header_limit);
+        std::size_t taken = 0;
+        while (taken < bytes.size() && !problem && !is_done()) {
+            const bool in_header = !header_complete;
+            const bool in_body = !in_header && (!chunked() || chunk_left_ > 0);
+            const auto most =
+                in_body ? bytes.npos : header_bytes_max_ - (in_header ? header_bytes_ : 0);
+            const auto seen = bytes.substr(taken, most);
+            error_code error;
+            const auto step = in_header ? put_header(seen, error) : put(as_buffer(seen), error);
+            taken += step;
+            if (in_header) header_bytes_ += step;
+            if (error && !problem) note(error, seen, seen.size() == most);
+            if (error) break;
         }
         return taken;
     }
@@ -132,7 +135,47 @@ public:
 
 private:
     const std::size_t header_bytes_max_;
+    const std::size_t body_bytes_max_;
+    std::size_t header_bytes_{};  // That Beast has taken.
+    std::uint64_t chunk_left_{};
     bool line_complete_{};
+    std::optional<std::string> authority_{};  // Of the target.
+
+    static boost::asio::const_buffer as_buffer(std::string_view bytes) {
+        return {bytes.data(), bytes.size()};
+    }
+
+    std::size_t put_header(std::string_view bytes, error_code& error) {
+        // A refusal has no body then, however early it comes.
+        if (!line_complete_ && bytes.starts_with("HEAD ")) request.method = Method::head;
+        if (has_folded_line(bytes)) {
+            problem = {ProblemCode::malformed_request, "a field is folded over several lines"};
+            return 0;
+        }
+        if (line_complete_ || !is_later_minor(bytes.substr(version_at(bytes)))) {
+            return put(as_buffer(bytes), error);
+        }
+        std::string as_1_1(bytes);  // Beast would refuse it.
+        as_1_1[version_at(bytes) + 7] = '1';
+        return put(as_buffer(as_1_1), error);
+    }
+
+    void note(error_code error, std::string_view seen, bool is_all_that_may_be) {
+        if (error == http::error::need_more) {
+            if (!is_all_that_may_be) return;
+            problem =
+                !line_complete_ && seen.find("\r\n") == seen.npos
+                    ? too_long(ProblemCode::target_too_long, "the request line", header_bytes_max_)
+                    : too_long(ProblemCode::header_too_large, "the header", header_bytes_max_);
+        } else if (error == http::error::body_limit) {
+            problem = too_long(ProblemCode::body_too_large, "the body", body_bytes_max_);
+        } else if (error == http::error::bad_version &&
+                   is_other_major(seen.substr(version_at(seen)))) {
+            problem = {ProblemCode::http_version, "HTTP/1.1 and HTTP/1.0 are served"};
+        } else {
+            problem = {ProblemCode::malformed_request, error.message()};
+        }
+    }
 
     void on_request_impl(http::verb verb, beast::string_view, beast::string_view target,
                          int version, error_code& error) override {
@@ -140,8 +183,13 @@ private:
         request.method = to_method(verb);
         request.target.assign(target.data(), target.size());
         request.http_1_0 = version == 10;
-        // Proxies' and servers' forms of the target (RFC 9112, section 3.2) name no resource here.
-        if (target.empty() || target.front() != '/') {
+        authority_ = take_authority(request.target);
+        if (verb == http::verb::unknown) {
+            problem = {ProblemCode::unknown_method,
+                       "there are GET, HEAD, PUT, POST, DELETE and OPTIONS"};
+        }
+        // The other forms of the target (RFC 9112, section 3.2) name no resource here.
+        if (!request.target.starts_with('/')) {
             if (target != "*" || verb != http::verb::options) error = http::error::bad_target;
         }
         // A fragment is the client's own; one that comes here would become part of a name.
@@ -159,7 +207,7 @@ private:
         }
         std::string known = lower({name.data(), name.size()});
         if (!known.starts_with(kept_prefix) && !among(kept_fields, known)) return;
-        if (field == http::field::expect) expects_continue = true;
+        if (field == http::field::expect) expects_continue = beast::iequals(value, "100-continue");
         for (auto& each : request.headers) {
             if (each.name != known) continue;
             if (among(single_fields, known)) {
@@ -175,6 +223,14 @@ private:
     void on_header_impl(error_code&) override {
         header_complete = true;
         request.keep_alive = keep_alive();
+        if (!authority_) return;
+        // It counts in place of the Host field. A request with two of them, or none, stays wrong.
+        const auto host = std::ranges::find(request.headers, "host", &Header::name);
+        if (host == request.headers.end()) {
+            if (request.http_1_0) request.headers.push_back({"host", *authority_});
+        } else if (host->value.find(',') == std::string::npos) {
+            host->value = *authority_;
+        }
     }
 
     void on_body_init_impl(const boost::optional<std::uint64_t>& length, error_code&) override {
@@ -187,10 +243,13 @@ private:
         return body.size();
     }
 
-    void on_chunk_header_impl(std::uint64_t, beast::string_view, error_code&) override {}
+    void on_chunk_header_impl(std::uint64_t size, beast::string_view, error_code&) override {
+        chunk_left_ = size;
+    }
 
     std::size_t on_chunk_body_impl(std::uint64_t, beast::string_view body, error_code&) override {
         request.body.append(body.data(), body.size());
+        chunk_left_ -= body.size();
         return body.size();
     }
 

@@ -2,9 +2,11 @@
 
 #include <linux/sockios.h>
 #include <netinet/tcp.h>
+#include <poll.h>
 #include <sys/ioctl.h>
 
 #include <cstddef>
+#include <cstdint>
 #include <string_view>
 
 #include "api/server/worker.h"
@@ -31,6 +33,15 @@ inline std::size_t send_if_there_is_room(Worker::Socket& socket, std::string_vie
 inline void close_now(Worker::Socket& socket) {
     boost::system::error_code ignored;
     socket.close(ignored);
+}
+
+enum class Presence : std::uint8_t { there, sends_no_more, gone };
+
+// Without reading anything.
+inline Presence presence_of(Worker::Socket& socket) {
+    pollfd asked{.fd = socket.native_handle(), .events = POLLRDHUP, .revents = 0};
+    if (::poll(&asked, 1, 0) <= 0) return Presence::there;
+    return asked.revents == POLLRDHUP ? Presence::sends_no_more : Presence::gone;
 }
 
 // What the kernel holds for the client: megabytes, so a slow one takes long to make room for more.

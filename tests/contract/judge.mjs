@@ -3,7 +3,7 @@
 // The only ones of the server's own failures that are part of its contract.
 const failures = [503, 504, 507];
 // What `default` stands for: see AnyProblem.
-const whateverIsAsked = [400, 403, 404, 405, 408, 413, 417, 421, 431, 503, 505];
+const whateverIsAsked = [400, 403, 404, 405, 408, 413, 414, 417, 421, 431, 501, 503, 505];
 
 export class Judge {
     constructor(document) {

@@ -86,7 +86,7 @@ TEST(KeyResource, IsComparedAndSet) {
     EXPECT_EQ(desk.put("/v1/config/b", "3", {{"if-match", "*"}})->json()["revision"], 0);
     EXPECT_EQ(desk.put("/v1/config/a", "3", {{"if-match", "3"}})->code(), "bad-header");
     EXPECT_EQ(desk.put("/v1/config/a", "3", {{"if-match", "*"}, {"if-none-match", "*"}})->code(),
-              "bad-header");
+              "precondition-failed");
     EXPECT_EQ(desk.get("/v1/config/a")->answer->content(), "2");
 }
 

@@ -60,5 +60,16 @@ TEST(Precondition, OfOnlyForeignTagsCanNeverHold) {
     EXPECT_EQ(condition(&foreign, nullptr), (Precondition{Kind::matches, {}}));
 }
 
+TEST(Precondition, OfBothFieldsHoldsWhereEachDoes) {
+    const std::string these = R"("1", "2", "3")";
+    const std::string but_not = R"(W/"2", "4")";
+
+    const auto both = parse_precondition(&these, &but_not);
+
+    ASSERT_TRUE(both);
+    EXPECT_EQ(both->kind, statemachine::Precondition::Kind::matches);
+    EXPECT_EQ(both->revisions, (std::vector<statemachine::Revision>{1, 3}));
+}
+
 }  // namespace
 }  // namespace gavel::api

@@ -252,5 +252,46 @@ TEST(RequestParser, SaysWhenTheClientWaitsForAWord) {
     EXPECT_EQ(parser.state(), State::complete);
 }
 
+TEST(RequestParser, TakesAnEmptyChunkedBodyByteByByte) {
+    const std::string head = "PUT /a HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n";
+
+    EXPECT_EQ(parse(head + "0\r\n\r\n", 1).state, State::complete);
+    EXPECT_EQ(parse(head + "0\r\nLate: 1\r\n\r\n", 1).state, State::complete);
+}
+
+TEST(RequestParser, HoldsItsLimitsHoweverTheBytesAreCut) {
+    const std::string chunked = "PUT /a HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n";
+    std::string fields = "GET /a HTTP/1.1\r\n";
+    while (fields.size() < 1'000) fields += "Gavel-X: 1\r\n";
+    fields += "Y: " + std::string(1'024 - fields.size() - 7, 'y');
+    const std::string beyond[] = {fields + "y\r\n\r\n",
+                                  chunked + "1;" + std::string(1'100, 'a') + "\r\nx\r\n0\r\n\r\n",
+                                  chunked + "0\r\nT: " + std::string(1'100, 'a') + "\r\n\r\n"};
+
+    for (const std::size_t step : {1U, 7U, 19U, 500U, 9'000U}) {
+        EXPECT_EQ(parse(fields + "\r\n\r\n", step).state, State::complete) << step;
+        for (const auto& text : beyond) {
+            const auto problem = parse(text, step).problem.value_or(Problem{});
+            EXPECT_EQ(problem.detail, "the header is longer than 1024 bytes") << step;
+        }
+    }
+}
+
+TEST(RequestParser, NamesTheLimitOfABody) {
+    EXPECT_EQ(parse("PUT /a HTTP/1.1\r\nContent-Length: 1001\r\n\r\n").problem.value().detail,
+              "the body is longer than 1000 bytes");
+}
+
+TEST(RequestParser, KnowsAHeadThatItRefuses) {
+    EXPECT_EQ(parse("HEAD /a HTTP/2.0\r\n\r\n").request.method, Method::head);
+}
+
+TEST(RequestParser, AsksToContinueOnlyWhoExpectsThat) {
+    RequestParser parser(1'024, 1'000);
+    parser.feed("PUT /a HTTP/1.1\r\nExpect: more\r\nContent-Length: 1\r\n\r\n");
+
+    EXPECT_FALSE(parser.wants_continue());
+}
+
 }  // namespace
 }  // namespace gavel::api

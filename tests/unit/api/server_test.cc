@@ -244,6 +244,21 @@ TEST(Server, SaysThatARequestEndsBeforeItIsComplete) {
     EXPECT_EQ(silent.read_to_end(), "") << "nothing was asked";
 }
 
+TEST(Server, NoticesThatAClientHasGoneThatSentAhead) {
+    Running running;
+    {
+        auto watcher = running.client();
+        watcher.send(get("/v1/watch?prefix=a") + "\r\n");
+        watcher.read_until("\r\n\r\n");
+        auto waiter = running.client();
+        waiter.send(get("/v1/watch?key=a&wait=5m") + get("/livez"));
+        ASSERT_TRUE(
+            eventually([&] { return metric(running, "gavel_http_open_connections") == "3"; }));
+    }
+
+    EXPECT_TRUE(eventually([&] { return metric(running, "gavel_http_open_connections") == "1"; }));
+}
+
 TEST(Server, RefusesAHeaderThatIsTooLong) {
     Running running;
     auto client = running.client();
