@@ -69,7 +69,7 @@ public:
         // What was sent ahead stays unread, so the end behind it has to be asked for.
         const Presence client = presence_of(stream_);
         if (client == Presence::gone) return close();
-        if (client == Presence::sends_no_more) send_ahead();
+        if (client == Presence::may_have_gone) send_ahead();
     }
 
     void drain() override {

@@ -80,6 +80,16 @@ bool has_folded_line(std::string_view bytes) {
            header.find("\r\n\t") != std::string_view::npos;
 }
 
+// Beast would wait for the CRLF that ends the header.
+bool has_bare_line_feed(std::string_view bytes) {
+    if (bytes.starts_with("\r\n")) return false;
+    const auto header = bytes.substr(0, bytes.find("\r\n\r\n"));
+    for (auto at = header.find('\n'); at != header.npos; at = header.find('\n', at + 1)) {
+        if (at == 0 || header[at - 1] != '\r') return true;
+    }
+    return false;
+}
+
 // RFC 9112, section 3.2.2: "http://host/path". Leaves the path and the query in `target`.
 std::optional<std::string> take_authority(std::string& target) {
     const auto scheme = target.starts_with('/') ? target.npos : target.find("://");
@@ -89,7 +99,8 @@ std::optional<std::string> take_authority(std::string& target) {
     }
     const auto end = std::min(target.find_first_of("/?#", scheme + 3), target.size());
     std::string authority = target.substr(scheme + 3, end - scheme - 3);
-    if (authority.empty() || authority.find('@') != authority.npos) return std::nullopt;
+    const bool has_host = !authority.empty() && authority.front() != ':';
+    if (!has_host || authority.find_first_of("@,") != authority.npos) return std::nullopt;
     target.erase(0, end);
     if (!target.starts_with('/')) target.insert(0, 1, '/');
     return authority;
@@ -152,6 +163,10 @@ private:
             problem = {ProblemCode::malformed_request, "a field is folded over several lines"};
             return 0;
         }
+        if (has_bare_line_feed(bytes)) {
+            problem = {ProblemCode::malformed_request, "a line ends without a carriage return"};
+            return 0;
+        }
         if (line_complete_ || !is_later_minor(bytes.substr(version_at(bytes)))) {
             return put(as_buffer(bytes), error);
         }
@@ -163,10 +178,11 @@ private:
     void note(error_code error, std::string_view seen, bool is_all_that_may_be) {
         if (error == http::error::need_more) {
             if (!is_all_that_may_be) return;
-            problem =
-                !line_complete_ && seen.find("\r\n") == seen.npos
-                    ? too_long(ProblemCode::target_too_long, "the request line", header_bytes_max_)
-                    : too_long(ProblemCode::header_too_large, "the header", header_bytes_max_);
+            const char* what =
+                header_complete ? "the header of a chunk, or the trailer," : "the header";
+            problem = too_long(ProblemCode::header_too_large, what, header_bytes_max_);
+            if (line_complete_ || seen.find("\r\n") != seen.npos) return;
+            problem = too_long(ProblemCode::target_too_long, "the request line", header_bytes_max_);
         } else if (error == http::error::body_limit) {
             problem = too_long(ProblemCode::body_too_large, "the body", body_bytes_max_);
         } else if (error == http::error::bad_version &&

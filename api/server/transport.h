@@ -35,13 +35,18 @@ inline void close_now(Worker::Socket& socket) {
     socket.close(ignored);
 }
 
-enum class Presence : std::uint8_t { there, sends_no_more, gone };
+enum class Presence : std::uint8_t { there, may_have_gone, gone };
 
 // Without reading anything.
 inline Presence presence_of(Worker::Socket& socket) {
     pollfd asked{.fd = socket.native_handle(), .events = POLLRDHUP, .revents = 0};
-    if (::poll(&asked, 1, 0) <= 0) return Presence::there;
-    return asked.revents == POLLRDHUP ? Presence::sends_no_more : Presence::gone;
+    if (::poll(&asked, 1, 0) > 0) {
+        return asked.revents == POLLRDHUP ? Presence::may_have_gone : Presence::gone;
+    }
+    // Its end may be stuck behind what the kernel has no room for.
+    constexpr std::size_t much = 32U << 10U;
+    boost::system::error_code ignored;
+    return socket.available(ignored) < much ? Presence::there : Presence::may_have_gone;
 }
 
 // What the kernel holds for the client: megabytes, so a slow one takes long to make room for more.

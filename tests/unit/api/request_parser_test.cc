@@ -272,9 +272,14 @@ TEST(RequestParser, HoldsItsLimitsHoweverTheBytesAreCut) {
         EXPECT_EQ(parse(fields + "\r\n\r\n", step).state, State::complete) << step;
         for (const auto& text : beyond) {
             const auto problem = parse(text, step).problem.value_or(Problem{});
-            EXPECT_EQ(problem.detail, "the header is longer than 1024 bytes") << step;
+            EXPECT_EQ(problem.code, ProblemCode::header_too_large) << step;
+            EXPECT_THAT(problem.detail, ::testing::EndsWith("is longer than 1024 bytes"));
         }
     }
+}
+
+TEST(RequestParser, RefusesBareLineFeedsInPiecesToo) {
+    EXPECT_EQ(parse("GET /v1/status HTTP/1.1\nHost: a\n\n", 7).state, State::failed);
 }
 
 TEST(RequestParser, NamesTheLimitOfABody) {

@@ -39,6 +39,7 @@ std::vector<RfcCase> rfc_cases() {
         {"9112 3.2: two hosts", reading + "Host: localhost\r\n", 400},
         {"9112 3.2.2: an absolute target", "GET http://localhost/livez HTTP/1.1\r\n", 200},
         {"9112 3.2.2: its host counts", "GET http://evil.example/livez HTTP/1.1\r\n", 421},
+        {"9110 4.2.1: no host in it", "GET http://:80/livez HTTP/1.1\r\n", 400},
         {"9110 4.2.4: a user in it", "GET http://a@localhost/livez HTTP/1.1\r\n", 400},
         {"9112 5.1: a blank before the colon", reading + "Name : value\r\n", 400},
         {"9112 5.2: a folded field", reading + "Name: one\r\n two\r\n", 400},

@@ -252,8 +252,10 @@ TEST(Server, NoticesThatAClientHasGoneThatSentAhead) {
         watcher.read_until("\r\n\r\n");
         auto waiter = running.client();
         waiter.send(get("/v1/watch?key=a&wait=5m") + get("/livez"));
+        auto pusher = running.client();
+        pusher.send(get("/v1/watch?key=a&wait=5m") + std::string(200'000, 'x'));
         ASSERT_TRUE(
-            eventually([&] { return metric(running, "gavel_http_open_connections") == "3"; }));
+            eventually([&] { return metric(running, "gavel_http_open_connections") == "4"; }));
     }
 
     EXPECT_TRUE(eventually([&] { return metric(running, "gavel_http_open_connections") == "1"; }));
