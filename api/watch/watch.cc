@@ -315,7 +315,7 @@ void not_there_yet(const CallPtr& call, const WatchRequest& asked, Failure failu
     call->respond(std::move(nothing));
 }
 
-void ask(const CallPtr& call, WatchRequest asked) {
+void ask_now(const CallPtr& call, const WatchRequest& asked) {
     auto& gateway = call->services.gateway;
     // What counts in another history is nothing to wait for.
     const bool counts = asked.since && !asked.since->contradicts(gateway.history_id());
@@ -336,6 +336,11 @@ void ask(const CallPtr& call, WatchRequest asked) {
             start_stream(back, asked, start);
         },
         [asked](const CallPtr& back, Failure failure) { not_there_yet(back, asked, failure); });
+}
+
+void ask(const CallPtr& call, WatchRequest asked) {
+    call->services.hub.start_line().enter(
+        call, [call, asked = std::move(asked)] { ask_now(call, asked); });
 }
 
 }  // namespace

@@ -18,6 +18,7 @@
 #include "api/http.h"
 #include "api/places.h"
 #include "api/watch/history_index.h"
+#include "api/watch/start_line.h"
 #include "api/watch/watch_filter.h"
 #include "statemachine/state.h"
 
@@ -111,6 +112,7 @@ public:
     void advance(statemachine::Revision applied);
     std::size_t size() const { return where_.size(); }
     HistoryIndex& index() { return index_; }
+    StartLine& start_line() { return start_line_; }
 
 private:
     struct Group;
@@ -148,6 +150,7 @@ private:
     Places attention_{std::numeric_limits<std::size_t>::max()};
     Index by_key_{};
     HistoryIndex index_{};
+    StartLine start_line_{};
     PrefixIndex by_prefix_{};
     PrefixIndex by_lock_{};
     std::vector<Group*> of_members_{};
