@@ -12,12 +12,14 @@ class StateRhythm {
 public:
     using Time = std::chrono::steady_clock::time_point;
     static constexpr std::uint64_t commands_max = 50'000;
-    static constexpr std::size_t rows_max = 256U << 10U;  // LMDB holds their pages in memory.
-    // Commands that change many rows seldom change them again: to gather more saves little, and
-    // makes the commit a long one.
+    static constexpr std::size_t rows_max = 256U << 10U;      // LMDB holds their pages in memory.
+    static constexpr std::uint64_t weight_max = 128U << 20U;  // core/weight.h
+    // Commands with many rows or large values share few pages, so to gather more saves little. And
+    // the syncs of the log wait behind all that a commit gives the disk.
     static constexpr std::size_t rows_in_bulk = 64U << 10U;
     static constexpr std::size_t rows_per_command = 8;
-    static constexpr std::uint64_t weight_max = 128U << 20U;  // core/weight.h
+    static constexpr std::uint64_t weight_in_bulk = 24U << 20U;
+    static constexpr std::uint64_t weight_per_command = 4U << 10U;
     static constexpr std::chrono::seconds quiet{1};
     static constexpr std::chrono::seconds brisk{2};
     static constexpr std::chrono::seconds longest{60};
@@ -33,7 +35,10 @@ public:
 
     // Members take turns, so that a majority has its disks free for the log.
     StateRhythm(std::uint16_t member, Time now)
-        : shift_(member * (commands_max * 38 / 100)), written_at_(now), moved_at_(now) {}
+        : shift_(member * (commands_max * 38 / 100)),
+          thirds_(2 + member % 3U),
+          written_at_(now),
+          moved_at_(now) {}
 
     bool is_due(const Unwritten& state, Time now) {
         if (seen_ != state.to) moved_at_ = now;
@@ -41,7 +46,10 @@ public:
         const auto round_of = [this](std::uint64_t slot) { return (slot + shift_) / commands_max; };
         if (round_of(state.to) != round_of(state.from)) return true;
         if (state.rows >= rows_max || state.weight >= weight_max) return true;
-        if (state.rows >= rows_in_bulk + rows_per_command * (state.to - state.from)) return true;
+        const std::uint64_t commands = state.to - state.from;
+        if (state.rows >= rows_in_bulk * thirds_ / 3 + rows_per_command * commands) return true;
+        if (state.weight >= weight_in_bulk * thirds_ / 3 + weight_per_command * commands)
+            return true;
         const bool may_be_soon = state.room_is_tight || now - moved_at_ >= quiet;
         return now - written_at_ >= (may_be_soon ? brisk : longest);
     }
@@ -49,6 +57,7 @@ public:
 
 private:
     std::uint64_t shift_;
+    std::uint64_t thirds_;  // Of what is gathered in bulk.
     std::uint64_t seen_ = 0;
     Time written_at_;
     Time moved_at_;

@@ -66,5 +66,15 @@ TEST(StateRhythm, GathersFewerRowsOfCommandsThatChangeManyEach) {
     EXPECT_FALSE(rhythm.is_due({.to = 20'000, .rows = 70'000}, {}));
 }
 
+TEST(StateRhythm, GathersLessOfLargeValuesAndEachMemberAnotherAmount) {
+    const auto is_due = [](std::uint16_t member, std::uint64_t commands, std::uint64_t mib) {
+        return StateRhythm(member, {}).is_due({.to = commands, .weight = mib << 20U}, {});
+    };
+
+    EXPECT_TRUE(is_due(1, 25, 25));
+    EXPECT_FALSE(is_due(2, 25, 25));
+    EXPECT_FALSE(is_due(1, 20'000, 40));
+}
+
 }  // namespace
 }  // namespace gavel::daemon
