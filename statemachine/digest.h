@@ -18,7 +18,7 @@ public:
     std::uint64_t value() const;
 
 private:
-    void append(std::string_view bytes);
+    char* room_for(std::size_t bytes);
 
     std::array<char, 256> buffer_{};
     std::size_t used_{};

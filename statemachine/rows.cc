@@ -21,13 +21,12 @@ constexpr auto table_max = static_cast<std::size_t>(Table::holders);
 static_assert(is_last_enumerator<Table::holders>);
 
 // The most significant byte first: bytewise order is numeric order.
-template <int width>
+template <std::size_t width>
 std::string big_endian(std::uint64_t value) {
-    std::string bytes;
-    for (int shift = 8 * (width - 1); shift >= 0; shift -= 8) {
-        bytes.push_back(static_cast<char>(value >> shift));
-    }
-    return bytes;
+    std::array<char, width> bytes{};
+    for (auto at = bytes.rbegin(); at != bytes.rend(); ++at, value >>= 8U)
+        *at = static_cast<char>(value);
+    return {bytes.data(), bytes.size()};
 }
 
 // What the first eight bytes of the row's key say.
