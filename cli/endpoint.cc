@@ -61,7 +61,11 @@ Result<std::vector<Endpoint>, Complaint> choose_endpoints(const std::vector<std:
     std::vector<std::string> texts = flags;
     while (flags.empty() && !environment.empty()) {
         const auto comma = std::min(environment.find(','), environment.size());
-        if (comma > 0) texts.emplace_back(environment.substr(0, comma));
+        // People put blanks behind commas.
+        std::string entry(environment.substr(0, comma));
+        entry.erase(entry.find_last_not_of(" \t\r\n") + 1)
+            .erase(0, entry.find_first_not_of(" \t\r\n"));
+        if (!entry.empty()) texts.push_back(std::move(entry));
         environment.remove_prefix(std::min(comma + 1, environment.size()));
     }
     if (texts.empty()) texts.emplace_back(default_endpoint);

@@ -8,8 +8,8 @@
 #include "cli/commands.h"
 #include "cli/complaint.h"
 #include "cli/exit_code.h"
-#include "cli/input.h"
 #include "cli/render.h"
+#include "cli/saved_json.h"
 
 namespace gavel::cli {
 namespace {
@@ -65,7 +65,7 @@ int print_schema_change(const Context& context, const nlohmann::json& answer,
 
 int set_schema(const Context& context, const SchemaOptions& options) {
     Complaint complaint;
-    const auto text = read_input(options.file, complaint);
+    const auto text = read_saved_json(options.file, complaint);
     if (!text) {
         return context.fail(complaint.text);
     }
@@ -110,7 +110,7 @@ int check(const Context& context, const SchemaOptions& options) {
         schema = present->body;
     } else {
         Complaint complaint;
-        const auto text = read_input(options.file, complaint);
+        const auto text = read_saved_json(options.file, complaint);
         if (!text) {
             return context.fail(complaint.text);
         }

@@ -7,8 +7,8 @@
 #include "cli/commands.h"
 #include "cli/exit_code.h"
 #include "cli/guard.h"
-#include "cli/input.h"
 #include "cli/render.h"
+#include "cli/saved_json.h"
 #include "cli/text.h"
 
 namespace gavel::cli {
@@ -48,7 +48,7 @@ void print_table(const Context& context, const nlohmann::json& answer, bool succ
 
 int transact(const Context& context, const TransactionOptions& options) {
     Complaint complaint;
-    const auto body = read_input(options.file, complaint);
+    const auto body = read_saved_json(options.file, complaint);
     if (!body) {
         return context.fail(complaint.text);
     }

@@ -29,6 +29,8 @@ TEST(Endpoint, ComesFromFlagsBeforeTheEnvironmentBeforeTheDefault) {
                 ElementsAre(Endpoint{"a", "1"}, Endpoint{"b", "2"}));
     EXPECT_THAT(*choose_endpoints({}, "c:3,http://d:4,"),
                 ElementsAre(Endpoint{"c", "3"}, Endpoint{"d", "4"}));
+    EXPECT_THAT(*choose_endpoints({}, " http://c:3, http://d:4\r"),
+                ElementsAre(Endpoint{"c", "3"}, Endpoint{"d", "4"}));
     EXPECT_THAT(*choose_endpoints({}, ""), ElementsAre(Endpoint{"127.0.0.1", "7400"}));
     EXPECT_FALSE(choose_endpoints({}, "c:3,https://d"));
 }

@@ -27,6 +27,14 @@ std::string error_of(std::vector<std::string> arguments, Environment environment
     return parsed.has_error() ? parsed.error().what : "no error";
 }
 
+TEST(Options, TakeAnInitialClusterWithBlanksBehindItsCommas) {
+    const auto parsed =
+        parse({"--name=a", "--initial-cluster", "a=127.0.0.1:7500, b=127.0.0.1:7501 "});
+
+    ASSERT_TRUE(parsed) << parsed.error().what;
+    EXPECT_EQ(parsed->options.initial_cluster, "a=127.0.0.1:7500,b=127.0.0.1:7501");
+}
+
 class ConfigFile {
 public:
     explicit ConfigFile(const std::string& text) { std::ofstream(path_) << text; }
@@ -181,6 +189,7 @@ TEST(Options, RefuseInOneLineWhatIsNotRight) {
         {{"--advertise", "https://x:1"}, "http://HOST:PORT"},
         {{"--advertise", "http://x"}, "http://HOST:PORT"},
         {{"--initial-cluster", "n1"}, "'n1' is not NAME=HOST:PORT"},
+        {{"--initial-cluster", "n1=http://127.0.0.1:7500"}, "leave out the scheme"},
         {{"--hosts", "a b"}, "names of hosts"},
         {{"--origins", "*"}, "origins such as https://ui.example"},
         {{"--origins", "https://a,https://b/"}, "origins such as https://ui.example"},
