@@ -4,6 +4,7 @@ set(CMAKE_CXX_FLAGS_RELEASE "-O2 -g1" CACHE STRING "Flags of the release build")
 project(gavel VERSION 0.1.0 LANGUAGES CXX)
 
 option(BUILD_TESTING "Build the tests" OFF)
+option(GAVEL_FUZZ "Build the fuzzers; see the preset of that name" OFF)
 option(GAVEL_UNITS "Compile the sources of each target as one unit" ON)
 
 set(GAVEL_DATE 2026-11-25)  # Of the version, for the manual.
@@ -38,4 +39,7 @@ if(BUILD_TESTING)
   add_subdirectory(tests)
 else()
   add_subdirectory(bench EXCLUDE_FROM_ALL)
+endif()
+if(GAVEL_FUZZ)
+  add_subdirectory(tests/fuzz)
 endif()

@@ -58,6 +58,11 @@ add_test(NAME structure-forgetting
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/structure/forgetting ${CMAKE_CXX_COMPILER} ${CMAKE_BINARY_DIR})
 add_test(NAME lint COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/lint/run ${CMAKE_BINARY_DIR})
 set_tests_properties(lint PROPERTIES TIMEOUT 2400 COST 300)
+# It has a build of its own, so other presets would only repeat it.
+if(CMAKE_BUILD_TYPE STREQUAL Release)
+  add_test(NAME fuzz COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/fuzz/run --quick)
+  set_tests_properties(fuzz PROPERTIES TIMEOUT 2400 COST 250)
+endif()
 add_test(NAME quickstart COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/pages/tour $<TARGET_FILE_DIR:gaveld>)
 add_test(NAME models COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/models/run
   --gaveld $<TARGET_FILE:gaveld> --seed 1 --operations 1500)

@@ -1,0 +1,200 @@
+// Targets: what members send each other, and what they keep of it.
+
+#include <algorithm>
+
+#include "daemon/peers/frame.h"
+#include "persistence/record.h"
+#include "proto/codec.h"
+#include "tests/fuzz/samples.h"
+#include "tests/fuzz/target.h"
+
+namespace gavel::fuzz {
+namespace {
+
+using daemon::FrameKind;
+
+// Kind and payload of each; a last one that is empty stands for an error.
+Inputs frames_in(const std::vector<std::string_view>& pieces) {
+    daemon::FrameDecoder decoder;
+    Inputs frames;
+    for (std::string_view piece : pieces) {
+        while (!piece.empty()) {
+            const auto room = decoder.room();
+            const std::size_t count = piece.copy(room.data(), room.size());
+            piece.remove_prefix(count);
+            decoder.arrived(count);
+            for (;;) {
+                const auto next = decoder.next();
+                if (!next) return frames.emplace_back(), frames;
+                const auto& frame = *next;
+                if (!frame) break;
+                frames.push_back(static_cast<char>(frame->kind) + std::string(frame->payload));
+            }
+        }
+    }
+    return frames;
+}
+
+void read_frames(std::string_view input) {
+    demand(frames_in({input}) == frames_in(in_pieces(input)), "frames do not depend on pieces");
+    const std::string framed = daemon::encode_frame(FrameKind::batch, input);
+    demand(frames_in(in_pieces(framed)) == Inputs{'\3' + std::string(input)}, "a frame survives");
+    const auto batch = daemon::read_batch(input);
+    if (!batch) return;
+    std::string again = daemon::batch_head(batch->writes);
+    for (const auto message : batch->messages) daemon::append_message(again, message);
+    demand(again == input, "a batch has one spelling");
+}
+
+Inputs some_frames() {
+    std::string batch = daemon::batch_head(7);
+    daemon::append_message(batch, "one");
+    daemon::append_message(batch, "two");
+    return {batch, daemon::encode_frame(FrameKind::hello, "hello") +
+                       daemon::encode_frame(FrameKind::batch, batch)};
+}
+
+Inputs extreme_frames() {
+    std::string many = daemon::batch_head(7);
+    while (many.size() < mib) daemon::append_message(many, "m");
+    return {many, repeated(daemon::encode_frame(FrameKind::refusal, ""), mib / 9),
+            std::string(mib, '\xFF'), std::string(daemon::frame_payload_max, 'a')};
+}
+
+// What was decoded is passed on, so it must encode to something that is decoded alike.
+template <class Decode>
+void decode_twice(std::string_view input, Decode decode) {
+    const auto first = decode(input);
+    if (!first) return;
+    const std::string bytes = proto::encode(*first);
+    const auto second = decode(bytes);
+    demand(second && proto::encode(*second) == bytes, "what was decoded survives");
+}
+
+void read_message(std::string_view input) {
+    decode_twice(input, proto::decode_peer_message);
+    decode_twice(input, proto::decode_hello);
+    decode_twice(input, proto::decode_farewell);
+}
+
+Inputs some_peer_messages() {
+    using namespace paxos;  // NOLINT(google-build-using-namespace)
+    const Ballot ballot{.round = 2, .member = {1}};
+    const Value value{std::string("command")};
+    Promise promise{.ballot = ballot, .first = {1}, .last = {3}};
+    promise.reports.emplace_back(Slot{1}, Proposal{ballot, value});
+    promise.reports.emplace_back(Slot{2}, KnownChosen{value});
+    promise.reports.emplace_back(Slot{3}, Faulty{});
+    const statemachine::RowKey key{statemachine::Table::keys, "k"};
+    const std::vector<proto::PeerMessage> messages{
+        Message{promise},
+        Message{Accept{ballot, {3}, value, {2}, {}}},
+        Message{Heartbeat{ballot, 1, {2}}},
+        Message{LearnAnswer{{1}, {2}, {1}, {value, value}}},
+        proto::Forward{value.command},
+        proto::MemberReport{1, "a", "b", {{1, 2}}, 3, true, true},
+        proto::LeasesAnswer{1, {{2, 7}}},
+        proto::SnapshotAsk{1, key},
+        proto::SnapshotChunk{.applied = 1, .rows = {{key, "value"}}}};
+    const proto::Hello hello{.format_level = proto::format_level,
+                             .cluster_id = "c0ffee",
+                             .member = 2,
+                             .boot = 1,
+                             .alpha = 512,
+                             .runs = {{.id = 1}}};
+    Inputs inputs{proto::encode(hello), proto::encode(proto::Farewell{.hello = hello})};
+    for (const auto& message : messages) inputs.push_back(proto::encode(message));
+    return inputs;
+}
+
+// Each of the first fields, as often as a frame holds it; and as deep as it holds groups.
+Inputs extreme_fields() {
+    Inputs inputs{std::string(mib, '\x0B'), std::string(mib, '\xFF')};
+    for (char outer = 1; outer < 16; ++outer) {
+        std::string inner;
+        for (char field = 1; field < 8; ++field) {
+            inner += repeated(std::string{static_cast<char>(field * 8 + 2), '\0'}, 1U << 13U);
+        }
+        inputs.push_back(inner);
+        inputs.back().insert(0,
+                             std::string{static_cast<char>(outer * 8 + 2), '\x80', '\x80', '\7'});
+    }
+    return inputs;
+}
+
+void read_row(std::string_view input) {
+    decode_twice(input, proto::decode_globals);
+    decode_twice(input, proto::decode_log_entry);
+    if (const auto records = persistence::unpacked_records(input)) {
+        demand(persistence::unpacked_records(persistence::packed(*records)).has_value(),
+               "records survive");
+    }
+    if (const auto identity = persistence::unpacked_identity(input)) {
+        demand(persistence::unpacked_identity(persistence::packed(*identity)) == identity,
+               "an identity survives");
+    }
+    if (const auto runs = persistence::unpacked_runs(input)) {
+        demand(persistence::packed(*runs) == input, "runs have one spelling");
+    }
+    if (const auto known = persistence::unpacked_acquaintance(input)) {
+        demand(persistence::packed(*known).size() >= input.size(), "an acquaintance is read whole");
+    }
+    if (input.empty()) return;
+    const auto table = static_cast<statemachine::Table>(input.front());
+    decode_twice(input.substr(1), [table](auto bytes) { return proto::decode_row(table, bytes); });
+}
+
+Inputs some_rows() {
+    const paxos::Proposal proposal{{.round = 2, .member = {1}}, {std::string("command")}};
+    Inputs inputs{proto::encode(paxos::LogEntry{proposal}),
+                  persistence::packed(persistence::Identity{.cluster_id = "c0ffee", .member = 2}),
+                  persistence::packed(proto::Acquaintance{.incarnation = 1}),
+                  persistence::packed(std::vector<proto::Run>{{.id = 1}})};
+    for (const Sample& sample : samples()) {
+        inputs.push_back(proto::encode(sample.globals));
+        for (const auto& [key, value] : sample.rows) {
+            inputs.push_back(static_cast<char>(key.table) + proto::encode(value));
+        }
+    }
+    return inputs;
+}
+
+// Whatever can be decoded may be chosen, and then every member executes it.
+void execute_entries(std::string_view input) {
+    statemachine::Machine machine = fresh_machine();
+    while (!input.empty()) {
+        const std::string_view bytes = take_until(input, part_mark);
+        decode_twice(bytes, proto::decode_entry);
+        const auto entry = proto::decode_entry(bytes);
+        if (!entry) continue;
+        for (const auto& [key, value] : machine.apply(machine.applied() + 1, *entry).changed) {
+            if (std::holds_alternative<std::monostate>(value)) continue;
+            demand(proto::decode_row(key.table, proto::encode(value)).has_value(),
+                   "a row that a command leaves can be read again");
+        }
+    }
+    machine.check_invariants();
+    demand(proto::decode_globals(proto::encode(machine.globals())).has_value(),
+           "the globals that commands leave can be read again");
+    statemachine::Machine loaded = fresh_machine();
+    for (auto& row : machine.rows()) loaded.load(std::move(row));
+    demand(loaded.finish_load(machine.globals()), "a state that commands leave can be loaded");
+}
+
+Inputs some_entries() {
+    Inputs inputs;
+    for (const Sample& sample : samples()) {
+        std::string& input = inputs.emplace_back();
+        for (const auto& entry : sample.entries) input.append(proto::encode(entry)) += part_mark;
+    }
+    return inputs;
+}
+
+}  // namespace
+
+Target frames_target() { return {"frames", read_frames, some_frames, extreme_frames}; }
+Target messages_target() { return {"messages", read_message, some_peer_messages, extreme_fields}; }
+Target rows_target() { return {"rows", read_row, some_rows, extreme_fields}; }
+Target entries_target() { return {"entries", execute_entries, some_entries, extreme_fields}; }
+
+}  // namespace gavel::fuzz

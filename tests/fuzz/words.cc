@@ -1,0 +1,120 @@
+// Target: the short texts of requests and options. What is read is read the same when written.
+
+#include <array>
+
+#include "api/base64.h"
+#include "api/durations.h"
+#include "api/etag.h"
+#include "api/names.h"
+#include "api/numbers.h"
+#include "api/query.h"
+#include "api/watch/position.h"
+#include "base/address.h"
+#include "base/utf8.h"
+#include "cli/duration.h"
+#include "cli/endpoint.h"
+#include "cli/rfc3339.h"
+#include "tests/fuzz/target.h"
+
+namespace gavel::fuzz {
+namespace {
+
+void read_times(std::string_view text) {
+    if (const auto time = api::parse_duration(text)) {
+        demand(api::parse_duration(api::format_duration(*time)) == time, "a duration survives");
+    }
+    if (const auto time = cli::parse_duration(text)) {
+        const auto again = cli::parse_duration(cli::format_duration(*time));
+        demand(again && *again == *time, "a duration of the command line survives");
+    }
+    if (const auto time = cli::parse_rfc3339(text); time && time->time_since_epoch().count() >= 0) {
+        const auto ms = std::chrono::floor<std::chrono::milliseconds>(time->time_since_epoch());
+        demand(cli::parse_rfc3339(api::format_time(ms.count())) == time, "a time survives");
+    }
+}
+
+void read_names(std::string_view text) {
+    if (const auto name = api::decode_name(text)) {
+        demand(!api::check_name(*name) && !api::check_prefix(*name), "a name is a prefix");
+        demand(name->size() <= 400 && valid_utf8(*name), "a name is a short text");
+    }
+    if (const auto prefix = api::decode_prefix(text)) {
+        demand(!api::check_prefix(*prefix), "a decoded prefix is one");
+    }
+    if (!api::check_content_type(text)) demand(!api::check_label(text), "a type is a label");
+    constexpr std::array<std::string_view, 3> known{"key", "wait", "limit"};
+    if (const auto given = api::Parameters::parse(text, known, std::span(known).first(1))) {
+        for (const auto& key : given->all("key")) demand(valid_utf8(key), "a parameter is a text");
+    }
+}
+
+void read_numbers(std::string_view text) {
+    if (const auto number = api::parse_number(text)) {
+        demand(std::to_string(*number) == text, "a number has one spelling");
+    }
+    if (const auto id = api::parse_session_id(text)) {
+        demand(api::session_id(*id) == text, "a session has one spelling");
+    }
+    if (const auto position = api::parse_position(text)) {
+        demand(api::parse_position(to_string(*position)) == position, "a position survives");
+    }
+    if (const auto tags = api::parse_entity_tags(text)) {
+        demand(tags->any == tags->tags.empty() && tags->tags.size() <= 128, "tags are bounded");
+    }
+    if (const auto bytes = api::decode_base64(text)) {
+        demand(api::base64(*bytes) == text, "bytes have one spelling");
+    }
+    demand(api::decode_base64(api::base64(text)) == text, "bytes survive");
+    if (const auto after = api::decode_cursor(text)) {
+        demand(api::decode_cursor(api::encode_cursor(*after)) == after, "a cursor survives");
+    }
+}
+
+void read_addresses(std::string_view text) {
+    if (const auto address = parse_address(text)) {
+        const auto again = parse_address(to_string(*address));
+        demand(again && *again == *address, "an address survives");
+    } else {
+        demand(api::check_address(text).has_value(), "the API takes only what members can dial");
+    }
+    if (const auto endpoint = cli::parse_endpoint(text)) {
+        const auto again = cli::parse_endpoint(endpoint->url());
+        demand(again && *again == *endpoint, "an endpoint survives");
+    }
+}
+
+void read_words(std::string_view text) {
+    read_times(text);
+    read_names(text);
+    read_numbers(text);
+    read_addresses(text);
+}
+
+Inputs some_words() {
+    return {"1h30m1.5s250ms",
+            "2026-01-31T12:00:00.000Z",
+            "app/%C3%A4/b",
+            "text/plain; a=b",
+            "key=a%20b&key=c&wait=1s",
+            "9007199254740991",
+            "s12",
+            "35.c1a2b3c4",
+            "W/\"1\", \"2\"",
+            "YWJjZA==",
+            "http://host.example:7400/",
+            "[::1]:7500"};
+}
+
+Inputs extreme_words() {
+    Inputs texts;
+    for (const char* piece : {"9", "1s", "%41", "a/", "key=&", ",", "\"1\",", "[", ":", " "}) {
+        texts.push_back(repeated(piece, mib / 8));
+    }
+    return texts;
+}
+
+}  // namespace
+
+Target words_target() { return {"words", read_words, some_words, extreme_words}; }
+
+}  // namespace gavel::fuzz
