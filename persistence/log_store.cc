@@ -175,6 +175,13 @@ struct LogStore::Impl {
     Journal journal;
     Identity identity;
 
+    // A plain mutex would go to a long cut again and again, while a commit waits.
+    std::unique_lock<std::mutex> settling_in_turn() {
+        const std::lock_guard next(turnstile);
+        return std::unique_lock(settling);
+    }
+
+    std::mutex turnstile;
     std::mutex settling;  // Held by who writes records to the tables, or cuts them.
     LogTables tables;
 
@@ -320,7 +327,7 @@ void LogStore::Impl::append(std::span<const paxos::Record> records, std::string_
 // What stood in the journal, then `more`, in one durable transaction. What is committed meanwhile
 // goes to the journal's other half. Gives the promise as the tables have it now.
 paxos::Ballot LogStore::Impl::settle(std::span<const paxos::Record> more) {
-    const std::lock_guard one_at_a_time(settling);
+    const auto one_at_a_time = settling_in_turn();
     std::vector<paxos::Record> moving;
     std::uint64_t through = 0;
     {
@@ -358,10 +365,12 @@ void LogStore::Impl::raise_chosen_prefix(Slot slot) {
 
 // In bounded transactions, for a commit may wait for one.
 void LogStore::Impl::cut_up_to(Slot through, std::uint64_t bytes) {
+    constexpr std::uint64_t step_bytes = 4U << 20U;
     while (cut < through.number && tables.bytes_used() > bytes) {
-        const std::lock_guard one_at_a_time(settling);
+        if (half_full) settle({});  // Or the journal fills meanwhile.
+        const auto one_at_a_time = settling_in_turn();
         if (cut >= through.number) return;  // A commit that lacked room was quicker.
-        room_wait.run([&] { cut = tables.cut_some(through, bytes).number; });
+        room_wait.run([&] { cut = tables.cut_some(through, bytes, step_bytes).number; });
         note_room();
     }
 }

@@ -188,8 +188,10 @@ std::optional<paxos::LogEntry> LogTables::opened(const Transaction& transaction,
     return std::move(*entry);
 }
 
-Slot LogTables::cut_some(Slot through, std::uint64_t bytes) {
+Slot LogTables::cut_some(Slot through, std::uint64_t bytes, std::uint64_t freed_max) {
     Transaction transaction(environment_, Transaction::Kind::write);
+    const std::uint64_t before = bytes_used(transaction);
+    const std::uint64_t enough = std::max(bytes, before - std::min(before, freed_max));
     Slot reached = through;
     {
         lmdb::Cursor cursor(transaction, tables_.log);
@@ -197,7 +199,7 @@ Slot LogTables::cut_some(Slot through, std::uint64_t bytes) {
         for (auto item = cursor.first(); item; item = cursor.first()) {
             const Slot slot = slot_of(item->key);
             if (slot > through) break;
-            if (removed == cut_batch || bytes_used(transaction) <= bytes) {
+            if (removed == cut_batch || bytes_used(transaction) <= enough) {
                 reached = {slot.number - 1};
                 break;
             }

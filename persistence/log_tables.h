@@ -50,8 +50,10 @@ public:
     void write(std::span<const paxos::Record> moved, std::span<const paxos::Record> direct,
                std::uint64_t settled);
     // Removes entries up to `through`, the oldest first, until no more than `bytes` are in use, as
-    // many as go into a bounded transaction; durable. Gives the slot up to which they are gone.
-    paxos::Slot cut_some(paxos::Slot through, std::uint64_t bytes = 0);
+    // many as go into a bounded transaction; durable. It ends once it has freed `freed_max`. Gives
+    // the slot up to which they are gone.
+    paxos::Slot cut_some(paxos::Slot through, std::uint64_t bytes = 0,
+                         std::uint64_t freed_max = UINT64_MAX);
     // Another run begins, after so many batches; durable. Gives its number.
     std::uint64_t next_boot(std::uint64_t writes);
     // A mark of another kind; durable.

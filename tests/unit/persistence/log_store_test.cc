@@ -334,6 +334,21 @@ TEST_F(Log, MakesRoomByCuttingNoMoreThanItHasToAndMay) {
     EXPECT_EQ(log.recover({40}).value().cut.next(), log.oldest());
 }
 
+TEST_F(Log, LetsACommitInWhileItCutsLargeEntries) {
+    LogStore log = store();
+    for (std::uint64_t slot = 1; slot <= 44; ++slot) {
+        log.commit(std::vector<Record>{accepted(slot, std::string(1 << 20, 'v'))});
+    }
+    log.settle();
+
+    const std::jthread cutter([&log] { log.cut({44}); });
+    while (log.oldest() == Slot{1}) std::this_thread::yield();
+    // A promise goes to the tables, as a batch does that the journal has no room for.
+    log.commit(std::vector<Record>{PromiseRecord{ballot}});
+
+    EXPECT_LT(log.oldest(), Slot{45});
+}
+
 TEST_F(Log, FindsInTheJournalWhatHasNotSettled) {
     {
         LogStore log = store();
