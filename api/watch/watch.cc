@@ -323,7 +323,7 @@ void ask_now(const CallPtr& call, const WatchRequest& asked) {
         // What is there is to be what is there now; who resumes has seen it.
         .stale = asked.snapshot == nullptr || counts,
         .min_revision = counts ? asked.revision() : 0,
-        .timeout = asked.wait.value_or(call->services.options.request_timeout),
+        .timeout = asked.wait ? left_until(asked.wait_end) : call->services.options.request_timeout,
         .watches = true};
     query(
         call, options,
@@ -339,6 +339,8 @@ void ask_now(const CallPtr& call, const WatchRequest& asked) {
 }
 
 void ask(const CallPtr& call, WatchRequest asked) {
+    // "From now on" must not be overtaken by a write, and reads no history.
+    if (!asked.since && asked.snapshot == nullptr) return ask_now(call, asked);
     call->services.hub.start_line().enter(
         call, [call, asked = std::move(asked)] { ask_now(call, asked); });
 }

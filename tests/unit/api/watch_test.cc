@@ -40,6 +40,16 @@ TEST(Watch, LetsACrowdStartABatchAtATime) {
     for (const auto& call : calls) EXPECT_EQ(call->status(), 200U);
 }
 
+TEST(Watch, FromNowOnSeesTheNextWriteInACrowdToo) {
+    Desk desk;
+    std::vector<std::shared_ptr<testing::FakeCall>> calls(2 * StartLine::batch);
+    for (auto& call : calls) call = desk.send(Method::get, "/v1/watch?key=a&wait=1m");
+
+    desk.put("/v1/config/a", "v");
+
+    for (const auto& call : calls) EXPECT_EQ(call->status(), 200U);
+}
+
 TEST(Watch, StartsFromNowWithABookmark) {
     Desk desk;
     desk.gateway.put("a", "old");
