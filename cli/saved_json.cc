@@ -54,7 +54,8 @@ std::string what_is_wrong(std::string_view text) {
         length = utf8_length(text.substr(at));
         if (length == 0) return "is not UTF-8 at " + place_of(text, at) + ": save it as UTF-8";
     }
-    if (text.find_first_not_of(" \t\r\n") == std::string_view::npos) return "is empty";
+    // Nothing has no line and column: the member says what is missing.
+    if (text.find_first_not_of(" \t\r\n") == std::string_view::npos) return "";
     const auto read = find_json_error(text);
     return read ? "is not JSON at " + place_of(text, std::max<std::size_t>(*read, 1) - 1) : "";
 }

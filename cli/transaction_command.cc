@@ -47,14 +47,15 @@ void print_table(const Context& context, const nlohmann::json& answer, bool succ
 }
 
 int transact(const Context& context, const TransactionOptions& options) {
+    Call call{.method = "POST", .target = "/v1/transactions", .needs_key = true};
+    if (const auto refused = add_guard(call, options.guard, context)) return *refused;
     Complaint complaint;
     const auto body = read_saved_json(options.file, complaint);
     if (!body) {
         return context.fail(complaint.text);
     }
     Client client(context.endpoints);
-    Call call{.method = "POST", .target = "/v1/transactions", .body = *body, .needs_key = true};
-    if (const auto refused = add_guard(call, options.guard, context)) return *refused;
+    call.body = *body;
     add_note(call, context, options.note);
     const auto answer = call_json(client, call);
     if (!answer) return context.fail(answer.error());

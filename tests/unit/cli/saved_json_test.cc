@@ -27,13 +27,13 @@ TEST(SavedJson, IsTheSameTextInEachEncoding) {
     EXPECT_EQ(saved("\xFF\xFE\"\0\xE4\0\x3D\xD8\x00\xDE\"\0"sv), "\"ä😀\"");
     EXPECT_EQ(saved("\xFE\xFF\0\"\0\xE4\0\""sv), "\"ä\"");
     EXPECT_EQ(saved("[\0]\0"sv), "[]");
+    EXPECT_EQ(saved("\xEF\xBB\xBF\n"), "\n");
 }
 
 TEST(SavedJson, IsRefusedWithTheCauseAndItsPlace) {
     EXPECT_EQ(saved("{\r\n \"ä\": 1,\r\n \"ö\": }"), "is not JSON at line 3, column 7");
     EXPECT_EQ(saved("[\n\"\xE4\"]"), "is not UTF-8 at line 2, column 2: save it as UTF-8");
     EXPECT_EQ(saved("\xFF\xFE\"\0\x3D\xD8"sv), "is neither UTF-8 nor UTF-16: save it as UTF-8");
-    EXPECT_EQ(saved("\xEF\xBB\xBF\n"), "is empty");
 }
 
 }  // namespace
