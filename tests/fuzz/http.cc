@@ -56,10 +56,10 @@ void read_request(std::string_view input) {
 Inputs some_messages() {
     return {"GET /v1/config/a?wait=1s HTTP/1.1\r\nHost: localhost\r\nIf-None-Match: \"3\"\r\n\r\n",
             "GET http://127.0.0.1:7400/livez HTTP/1.0\r\nConnection: keep-alive\r\n\r\n",
-            "PUT /v1/config/a HTTP/1.1\r\nHost: [::1]:7400\r\nOrigin: http://[::1]:7400\r\n"
-            "Expect: 100-continue\r\nContent-Length: 3\r\n\r\nabc",
-            "POST /v1/sessions HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n\r\n"
-            "1;a=\"b\"\r\n{\r\n1\r\n}\r\n0\r\nGavel-Author: late\r\n\r\n",
+            ("PUT /v1/config/a HTTP/1.1\r\nHost: [::1]:7400\r\nOrigin: http://[::1]:7400\r\n"
+             "Expect: 100-continue\r\nContent-Length: 3\r\n\r\nabc"),
+            ("POST /v1/sessions HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n\r\n"
+             "1;a=\"b\"\r\n{\r\n1\r\n}\r\n0\r\nGavel-Author: late\r\n\r\n"),
             "OPTIONS * HTTP/1.2\r\nHost: localhost\r\n\r\n"};
 }
 
