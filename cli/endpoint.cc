@@ -51,7 +51,7 @@ Result<Endpoint, Complaint> parse_endpoint(std::string_view text) {
         if (after_host.front() != ':' || !is_port(after_host.substr(1))) return complaint;
         endpoint.port = after_host.substr(1);
     }
-    const bool odd = endpoint.host.find_first_of("/?#@ \t\r\n") != std::string::npos;
+    const bool odd = endpoint.host.find_first_of("/?#@[] \t\r\n") != std::string::npos;
     if (endpoint.host.empty() || odd) return complaint;
     return endpoint;
 }

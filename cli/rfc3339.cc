@@ -33,6 +33,7 @@ std::optional<std::chrono::system_clock::time_point> parse_rfc3339(std::string_v
     const year_month_day date{year{y}, month{static_cast<unsigned>(mo)},
                               day{static_cast<unsigned>(d)}};
     if (!good || !date.ok() || h > 23 || mi > 59 || s > 60) return std::nullopt;
+    if (y < 1970 || y > 2261) return std::nullopt;  // The clock counts nanoseconds in 64 bits.
     return sys_days{date} + hours{h} + minutes{mi} + seconds{s} + milliseconds{ms};
 }
 

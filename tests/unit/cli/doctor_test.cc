@@ -141,6 +141,7 @@ TEST(Survey, MeasuresClocksAgainstItsOwn) {
 TEST(Rfc3339, IsReadAsTheApiWritesIt) {
     using namespace std::chrono;
     EXPECT_EQ(*parse_rfc3339("1970-01-01T00:00:01.250Z"), system_clock::time_point(1250ms));
+    EXPECT_FALSE(parse_rfc3339("2655-01-31T12:00:00.100Z")) << "beyond the clock";
     EXPECT_EQ(*parse_rfc3339("2026-01-31T12:00:00Z"),
               system_clock::time_point(sys_days{2026y / January / 31} + 12h));
     for (const auto* bad : {"", "2026-01-31", "2026-02-30T12:00:00Z", "2026-01-31T24:00:00Z",

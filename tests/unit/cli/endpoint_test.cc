@@ -19,7 +19,7 @@ TEST(Endpoint, IsReadWithAndWithoutSchemeAndPort) {
 
 TEST(Endpoint, RefusesOtherSchemesPathsAndBadPorts) {
     for (const char* text : {"", "https://a:1", "http://", "a:b", "a:", "a:70000", "a/b", "[::1",
-                             "http://u@h:1", "a b"}) {
+                             "http://u@h:1", "a b", "[[0]:5"}) {
         EXPECT_FALSE(parse_endpoint(text)) << text;
     }
 }
