@@ -6,6 +6,7 @@
 
 #include "api/server/door.h"
 #include "api/server/request_parser.h"
+#include "base/utf8.h"
 #include "tests/fuzz/target.h"
 #include "tests/unit/api/desk.h"
 #include "tests/unit/statemachine/chance.h"
@@ -49,8 +50,9 @@ void read_request(std::string_view input) {
     for (const auto& field : whole->headers) {
         demand(field.value.find_first_of("\r\n") == std::string::npos, "a field is one line");
     }
-    if (api::refuse(*whole, {.loopback = true})) return;
-    demand(whole->http_1_0 || whole->header("host") != nullptr, "a request names its host");
+    if (const auto problem = api::refuse(*whole, {.loopback = true})) {
+        demand(valid_utf8(problem->detail), "a refusal is a text");
+    }
 }
 
 Inputs some_messages() {

@@ -166,7 +166,8 @@ void execute_entries(std::string_view input) {
         const std::string_view bytes = take_until(input, part_mark);
         decode_twice(bytes, proto::decode_entry);
         const auto entry = proto::decode_entry(bytes);
-        if (!entry) continue;
+        // A stamp is the time of a leader's clock, which counts nanoseconds in 64 bits.
+        if (!entry || entry->stamp > INT64_MAX / 1'000'000) continue;
         for (const auto& [key, value] : machine.apply(machine.applied() + 1, *entry).changed) {
             if (std::holds_alternative<std::monostate>(value)) continue;
             demand(proto::decode_row(key.table, proto::encode(value)).has_value(),

@@ -87,13 +87,16 @@ void FakeGateway::submit(Submission submission, std::function<void(SubmitResult)
             return std::pair(name, opened ? queued->session : asked_for);
         };
         const auto* one = std::get_if<statemachine::AcquireLock>(&command);
-        if (one != nullptr) {
-            waiting_[place(one->name, one->session)] = {std::move(done), opened};
-        } else {
-            const auto& several = std::get<statemachine::AcquireLocks>(command);
-            waiting_[place(several.locks.front().name, several.session)] = {std::move(done),
-                                                                            opened};
+        const auto* several = std::get_if<statemachine::AcquireLocks>(&command);
+        Waiter& waiter =
+            waiting_[one != nullptr ? place(one->name, one->session)
+                                    : place(several->locks.front().name, several->session)];
+        // As in the core: who asked before for that session is told that it waits no more.
+        if (waiter.done) {
+            waiter.done(
+                Executed{machine_.applied(), false, statemachine::LockHeld{}, machine_.applied()});
         }
+        waiter = {std::move(done), opened};
         return;
     }
     const auto told = statemachine::told(machine_, submissions.back().command, applied);

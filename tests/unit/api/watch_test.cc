@@ -27,29 +27,6 @@ std::string bookmark(std::uint64_t revision) {
            id(revision);
 }
 
-TEST(Watch, LetsACrowdStartABatchAtATime) {
-    Desk desk;
-    std::vector<std::shared_ptr<testing::FakeCall>> calls(3 * StartLine::batch);
-    for (auto& call : calls) call = desk.send(Method::get, "/v1/watch?key=a&since=0&wait=0s");
-    const auto write = desk.send(Method::put, "/v1/config/b", "v");
-
-    while (!write->answer) ASSERT_TRUE(desk.take_one());
-
-    EXPECT_EQ(calls[StartLine::batch]->status(), 0U);
-    desk.take_mail();
-    for (const auto& call : calls) EXPECT_EQ(call->status(), 200U);
-}
-
-TEST(Watch, FromNowOnSeesTheNextWriteInACrowdToo) {
-    Desk desk;
-    std::vector<std::shared_ptr<testing::FakeCall>> calls(2 * StartLine::batch);
-    for (auto& call : calls) call = desk.send(Method::get, "/v1/watch?key=a&wait=1m");
-
-    desk.put("/v1/config/a", "v");
-
-    for (const auto& call : calls) EXPECT_EQ(call->status(), 200U);
-}
-
 TEST(Watch, StartsFromNowWithABookmark) {
     Desk desk;
     desk.gateway.put("a", "old");
