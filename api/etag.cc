@@ -35,7 +35,7 @@ Result<Precondition, Unfit> both_of(Precondition match, const Precondition& none
     using Kind = Precondition::Kind;
     if (none_match.kind == Kind::absent) return Precondition{Kind::matches, {}};
     if (match.kind == Kind::present && !none_match.revisions.empty()) {
-        return Unfit{"If-Match: * cannot be used with entity tags in If-None-Match"};
+        return Unfit{"If-Match: * cannot be used with revisions in If-None-Match"};
     }
     std::erase_if(match.revisions, [&](Revision revision) {
         return std::ranges::find(none_match.revisions, revision) != none_match.revisions.end();

@@ -112,7 +112,7 @@ std::string_view reason_phrase(unsigned status) {
         case 431:
             return "Request Header Fields Too Large";
         case 501:
-            return "Not Implemented";
+            return "Unknown Method";
         case 503:
             return "Service Unavailable";
         case 504:

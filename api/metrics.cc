@@ -142,8 +142,8 @@ void write_http(Samples& samples, const Call& call) {
     write_durations(samples, metrics);
     samples.one("gavel_http_open_connections", "gauge", "Open connections.", metrics.connections);
     // OpenMetrics would take this name for that of the next family.
-    samples.one("gavel_http_connections", "gauge",
-                "The former name of gavel_http_open_connections.", metrics.connections);
+    samples.one("gavel_http_connections", "gauge", "The same as gavel_http_open_connections.",
+                metrics.connections);
     samples.one("gavel_http_connections_total", "counter", "Connections accepted.",
                 metrics.accepted);
     samples.one("gavel_http_connections_refused_total", "counter", "Connections over the limit.",

@@ -1677,7 +1677,7 @@ components:
     IfMatch:
       name: If-Match
       in: header
-      description: Entity tags (RFC 9110), or `*` for any revision. A write takes `*` together with no revisions in If-None-Match.
+      description: Entity tags (RFC 9110), or `*` for any revision. A write with `*` here and revisions in If-None-Match gets 400.
       schema: {type: string}
     IfNoneMatch:
       name: If-None-Match
