@@ -129,11 +129,12 @@ def test_the_reserve_holds_what_a_delete_writes(run: Run) -> None:
 
 
 def test_the_reserve_holds_what_is_not_written_yet(run: Run) -> None:
-    with Cluster(run, 1, volume_mib=16_384) as cluster:
+    # Larger values would be written sooner, and so would a state whose slots pass a round number.
+    with Cluster(run, 1, options=['--first-revision=1'], volume_mib=16_384) as cluster:
         member, = cluster.members
         cluster.start()
-        for number in range(120):
-            cluster.write(f'grown/{number}', MIB // 2)
+        for number in range(9_900):
+            cluster.write(f'grown/{number}', 5_000)
         state = member.volume / 'data/state/data.mdb'
 
         def has_reserved() -> bool:
@@ -141,6 +142,7 @@ def test_the_reserve_holds_what_is_not_written_yet(run: Run) -> None:
             return state.stat().st_blocks * 512 > 110 * MIB
         await_that('room is reserved', has_reserved, 9)
         await_that('the volume is full', member.shrink_volume, 9)
+        assert state.stat().st_size < 16 * MIB, 'the values are written already'
 
         delete_what_has_grown(cluster)
 
