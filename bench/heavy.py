@@ -170,7 +170,7 @@ async def deletes(crowd: Crowd, size: int) -> Clients:
 
 
 async def schemas(crowd: Crowd, size: int) -> Clients:
-    fields = {f'field_{i}': {'type': 'string', 'maxLength': 10 + i % 8} for i in range(900)}
+    fields = {f'field_{i}': {'type': 'string', 'maxLength': 10 + i} for i in range(900)}
     text = json.dumps({'properties': fields}).encode()
     await crowd.get_all((request('PUT', f'schemas/s{i}/', text, 'application/json') for i in range(size)), 4)
     texts = [request('PUT', f'config/s{i}/k', b'{"field_1":"v"}', 'application/json') for i in range(size)]

@@ -7,6 +7,7 @@
 #include <array>
 #include <cmath>
 #include <functional>
+#include <map>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <variant>
@@ -50,8 +51,12 @@ std::string escaped(std::string_view name) {
     return text;
 }
 
-constexpr std::size_t step_bytes = 16;   // Of a pattern, at most.
-constexpr std::size_t place_bytes = 48;  // Of what names a node, beside its text.
+// A group of keywords, which is made for the first of them.
+template <class Group>
+Group& made(std::unique_ptr<Group>& group) {
+    if (group == nullptr) group = std::make_unique<Group>();
+    return *group;
+}
 
 struct Refusal {
     std::string why{};
@@ -60,9 +65,6 @@ struct Refusal {
 class Compiler {
 public:
     explicit Compiler(const json& root) : root_(root) {}
-
-    std::size_t size() const { return size_; }
-    std::size_t places() const { return by_place_.size(); }
 
     std::vector<std::unique_ptr<Node>> compile() {
         read_draft();
@@ -135,7 +137,7 @@ private:
                std::all_of(schema.begin(), schema.end(), is_flat);
     }
 
-    // Most of a large schema is a few plain ones, many times over, and a node takes a kilobyte.
+    // Most of a large schema is a few plain ones, many times over.
     Node::To share_last(const json& schema) {
         std::string rules;
         for (const auto& [keyword, value] : schema.items()) {
@@ -169,13 +171,13 @@ private:
             }
             return true;
         }
-        if (keyword == "allOf") return schemas(value, at, level, node.all_of);
-        if (keyword == "anyOf") return schemas(value, at, level, node.any_of);
-        if (keyword == "oneOf") return schemas(value, at, level, node.exactly_one_of);
-        if (keyword == "not") return sub(node.none_of);
-        if (keyword == "if") return sub(node.condition);
-        if (keyword == "then") return sub(node.when_so);
-        if (keyword == "else") return sub(node.when_not_so);
+        if (keyword == "allOf") return schemas(value, at, level, made(node.others).all_of);
+        if (keyword == "anyOf") return schemas(value, at, level, made(node.others).any_of);
+        if (keyword == "oneOf") return schemas(value, at, level, made(node.others).exactly_one_of);
+        if (keyword == "not") return sub(made(node.others).none_of);
+        if (keyword == "if") return sub(made(node.others).condition);
+        if (keyword == "then") return sub(made(node.others).when_so);
+        if (keyword == "else") return sub(made(node.others).when_not_so);
         return false;
     }
 
@@ -184,30 +186,29 @@ private:
         if (keyword == "type") {
             read_types(node, value, at);
         } else if (keyword == "enum") {
-            if (!value.is_array()) refuse(at, "has no list here");
-            for (const auto& each : value) allow(node, each);
-            if (!node.one_of_these) node.one_of_these.emplace();
+            made(node.listed).one_of_these = allowed(value, at);
         } else if (keyword == "const") {
-            write_canonical(value, node.only_this.emplace());
+            write_canonical(value, made(node.listed).only_this.emplace());
         } else if (keyword == "minimum") {
-            node.minimum = number(value, at);
+            made(node.of_number).minimum = number(value, at);
         } else if (keyword == "maximum") {
-            node.maximum = number(value, at);
+            made(node.of_number).maximum = number(value, at);
         } else if (keyword == "exclusiveMinimum") {
-            node.above = number(value, at);
+            made(node.of_number).above = number(value, at);
         } else if (keyword == "exclusiveMaximum") {
-            node.below = number(value, at);
+            made(node.of_number).below = number(value, at);
         } else if (keyword == "multipleOf") {
             if (number(value, at) <= 0) refuse(at, "has no number above 0 here");
-            node.multiple_of = decimal_of(value);
-            if (node.multiple_of->digits == 0) refuse(at, "has no number above 0 here");
-            write_canonical(value, node.multiple_shown);
+            auto& multiple = made(made(node.of_number).multiple);
+            multiple.of = decimal_of(value);
+            if (multiple.of.digits == 0) refuse(at, "has no number above 0 here");
+            write_canonical(value, multiple.shown);
         } else if (keyword == "minLength") {
-            node.length_min = count(value, at);
+            made(node.of_text).length_min = count(value, at);
         } else if (keyword == "maxLength") {
-            node.length_max = count(value, at);
+            made(node.of_text).length_max = count(value, at);
         } else if (keyword == "pattern") {
-            node.pattern = pattern(text(value, at), at);
+            made(node.of_text).pattern = std::make_unique<Pattern>(pattern(text(value, at), at));
         } else {
             return false;
         }
@@ -218,36 +219,36 @@ private:
                             const json& value, const std::string& at, std::size_t level) {
         if (keyword == "items") {
             if (!value.is_array()) {
-                node.items = compile_at(value, at, level + 1);
+                made(node.of_array).items = compile_at(value, at, level + 1);
             } else if (draft_ == Draft::twenty) {
                 refuse(at, "has a list here, which 2020-12 calls prefixItems");
             } else {
-                schemas(value, at, level, node.prefix_items);
+                schemas(value, at, level, made(node.of_array).prefix_items);
             }
         } else if (keyword == "additionalItems") {
             refuse_of_other_draft(keyword, at);
             // Without a list of items it says nothing.
             const bool tuple = schema.contains("items") && schema.at("items").is_array();
             const Node::To to = compile_at(value, at, level + 1);
-            if (tuple) node.items = to;
+            if (tuple) made(node.of_array).items = to;
         } else if (keyword == "prefixItems") {
             refuse_of_other_draft(keyword, at);
-            schemas(value, at, level, node.prefix_items);
+            schemas(value, at, level, made(node.of_array).prefix_items);
         } else if (keyword == "minItems") {
-            node.items_min = count(value, at);
+            made(node.of_array).items_min = count(value, at);
         } else if (keyword == "maxItems") {
-            node.items_max = count(value, at);
+            made(node.of_array).items_max = count(value, at);
         } else if (keyword == "uniqueItems") {
             if (!value.is_boolean()) refuse(at, "has neither true nor false here");
-            node.unique_items = value.get<bool>();
+            made(node.of_array).unique_items = value.get<bool>();
         } else if (keyword == "contains") {
-            node.contains = compile_at(value, at, level + 1);
+            made(node.of_array).contains = compile_at(value, at, level + 1);
         } else if (keyword == "minContains") {
             refuse_of_other_draft(keyword, at);
-            node.contains_min = count(value, at);
+            made(node.of_array).contains_min = count(value, at);
         } else if (keyword == "maxContains") {
             refuse_of_other_draft(keyword, at);
-            node.contains_max = count(value, at);
+            made(node.of_array).contains_max = count(value, at);
         } else {
             return false;
         }
@@ -257,39 +258,44 @@ private:
     bool read_object_keyword(Node& node, const std::string& keyword, const json& value,
                              const std::string& at, std::size_t level) {
         if (keyword == "properties") {
+            made(node.of_object).members.reserve(value.size());
             each_member(value, at,
                         [&](const std::string& name, const json& each, const std::string& place) {
-                            node.members[name] = compile_at(each, place, level + 1);
+                            made(node.of_object)
+                                .members.emplace_back(name, compile_at(each, place, level + 1));
                         });
         } else if (keyword == "patternProperties") {
             each_member(value, at,
                         [&](const std::string& name, const json& each, const std::string& place) {
-                            node.pattern_members.emplace_back(pattern(name, place),
+                            made(node.of_object)
+                                .pattern_members.emplace_back(pattern(name, place),
                                                               compile_at(each, place, level + 1));
                         });
         } else if (keyword == "additionalProperties") {
-            node.further_members = compile_at(value, at, level + 1);
+            made(node.of_object).further_members = compile_at(value, at, level + 1);
         } else if (keyword == "propertyNames") {
-            node.member_names = compile_at(value, at, level + 1);
+            made(node.of_object).member_names = compile_at(value, at, level + 1);
         } else if (keyword == "required") {
-            node.required = texts(value, at);
+            made(node.of_object).required = texts(value, at);
         } else if (keyword == "minProperties") {
-            node.members_min = count(value, at);
+            made(node.of_object).members_min = count(value, at);
         } else if (keyword == "maxProperties") {
-            node.members_max = count(value, at);
+            made(node.of_object).members_max = count(value, at);
         } else if (keyword == "dependentRequired" || keyword == "dependentSchemas" ||
                    keyword == "dependencies") {
             refuse_of_other_draft(keyword, at);
-            each_member(value, at,
-                        [&](const std::string& name, const json& each, const std::string& place) {
-                            const bool names = keyword == "dependentRequired" ||
-                                               (keyword == "dependencies" && each.is_array());
-                            if (names) {
-                                node.required_with[name] = texts(each, place);
-                            } else {
-                                node.schema_with[name] = compile_at(each, place, level + 1);
-                            }
-                        });
+            each_member(
+                value, at,
+                [&](const std::string& name, const json& each, const std::string& place) {
+                    const bool names = keyword == "dependentRequired" ||
+                                       (keyword == "dependencies" && each.is_array());
+                    if (names) {
+                        made(node.of_object).required_with.emplace_back(name, texts(each, place));
+                    } else {
+                        made(node.others)
+                            .schema_with.emplace_back(name, compile_at(each, place, level + 1));
+                    }
+                });
         } else {
             return false;
         }
@@ -341,6 +347,7 @@ private:
         return true;
     }
 
+    // In the order of their names.
     template <class Each>
     static void each_member(const json& value, const std::string& at, Each each) {
         if (!value.is_object()) refuse(at, "has no object here");
@@ -349,11 +356,13 @@ private:
         }
     }
 
-    static void allow(Node& node, const json& value) {
-        std::string one;
-        write_canonical(value, one);
-        if (!node.one_of_these) node.one_of_these.emplace();
-        node.one_of_these->insert(std::move(one));
+    static std::vector<std::string> allowed(const json& list, const std::string& at) {
+        if (!list.is_array()) refuse(at, "has no list here");
+        std::vector<std::string> all;
+        all.reserve(list.size());
+        for (const auto& each : list) write_canonical(each, all.emplace_back());
+        std::ranges::sort(all);
+        return all;
     }
 
     static void read_types(Node& node, const json& value, const std::string& at) {
@@ -435,26 +444,15 @@ private:
 
 }  // namespace
 
-std::vector<JsonSchema::Node::To> JsonSchema::Node::in_place() const {
-    std::vector<To> all = all_of;
-    all.insert(all.end(), any_of.begin(), any_of.end());
-    all.insert(all.end(), exactly_one_of.begin(), exactly_one_of.end());
-    for (const auto& [name, schema] : schema_with) all.push_back(schema);
-    all.insert(all.end(), {reference, none_of, condition, when_so, when_not_so});
-    std::erase(all, nullptr);
-    return all;
-}
-
 Result<JsonSchema, Unfit> JsonSchema::compile(std::string_view text) {
     if (text.empty()) return Unfit{"the schema is missing"};
     const auto read = read_strictly(text, levels_max);
     if (const auto* unfit = std::get_if<Unfit>(&read)) return Unfit{"the schema " + unfit->why};
     try {
         JsonSchema schema;
-        Compiler compiler(std::get<json>(read));
-        schema.nodes_ = std::make_shared<const Nodes>(compiler.compile());
-        schema.bytes_ = text.size() + schema.nodes_->size() * sizeof(Node) +
-                        compiler.size() * step_bytes + compiler.places() * place_bytes;
+        schema.nodes_ = std::make_shared<const Nodes>(Compiler(std::get<json>(read)).compile());
+        schema.bytes_ = schema.nodes_->capacity() * sizeof(Nodes::value_type);
+        for (const auto& node : *schema.nodes_) schema.bytes_ += node->bytes();
         return schema;
     } catch (const Refusal& refusal) {
         return Unfit{refusal.why};

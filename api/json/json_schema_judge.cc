@@ -113,13 +113,21 @@ private:
         bool good = fits_itself(node, value, tells);
         // With as many reasons as are told, or none to tell, the first is enough.
         const auto goes_on = [&] { return good || (tells && !has_told_all()); };
-        if (goes_on() && value.is_number()) good &= fits_number(node, value, tells);
-        if (goes_on() && value.is_string()) {
-            good &= fits_text(node, value.get_ref<const std::string&>(), tells);
+        if (goes_on() && node.of_number && value.is_number()) {
+            good &= fits_number(*node.of_number, value, tells);
         }
-        if (goes_on() && value.is_array()) good &= fits_array(node, value, tells);
-        if (goes_on() && value.is_object()) good &= fits_object(node, value, tells);
-        if (goes_on()) good &= fits_others(node, value, tells);
+        if (goes_on() && node.of_text && value.is_string()) {
+            good &= fits_text(*node.of_text, value.get_ref<const std::string&>(), tells);
+        }
+        if (goes_on() && node.of_array && value.is_array()) {
+            good &= fits_array(*node.of_array, value, tells);
+        }
+        if (goes_on() && node.of_object && value.is_object()) {
+            good &= fits_object(*node.of_object, value, tells);
+        }
+        if (!goes_on()) return false;
+        if (node.reference != nullptr) good &= fits(*node.reference, value, tells);
+        if (node.others) good &= fits_others(*node.others, value, tells);
         return good;
     }
 
@@ -127,10 +135,12 @@ private:
         if (node.types != 0 && (types_of(value) & node.types) == 0) {
             return no(tells, [&] { return "is not " + names_of(node.types); });
         }
-        if (!node.one_of_these && !node.only_this) return true;
+        if (!node.listed) return true;
+        const auto& [one_of_these, only_this] = *node.listed;
         const std::string& canonical = canonical_of(value);
-        const bool allowed = (!node.one_of_these || node.one_of_these->contains(canonical)) &&
-                             (!node.only_this || *node.only_this == canonical);
+        const bool allowed =
+            (!one_of_these || std::ranges::binary_search(*one_of_these, canonical)) &&
+            (!only_this || *only_this == canonical);
         return allowed || no(tells, "is none of the values allowed");
     }
 
@@ -145,45 +155,45 @@ private:
         return at->second;
     }
 
-    bool fits_number(const Node& node, const json& value, bool tells) {
+    bool fits_number(const Node::OfNumber& rules, const json& value, bool tells) {
         const auto number = value.get<long double>();
         bool good = true;
-        if (node.minimum && number < *node.minimum) {
-            good = no(tells, [&] { return "is less than " + shown(*node.minimum); });
+        if (number < rules.minimum) {
+            good = no(tells, [&] { return "is less than " + shown(rules.minimum); });
         }
-        if (node.maximum && number > *node.maximum) {
-            good = no(tells, [&] { return "is more than " + shown(*node.maximum); });
+        if (number > rules.maximum) {
+            good = no(tells, [&] { return "is more than " + shown(rules.maximum); });
         }
-        if (node.above && number <= *node.above) {
-            good = no(tells, [&] { return "is not more than " + shown(*node.above); });
+        if (number <= rules.above) {
+            good = no(tells, [&] { return "is not more than " + shown(rules.above); });
         }
-        if (node.below && number >= *node.below) {
-            good = no(tells, [&] { return "is not less than " + shown(*node.below); });
+        if (number >= rules.below) {
+            good = no(tells, [&] { return "is not less than " + shown(rules.below); });
         }
-        if (node.multiple_of) {
+        if (rules.multiple) {
             spend(30);
-            if (!is_multiple(decimal_of(value), *node.multiple_of)) {
-                good = no(tells, [&] { return "is no multiple of " + node.multiple_shown; });
+            if (!is_multiple(decimal_of(value), rules.multiple->of)) {
+                good = no(tells, [&] { return "is no multiple of " + rules.multiple->shown; });
             }
         }
         return good;
     }
 
-    bool fits_text(const Node& node, const std::string& text, bool tells) {
+    bool fits_text(const Node::OfText& rules, const std::string& text, bool tells) {
         spend(text.size() / 16);
         bool good = true;
-        if (node.length_min || node.length_max) {
+        if (rules.length_min > 0 || rules.length_max < text.size()) {
             const std::uint64_t length = count_characters(text);
-            if (node.length_min && length < *node.length_min) {
+            if (length < rules.length_min) {
                 good = no(tells,
-                          [&] { return "is shorter than " + std::to_string(*node.length_min); });
+                          [&] { return "is shorter than " + std::to_string(rules.length_min); });
             }
-            if (node.length_max && length > *node.length_max) {
+            if (length > rules.length_max) {
                 good =
-                    no(tells, [&] { return "is longer than " + std::to_string(*node.length_max); });
+                    no(tells, [&] { return "is longer than " + std::to_string(rules.length_max); });
             }
         }
-        if (node.pattern && !is_found(*node.pattern, text)) {
+        if (rules.pattern && !is_found(*rules.pattern, text)) {
             good = no(tells, "does not match the pattern");
         }
         return good;
@@ -194,25 +204,25 @@ private:
         return pattern.is_found_in(text);
     }
 
-    bool fits_array(const Node& node, const json& value, bool tells) {
+    bool fits_array(const Node::OfArray& rules, const json& value, bool tells) {
         const std::uint64_t size = value.size();
         bool good = true;
-        if (node.items_min && size < *node.items_min) {
+        if (size < rules.items_min) {
             good = no(tells,
-                      [&] { return "has fewer items than " + std::to_string(*node.items_min); });
+                      [&] { return "has fewer items than " + std::to_string(rules.items_min); });
         }
-        if (node.items_max && size > *node.items_max) {
+        if (size > rules.items_max) {
             good =
-                no(tells, [&] { return "has more items than " + std::to_string(*node.items_max); });
+                no(tells, [&] { return "has more items than " + std::to_string(rules.items_max); });
         }
         for (std::size_t i = 0; i < size && (good || (tells && !has_told_all())); ++i) {
-            const bool in_prefix = i < node.prefix_items.size();
-            const Node::To to = in_prefix ? node.prefix_items[i] : node.items;
+            const bool in_prefix = i < rules.prefix_items.size();
+            const Node::To to = in_prefix ? rules.prefix_items[i] : rules.items;
             if (to == nullptr) break;
             good &= fits_at(*to, value[i], {.index = i}, tells);
         }
-        if (node.unique_items) good &= has_no_item_twice(value, tells);
-        if (node.contains != nullptr) good &= contains_enough(node, value, tells);
+        if (rules.unique_items) good &= has_no_item_twice(value, tells);
+        if (rules.contains != nullptr) good &= contains_enough(rules, value, tells);
         return good;
     }
 
@@ -229,40 +239,40 @@ private:
         return true;
     }
 
-    bool contains_enough(const Node& node, const json& value, bool tells) {
+    bool contains_enough(const Node::OfArray& rules, const json& value, bool tells) {
         std::uint64_t count = 0;
-        for (const auto& item : value) count += fits(*node.contains, item, false) ? 1U : 0U;
-        if (count < node.contains_min) return no(tells, "does not contain what it has to");
-        const bool many = node.contains_max && count > *node.contains_max;
+        for (const auto& item : value) count += fits(*rules.contains, item, false) ? 1U : 0U;
+        if (count < rules.contains_min) return no(tells, "does not contain what it has to");
+        const bool many = count > rules.contains_max;
         return !many || no(tells, "contains too many of what it may");
     }
 
-    bool fits_object(const Node& node, const json& value, bool tells) {
+    bool fits_object(const Node::OfObject& rules, const json& value, bool tells) {
         const std::uint64_t size = value.size();
         bool good = true;
-        if (node.members_min && size < *node.members_min) {
+        if (size < rules.members_min) {
             good = no(tells, [&] {
-                return "has fewer members than " + std::to_string(*node.members_min);
+                return "has fewer members than " + std::to_string(rules.members_min);
             });
         }
-        if (node.members_max && size > *node.members_max) {
+        if (size > rules.members_max) {
             good = no(tells,
-                      [&] { return "has more members than " + std::to_string(*node.members_max); });
+                      [&] { return "has more members than " + std::to_string(rules.members_max); });
         }
         const auto goes_on = [&] { return good || (tells && !has_told_all()); };
-        for (const auto& name : node.required) {
+        for (const auto& name : rules.required) {
             if (!goes_on()) break;
             if (!has(value, name)) {
                 good = no(tells, [&] { return "lacks the member '" + name + "'"; });
             }
         }
-        for (const auto& [name, needed] : node.required_with) {
+        for (const auto& [name, needed] : rules.required_with) {
             if (!goes_on()) break;
             if (has(value, name)) good &= has_with(value, name, needed, tells);
         }
         for (const auto& [name, member] : value.get_ref<const json::object_t&>()) {
             if (!goes_on()) break;
-            good &= fits_member(node, name, member, tells);
+            good &= fits_member(rules, name, member, tells);
         }
         return good;
     }
@@ -284,29 +294,32 @@ private:
         return good;
     }
 
-    bool fits_member(const Node& node, const std::string& name, const json& member, bool tells) {
+    bool fits_member(const Node::OfObject& rules, const std::string& name, const json& member,
+                     bool tells) {
         spend(10 + name.size() / 8);
         bool good = true;
         bool known = false;
-        if (const auto at = node.members.find(name); at != node.members.end()) {
+        const auto at = std::ranges::lower_bound(rules.members, name, {},
+                                                 &Node::ByName<Node::To>::value_type::first);
+        if (at != rules.members.end() && at->first == name) {
             known = true;
             good &= fits_at(*at->second, member, {.name = &name}, tells);
         }
-        for (const auto& [pattern, to] : node.pattern_members) {
+        for (const auto& [pattern, to] : rules.pattern_members) {
             if (!is_found(pattern, name)) continue;
             known = true;
             good &= fits_at(*to, member, {.name = &name}, tells);
         }
-        if (!known && node.further_members != nullptr) {
-            const auto only = node.further_members->constant;
+        if (!known && rules.further_members != nullptr) {
+            const auto only = rules.further_members->constant;
             if (only == false) {
                 good =
                     no(tells, [&] { return "has a member that it may not have: " + quoted(name); });
             } else {
-                good &= fits_at(*node.further_members, member, {.name = &name}, tells);
+                good &= fits_at(*rules.further_members, member, {.name = &name}, tells);
             }
         }
-        if (node.member_names != nullptr && !fits(*node.member_names, as_value(name), false)) {
+        if (rules.member_names != nullptr && !fits(*rules.member_names, as_value(name), false)) {
             good = no(tells,
                       [&] { return "has a member whose name is not allowed: " + quoted(name); });
         }
@@ -322,31 +335,30 @@ private:
         return at->second;
     }
 
-    bool fits_others(const Node& node, const json& value, bool tells) {
+    bool fits_others(const Node::Others& rules, const json& value, bool tells) {
         bool good = true;
-        if (node.reference != nullptr) good &= fits(*node.reference, value, tells);
-        for (const Node::To to : node.all_of) good &= fits(*to, value, tells);
-        if (!node.any_of.empty()) {
+        for (const Node::To to : rules.all_of) good &= fits(*to, value, tells);
+        if (!rules.any_of.empty()) {
             const bool any = std::ranges::any_of(
-                node.any_of, [&](Node::To to) { return fits(*to, value, false); });
+                rules.any_of, [&](Node::To to) { return fits(*to, value, false); });
             if (!any) good = no(tells, "fits none of the schemas of anyOf");
         }
-        if (!node.exactly_one_of.empty()) {
+        if (!rules.exactly_one_of.empty()) {
             const auto count = std::ranges::count_if(
-                node.exactly_one_of, [&](Node::To to) { return fits(*to, value, false); });
+                rules.exactly_one_of, [&](Node::To to) { return fits(*to, value, false); });
             if (count == 0) good = no(tells, "fits none of the schemas of oneOf");
             if (count > 1) good = no(tells, "fits more than one of the schemas of oneOf");
         }
-        if (node.none_of != nullptr && fits(*node.none_of, value, false)) {
+        if (rules.none_of != nullptr && fits(*rules.none_of, value, false)) {
             good = no(tells, "fits what it must not fit");
         }
-        if (node.condition != nullptr) {
+        if (rules.condition != nullptr) {
             const Node::To then =
-                fits(*node.condition, value, false) ? node.when_so : node.when_not_so;
+                fits(*rules.condition, value, false) ? rules.when_so : rules.when_not_so;
             if (then != nullptr) good &= fits(*then, value, tells);
         }
         if (value.is_object()) {
-            for (const auto& [name, to] : node.schema_with) {
+            for (const auto& [name, to] : rules.schema_with) {
                 if (has(value, name)) good &= fits(*to, value, tells);
             }
         }

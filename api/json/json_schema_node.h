@@ -1,10 +1,9 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
+#include <limits>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -27,46 +26,67 @@ enum class JsonType : std::uint8_t {
 };
 
 // A schema within a schema. Others that it names belong to the whole, and may name it in turn.
+// Most have one or two keywords, so each group of keywords takes memory only where it is used.
 struct JsonSchema::Node {
     using To = const Node*;
+    template <class Value>
+    using ByName = std::vector<std::pair<std::string, Value>>;  // In the order of the names.
+
+    // The values allowed, as write_canonical() writes them.
+    struct Listed {
+        std::optional<std::vector<std::string>> one_of_these{};  // Sorted.
+        std::optional<std::string> only_this{};
+    };
+    struct OfNumber {
+        struct Multiple {
+            Decimal of{};
+            std::string shown{};
+        };
+        static constexpr long double endless = std::numeric_limits<long double>::infinity();
+        long double minimum = -endless, maximum = endless, above = -endless, below = endless;
+        std::unique_ptr<Multiple> multiple{};
+    };
+    struct OfText {
+        std::uint64_t length_min = 0, length_max = UINT64_MAX;
+        std::unique_ptr<Pattern> pattern{};
+    };
+    struct OfArray {
+        std::uint64_t items_min = 0, items_max = UINT64_MAX;
+        bool unique_items{};
+        std::vector<To> prefix_items{};
+        To items{};  // Those behind the prefix.
+        To contains{};
+        std::uint64_t contains_min = 1, contains_max = UINT64_MAX;
+    };
+    struct OfObject {
+        std::uint64_t members_min = 0, members_max = UINT64_MAX;
+        std::vector<std::string> required{};
+        ByName<To> members{};
+        std::vector<std::pair<Pattern, To>> pattern_members{};
+        To further_members{};
+        To member_names{};
+        ByName<std::vector<std::string>> required_with{};
+    };
+    // Those that judge the same value as this one does, beside `reference`.
+    struct Others {
+        std::vector<To> all_of{}, any_of{}, exactly_one_of{};
+        To none_of{};
+        To condition{}, when_so{}, when_not_so{};
+        ByName<To> schema_with{};
+    };
 
     std::optional<bool> constant{};  // The schemas true and false.
+    std::uint8_t types{};            // Of JsonType; 0: any.
     To reference{};
+    std::unique_ptr<Listed> listed{};
+    std::unique_ptr<OfNumber> of_number{};
+    std::unique_ptr<OfText> of_text{};
+    std::unique_ptr<OfArray> of_array{};
+    std::unique_ptr<OfObject> of_object{};
+    std::unique_ptr<Others> others{};
 
-    std::uint8_t types{};  // Of JsonType; 0: any.
-    // Of the values allowed, as canonical() writes them.
-    std::optional<std::set<std::string>> one_of_these{};
-    std::optional<std::string> only_this{};
-
-    std::optional<long double> minimum{}, maximum{}, above{}, below{};
-    std::optional<Decimal> multiple_of{};
-    std::string multiple_shown{};
-    std::optional<std::uint64_t> length_min{}, length_max{};
-    std::optional<Pattern> pattern{};
-
-    std::optional<std::uint64_t> items_min{}, items_max{};
-    bool unique_items{};
-    std::vector<To> prefix_items{};
-    To items{};  // Those behind the prefix.
-    To contains{};
-    std::uint64_t contains_min = 1;
-    std::optional<std::uint64_t> contains_max{};
-
-    std::optional<std::uint64_t> members_min{}, members_max{};
-    std::vector<std::string> required{};
-    std::map<std::string, To, std::less<>> members{};
-    std::vector<std::pair<Pattern, To>> pattern_members{};
-    To further_members{};
-    To member_names{};
-    std::map<std::string, std::vector<std::string>, std::less<>> required_with{};
-    std::map<std::string, To, std::less<>> schema_with{};
-
-    std::vector<To> all_of{}, any_of{}, exactly_one_of{};
-    To none_of{};
-    To condition{}, when_so{}, when_not_so{};
-
-    // Those that judge the same value as this one does.
-    std::vector<To> in_place() const;
+    std::vector<To> in_place() const;  // `reference` and `others`.
+    std::size_t bytes() const;         // Of memory, without the nodes that it names.
 };
 
 }  // namespace gavel::api

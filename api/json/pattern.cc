@@ -472,6 +472,12 @@ bool Pattern::follow(std::uint32_t from, const Place& place, Threads& into) cons
     return false;
 }
 
+std::size_t Pattern::bytes() const {
+    std::size_t bytes = program_.capacity() * sizeof(Step) + sets_.capacity() * sizeof(Set);
+    for (const Set& set : sets_) bytes += set.ranges.capacity() * sizeof(set.ranges.front());
+    return bytes;
+}
+
 bool Pattern::is_found_in(std::string_view text) const {
     Threads now(program_.size());
     bool word_before = false;

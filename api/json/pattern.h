@@ -24,6 +24,7 @@ public:
     bool is_found_in(std::string_view text) const;
     // What is kept: steps, and ranges of characters that they take.
     std::size_t size() const { return program_.size() + ranges_; }
+    std::size_t bytes() const;  // Of memory, beside its own size.
     // What a character of a text costs at most, in looks at a step or a range.
     std::size_t price() const { return price_; }
 

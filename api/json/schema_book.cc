@@ -10,13 +10,16 @@ using statemachine::Ptr;
 using statemachine::Schema;
 
 Ptr<Schema> SchemaBook::governing(const Gateway::Schemas& schemas, std::string_view key) {
-    Ptr<Schema> longest;
-    if (schemas == nullptr) return longest;
-    for (const auto& schema : *schemas) {
-        if (!key.starts_with(schema->prefix)) continue;
-        if (longest == nullptr || schema->prefix.size() > longest->prefix.size()) longest = schema;
+    if (schemas == nullptr) return nullptr;
+    const auto prefix_of = [](const Ptr<Schema>& one) -> std::string_view { return one->prefix; };
+    // Each prefix of the key begins the last schema that sorts before the key, too.
+    for (auto end = schemas->end();;) {
+        end = std::ranges::upper_bound(schemas->begin(), end, key, {}, prefix_of);
+        if (end == schemas->begin()) return nullptr;
+        const std::string_view before = prefix_of(*--end);
+        if (key.starts_with(before)) return *end;
+        key = {key.begin(), std::ranges::mismatch(key, before).in1};
     }
-    return longest;
 }
 
 std::vector<JsonSchema::Reason> SchemaBook::judge(const JsonSchema& schema,
@@ -33,41 +36,68 @@ SchemaBook::Verdict SchemaBook::judge(const Gateway::Schemas& schemas, std::stri
                                       Effort& effort) {
     Verdict verdict{.schema = governing(schemas, key), .reasons = {}};
     if (verdict.schema == nullptr) return verdict;
-    const auto* schema = read(*verdict.schema, effort);
-    if (schema == nullptr) {
+    const auto ready = read(schemas, *verdict.schema, effort);
+    if (ready == nullptr) {
         verdict.reasons = {{"", std::string(too_much_effort)}};
-    } else if (*schema) {
+    } else if (ready->schema) {
         const std::uint64_t before = effort.left;
-        verdict.reasons = judge(**schema, content_type, value, effort);
-        kept_.at(verdict.schema->revision).last_effort = before - effort.left;
+        verdict.reasons = judge(*ready->schema, content_type, value, effort);
+        ready->last_effort = before - effort.left;
     } else {
-        verdict.reasons = {{"", "cannot be judged: " + schema->error().why}};
+        verdict.reasons = {{"", "cannot be judged: " + ready->schema.error().why}};
     }
     return verdict;
 }
 
-const Result<JsonSchema, Unfit>* SchemaBook::read(const Schema& schema, Effort& effort) {
+std::uint64_t SchemaBook::last_effort(const Schema& schema) const {
+    const std::lock_guard guard(mutex_);
     const auto kept = kept_.find(schema.revision);
-    if (kept != kept_.end()) {
-        kept->second.last_use = ++uses_;
-        return &kept->second.schema;
+    return kept == kept_.end() ? 0 : kept->second.read->last_effort.load();
+}
+
+std::size_t SchemaBook::kept_bytes() const {
+    const std::lock_guard guard(mutex_);
+    return kept_bytes_;
+}
+
+std::shared_ptr<SchemaBook::Read> SchemaBook::read(const Gateway::Schemas& schemas,
+                                                   const Schema& schema, Effort& effort) {
+    {
+        const std::lock_guard guard(mutex_);
+        if (const auto kept = kept_.find(schema.revision); kept != kept_.end()) {
+            kept->second.last_use = ++uses_;
+            return kept->second.read;
+        }
     }
     // About what it takes, whatever the text is: how many steps its patterns have is bounded.
     constexpr std::uint64_t per_byte = 20;
     if (!effort.spend(schema.text.size() * per_byte)) return nullptr;
-    auto read = JsonSchema::compile(schema.text);
-    const std::size_t bytes = sizeof(JsonSchema) + (read ? read->bytes() : read.error().why.size());
-    // The state has no more schemas than this: the others were replaced.
-    constexpr std::size_t kept_max = 2 * statemachine::Limits{}.schemas;
-    while (!kept_.empty() && (kept_bytes_ + bytes > kept_bytes_max || kept_.size() >= kept_max)) {
+    auto ready = std::make_shared<Read>(JsonSchema::compile(schema.text));
+    keep(schemas, schema, ready);
+    return ready;
+}
+
+void SchemaBook::keep(const Gateway::Schemas& schemas, const Schema& schema,
+                      const std::shared_ptr<Read>& read) {
+    const std::size_t bytes =
+        sizeof(Read) + (read->schema ? read->schema->bytes() : read->schema.error().why.size());
+    const std::lock_guard guard(mutex_);
+    if (kept_.contains(schema.revision)) return;  // Another thread was quicker.
+    std::erase_if(kept_, [&](const auto& one) {
+        const auto& [revision, kept] = one;
+        const auto current = governing(schemas, kept.prefix);
+        const bool is_replaced = current == nullptr || current->revision != revision;
+        if (is_replaced) kept_bytes_ -= kept.bytes;
+        return is_replaced;
+    });
+    while (!kept_.empty() && kept_bytes_ + bytes > bytes_max_) {
         const auto idlest = std::ranges::min_element(
             kept_, {}, [](const auto& one) { return one.second.last_use; });
         kept_bytes_ -= idlest->second.bytes;
         kept_.erase(idlest);
     }
     kept_bytes_ += bytes;
-    return &kept_.emplace(schema.revision, Kept{std::move(read), bytes, ++uses_})
-                .first->second.schema;
+    kept_.emplace(schema.revision, Kept{schema.prefix, read, bytes, ++uses_});
 }
 
 }  // namespace gavel::api

@@ -1,8 +1,11 @@
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <map>
-#include <optional>
+#include <memory>
+#include <mutex>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -11,7 +14,8 @@
 
 namespace gavel::api {
 
-// The schemas of the state, read and ready, as far as they were needed lately. Of one HTTP thread.
+// The schemas of the state, read and ready, as far as they were needed lately. All HTTP threads
+// share one, and none holds it while it reads a schema or judges by it.
 class SchemaBook {
 public:
     struct Verdict {
@@ -31,24 +35,34 @@ public:
                                                  std::string_view value, Effort& effort);
 
     // What the last value took that was judged by it; 0 when that is not known.
-    std::uint64_t last_effort(const statemachine::Schema& schema) const {
-        const auto kept = kept_.find(schema.revision);
-        return kept == kept_.end() ? 0 : kept->second.last_effort;
-    }
+    std::uint64_t last_effort(const statemachine::Schema& schema) const;
 
-    static constexpr std::size_t kept_bytes_max = 64 << 20;  // Of memory, about.
-    std::size_t kept_bytes() const { return kept_bytes_; }
+    // Of memory. A schema of ordinary fields takes three times its text, and the state has room for
+    // 64 MiB of text: all of them fit.
+    static constexpr std::size_t kept_bytes_max = 256 << 20;
+    explicit SchemaBook(std::size_t bytes_max = kept_bytes_max) : bytes_max_(bytes_max) {}
+    std::size_t kept_bytes() const;
 
 private:
-    // Null: to read it takes more than is left.
-    const Result<JsonSchema, Unfit>* read(const statemachine::Schema& schema, Effort& effort);
-
-    struct Kept {
+    struct Read {
         Result<JsonSchema, Unfit> schema;
+        std::atomic<std::uint64_t> last_effort{};
+    };
+    struct Kept {
+        std::string prefix{};
+        std::shared_ptr<Read> read{};
         std::size_t bytes{};
         std::uint64_t last_use{};
-        std::uint64_t last_effort{};
     };
+
+    // Null: to read it takes more than is left.
+    std::shared_ptr<Read> read(const Gateway::Schemas& schemas, const statemachine::Schema& schema,
+                               Effort& effort);
+    void keep(const Gateway::Schemas& schemas, const statemachine::Schema& schema,
+              const std::shared_ptr<Read>& read);
+
+    const std::size_t bytes_max_;
+    mutable std::mutex mutex_;
     std::map<statemachine::Revision, Kept> kept_;
     std::uint64_t uses_ = 0;
     std::size_t kept_bytes_ = 0;

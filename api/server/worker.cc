@@ -74,7 +74,7 @@ Services Worker::services() {
             shared_->watches,
             shared_->backups,
             shared_->options,
-            schemas_,
+            shared_->schemas,
             shared_->answers};
 }
 

@@ -48,6 +48,7 @@ struct ServerShared {
     Places connections;
     Budget bodies{options.bodies_bytes_max};
     Budget answers{options.answers_bytes_max};
+    SchemaBook schemas;
 };
 
 // One HTTP thread: its loop, its connections, its watchers. Results of the core thread come in
@@ -117,7 +118,6 @@ private:
     bool tells_watchers_{};
     std::size_t watchers_told_{};
     WatchHub hub_{};
-    SchemaBook schemas_{};
     std::shared_ptr<void> subscription_{};
     std::unordered_map<Connection*, std::shared_ptr<Connection>> connections_{};
     std::unordered_set<Connection*> late_{};  // Came after drain().

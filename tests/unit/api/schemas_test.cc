@@ -456,35 +456,46 @@ TEST_F(SchemasOverHttp, AreAsManyAsThereMayBe) {
 class SchemaBookOf : public ::testing::Test {
 protected:
     static constexpr int count = 80;
+    static constexpr std::size_t bytes_max = 32 << 20;
+
+    // Their revisions count up from `first`.
+    static Gateway::Schemas schemas_at(const std::vector<std::string>& prefixes,
+                                       const std::string& text, statemachine::Revision first = 1) {
+        std::vector<statemachine::Ptr<statemachine::Schema>> all;
+        for (const auto& prefix : prefixes) {
+            all.push_back(std::make_shared<const statemachine::Schema>(
+                statemachine::Schema{.prefix = prefix, .text = text, .revision = first++}));
+        }
+        std::ranges::sort(all, {}, [](const auto& schema) { return schema->prefix; });
+        return std::make_shared<const std::vector<statemachine::Ptr<statemachine::Schema>>>(all);
+    }
     // One for each of the keys k1/a, k2/a, …
     static Gateway::Schemas schemas_of(const std::string& text) {
-        std::vector<statemachine::Ptr<statemachine::Schema>> all;
-        for (statemachine::Revision i = 1; i <= count; ++i) {
-            all.push_back(std::make_shared<const statemachine::Schema>(statemachine::Schema{
-                .prefix = "k" + std::to_string(i) + "/", .text = text, .revision = i}));
-        }
-        return std::make_shared<const std::vector<statemachine::Ptr<statemachine::Schema>>>(all);
+        std::vector<std::string> prefixes;
+        for (int i = 1; i <= count; ++i) prefixes.push_back("k" + std::to_string(i) + "/");
+        return schemas_at(prefixes, text);
+    }
+    // A megabyte once it is read.
+    static std::string of_long_patterns() {
+        std::string text = R"({"type":"integer","allOf":[)";
+        for (int i = 0; i < 15; ++i)
+            text += R"({"pattern":".{)" + std::to_string(4'095 - i) + R"(}"},)";
+        return text + "true]}";
     }
     SchemaBook::Verdict judge(const Gateway::Schemas& schemas, const std::string& key,
                               const std::string& value) {
         Effort effort;
-        return book.judge(schemas, key, "application/json", value, effort);
+        return book->judge(schemas, key, "application/json", value, effort);
     }
-    SchemaBook book;
+    std::optional<SchemaBook> book{bytes_max};
 };
 
 TEST_F(SchemaBookOf, ManyForgetsWhatItReadWhenItIsTooMuch) {
     for (const auto& text :
          {R"({"type":"integer","description":")" + std::string(60'000, 'x') + "\"}",
           // Small, and large once it is read.
-          R"({"type":"integer","allOf":[)" +
-              []() {
-                  std::string all;
-                  for (int i = 0; i < 15; ++i) all += R"({"pattern":".{4095}"},)";
-                  return all;
-              }() +
-              "true]}"}) {
-        book = {};
+          of_long_patterns()}) {
+        book.emplace(bytes_max);
         const auto schemas = schemas_of(text);
         for (int round = 0; round < 2; ++round) {
             for (int i = 1; i <= count; ++i) {
@@ -493,24 +504,23 @@ TEST_F(SchemaBookOf, ManyForgetsWhatItReadWhenItIsTooMuch) {
                 EXPECT_THAT(good.reasons, IsEmpty());
                 EXPECT_EQ(good.revision(), static_cast<statemachine::Revision>(i));
                 EXPECT_THAT(judge(schemas, key, "true").reasons, SizeIs(1));
-                EXPECT_LE(book.kept_bytes(), SchemaBook::kept_bytes_max);
+                EXPECT_LE(book->kept_bytes(), bytes_max);
             }
         }
-        EXPECT_GT(book.kept_bytes(), text.size());
     }
+    EXPECT_GT(book->kept_bytes(), bytes_max / 2);
     Effort effort;
     const auto schemas = schemas_of("{}");
-    EXPECT_EQ(book.judge(schemas, "other", "text/plain", "x", effort).schema, nullptr);
-    EXPECT_EQ(book.judge(nullptr, "k1/a", "text/plain", "x", effort).schema, nullptr);
+    EXPECT_EQ(book->judge(schemas, "other", "text/plain", "x", effort).schema, nullptr);
+    EXPECT_EQ(book->judge(nullptr, "k1/a", "text/plain", "x", effort).schema, nullptr);
 }
 
 TEST_F(SchemaBookOf, ManyKeepsWhatIsUsedWhenItForgetsOthers) {
-    std::string text = R"({"allOf":[)";
-    for (int i = 0; i < 15; ++i) text += R"({"pattern":".{4095}"},)";
-    const auto schemas = schemas_of(text + "true]}");
+    const std::string text = of_long_patterns();
+    const auto schemas = schemas_of(text);
     const auto is_kept = [&](const std::string& key) {
         Effort effort;
-        book.judge(schemas, key, "application/json", "1", effort);
+        book->judge(schemas, key, "application/json", "1", effort);
         return Effort::most - effort.left < text.size() * 20;
     };
     judge(schemas, "k1/a", "1");
@@ -532,15 +542,58 @@ TEST_F(SchemaBookOf, ManyKeepsEqualFieldsOfASchemaOnceAndNamesTheOneThatIsViolat
 
     ASSERT_THAT(verdict.reasons, SizeIs(1));
     EXPECT_EQ(verdict.reasons[0].pointer, "/f7");
-    EXPECT_LT(book.kept_bytes(), 100'000U);
-    EXPECT_GT(book.last_effort(*verdict.schema), 0U);
+    EXPECT_LT(book->kept_bytes(), 100'000U);
+    EXPECT_GT(book->last_effort(*verdict.schema), 0U);
+}
+
+TEST_F(SchemaBookOf, ManyHasRoomForAllThatTheStateHoldsOfOrdinaryFields) {
+    for (const auto* field :
+         {R"({"type":"string","maxLength":#})", R"({"type":"integer","minimum":0,"maximum":#})",
+          R"({"type":"string","description":"which one","enum":["first-#","second"]})"}) {
+        std::string text = R"({"properties":{"last":true)";
+        for (int i = 0; text.size() < statemachine::schema_bytes_max - 200; ++i) {
+            std::string own = field;
+            own.replace(own.find('#'), 1, std::to_string(i));
+            text += ",\"field_" + std::to_string(i) + "\":" + own;
+        }
+        book.emplace();
+
+        EXPECT_THAT(judge(schemas_of(text + "}}"), "k1/a", "{}").reasons, IsEmpty());
+
+        EXPECT_LT(book->kept_bytes() * statemachine::Limits{}.schemas, SchemaBook::kept_bytes_max)
+            << field;
+    }
+}
+
+TEST_F(SchemaBookOf, ManyForgetsThoseThatWereReplaced) {
+    judge(schemas_at({"k"}, "{}", 1), "k", "1");
+    const std::size_t of_one = book->kept_bytes();
+
+    judge(schemas_at({"k"}, "{}", 2), "k", "1");
+    judge(schemas_at({"other"}, "{}", 3), "other", "1");
+
+    EXPECT_EQ(book->kept_bytes(), of_one);
+}
+
+TEST_F(SchemaBookOf, ManyFindsTheLongestPrefixAmongThoseThatSortBetween) {
+    const auto schemas = schemas_at({"", "a", "a/b", "a/b/c", "a/bb", "a/c", "ä", "äa"}, "{}");
+    const std::map<std::string, std::string> prefix_by_key{{"0", ""},       {"a", "a"},
+                                                           {"a/", "a"},     {"a/b/d", "a/b"},
+                                                           {"a/bc", "a/b"}, {"a/b/c/d", "a/b/c"},
+                                                           {"a/d", "a"},    {"b", ""},
+                                                           {"äb", "ä"},     {"ö", ""}};
+
+    for (const auto& [key, prefix] : prefix_by_key) {
+        EXPECT_EQ(SchemaBook::governing(schemas, key)->prefix, prefix) << key;
+    }
+    EXPECT_EQ(SchemaBook::governing(schemas_at({"a", "b/"}, "{}"), "b0"), nullptr);
 }
 
 // The memory of one that is read is not that of its text.
 TEST_F(SchemaBookOf, ManyCountsWhatItKeeps) {
     judge(schemas_of(R"({"pattern":".{4000}"})"), "k1/a", "1");
 
-    EXPECT_GT(book.kept_bytes(), 4'000U * 16U);
+    EXPECT_GT(book->kept_bytes(), 4'000U * 16U);
 }
 
 }  // namespace

@@ -1,0 +1,77 @@
+#include "api/json/json_schema_node.h"
+
+namespace gavel::api {
+namespace {
+
+// What a thing has allocated, beside its own size.
+class Heap {
+public:
+    using Node = JsonSchema::Node;
+
+    template <class... Things>
+    static std::size_t of_all(const Things&... things) {
+        return (of(things) + ...);
+    }
+
+private:
+    static std::size_t of(Node::To /*named*/) { return 0; }
+    static std::size_t of(const std::string& text) {
+        return text.capacity() > std::string().capacity() ? text.capacity() + 1 : 0;
+    }
+    static std::size_t of(const Pattern& pattern) { return pattern.bytes(); }
+    static std::size_t of(const Node::Listed& rules) {
+        return of_all(rules.one_of_these, rules.only_this);
+    }
+    static std::size_t of(const Node::OfNumber::Multiple& multiple) { return of(multiple.shown); }
+    static std::size_t of(const Node::OfNumber& rules) { return of(rules.multiple); }
+    static std::size_t of(const Node::OfText& rules) { return of(rules.pattern); }
+    static std::size_t of(const Node::OfArray& rules) { return of(rules.prefix_items); }
+    static std::size_t of(const Node::OfObject& rules) {
+        return of_all(rules.required, rules.members, rules.pattern_members, rules.required_with);
+    }
+    static std::size_t of(const Node::Others& rules) {
+        return of_all(rules.all_of, rules.any_of, rules.exactly_one_of, rules.schema_with);
+    }
+
+    template <class Thing>
+    static std::size_t of(const std::optional<Thing>& thing) {
+        return thing ? of(*thing) : 0;
+    }
+    template <class Thing>
+    static std::size_t of(const std::unique_ptr<Thing>& thing) {
+        return thing ? sizeof(Thing) + of(*thing) : 0;
+    }
+    template <class First, class Second>
+    static std::size_t of(const std::pair<First, Second>& pair) {
+        return of_all(pair.first, pair.second);
+    }
+    template <class Thing>
+    static std::size_t of(const std::vector<Thing>& things) {
+        // NOLINTNEXTLINE(bugprone-sizeof-expression): some lists do hold pointers.
+        std::size_t bytes = things.capacity() * sizeof(Thing);
+        for (const auto& thing : things) bytes += of(thing);
+        return bytes;
+    }
+};
+
+}  // namespace
+
+std::vector<JsonSchema::Node::To> JsonSchema::Node::in_place() const {
+    std::vector<To> all{reference};
+    if (others) {
+        for (const auto* list : {&others->all_of, &others->any_of, &others->exactly_one_of}) {
+            all.insert(all.end(), list->begin(), list->end());
+        }
+        for (const auto& [name, schema] : others->schema_with) all.push_back(schema);
+        all.insert(all.end(),
+                   {others->none_of, others->condition, others->when_so, others->when_not_so});
+    }
+    std::erase(all, nullptr);
+    return all;
+}
+
+std::size_t JsonSchema::Node::bytes() const {
+    return sizeof(Node) + Heap::of_all(listed, of_number, of_text, of_array, of_object, others);
+}
+
+}  // namespace gavel::api
