@@ -163,7 +163,9 @@ struct LogStore::Impl {
     bool is_ordinary(std::span<const paxos::Record> records) const;
     void append(std::span<const paxos::Record> records, std::string_view payload);
     paxos::Ballot settle(std::span<const paxos::Record> more);
-    void cut_up_to(Slot through, std::uint64_t bytes = 0);
+    void cut_up_to(Slot through, std::uint64_t bytes = 0, const std::stop_token& stop = {});
+    // It never goes back: recover() may know of a hole beyond what the tables have cut.
+    void note_cut(Slot reached) { cut = std::max(cut.load(), reached.number); }
     void note_room() { bytes_used = tables.bytes_used(); }
     void raise_chosen_prefix(Slot slot);
 
@@ -181,6 +183,15 @@ struct LogStore::Impl {
         return std::unique_lock(settling);
     }
 
+    // For a mark that must not wait for `settling`, whose holder may wait for room. LMDB's own lock
+    // would go to the cut as a plain mutex does.
+    template <class Change>
+    bool try_to_change(Change change) {
+        const std::lock_guard next(changing);
+        return room_wait.found_room(change);
+    }
+
+    std::mutex changing;  // A cut passes it between its steps.
     std::mutex turnstile;
     std::mutex settling;  // Held by who writes records to the tables, or cuts them.
     LogTables tables;
@@ -346,7 +357,7 @@ paxos::Ballot LogStore::Impl::settle(std::span<const paxos::Record> more) {
             // Nobody else can cut meanwhile, and what is kept for others may be all the room there
             // is.
             if (std::exchange(lacks_room, true)) {
-                cut = tables.cut_some({std::max<std::uint64_t>(cut, executed)}).number;
+                note_cut(tables.cut_some({std::max<std::uint64_t>(cut, executed)}));
             }
             tables.write(moving, more, through);
         });
@@ -364,19 +375,21 @@ void LogStore::Impl::raise_chosen_prefix(Slot slot) {
 }
 
 // In bounded transactions, for a commit may wait for one.
-void LogStore::Impl::cut_up_to(Slot through, std::uint64_t bytes) {
+void LogStore::Impl::cut_up_to(Slot through, std::uint64_t bytes, const std::stop_token& stop) {
     constexpr std::uint64_t step_bytes = 4U << 20U;
     while (cut < through.number && tables.bytes_used() > bytes) {
         if (half_full) settle({});  // Or the journal fills meanwhile.
+        { const std::lock_guard after_marks(changing); }
         const auto one_at_a_time = settling_in_turn();
         if (cut >= through.number) return;  // A commit that lacked room was quicker.
-        room_wait.run([&] { cut = tables.cut_some(through, bytes, step_bytes).number; });
+        room_wait.run([&] { note_cut(tables.cut_some(through, bytes, step_bytes)); });
         note_room();
+        if (stop.stop_requested()) return;
     }
 }
 
-void LogStore::cut(Slot through) {
-    or_end_process([&] { impl_->cut_up_to(through); });
+void LogStore::cut(Slot through, const std::stop_token& stop) {
+    or_end_process([&] { impl_->cut_up_to(through, 0, stop); });
 }
 
 void LogStore::set_room(std::uint64_t bytes) { impl_->room_bytes = std::min(bytes, map_bytes()); }
@@ -388,8 +401,8 @@ bool LogStore::is_nearly_full(std::size_t more) const {
 }
 
 // An eighth of the room at a time: not a few entries after each batch.
-void LogStore::make_room(Slot through) {
-    or_end_process([&] { impl_->cut_up_to(through, impl_->room_bytes / 8 * 3); });
+void LogStore::make_room(Slot through, const std::stop_token& stop) {
+    or_end_process([&] { impl_->cut_up_to(through, impl_->room_bytes / 8 * 3, stop); });
 }
 
 void LogStore::remember(std::uint16_t member, const proto::Acquaintance& acquaintance) {
@@ -398,7 +411,7 @@ void LogStore::remember(std::uint16_t member, const proto::Acquaintance& acquain
 
 bool LogStore::try_to_remember(std::uint16_t member, const proto::Acquaintance& acquaintance) {
     return or_end_process([&] {
-        return impl_->room_wait.found_room([&] { impl_->tables.remember(member, acquaintance); });
+        return impl_->try_to_change([&] { impl_->tables.remember(member, acquaintance); });
     });
 }
 
@@ -412,8 +425,7 @@ bool LogStore::try_to_keep_addresses(std::string_view text) {
     const auto put = [&](Transaction& transaction, const MarkTable& marks) {
         marks.put_addresses(transaction, text);
     };
-    return or_end_process(
-        [&] { return impl_->room_wait.found_room([&] { impl_->tables.change(put); }); });
+    return or_end_process([&] { return impl_->try_to_change([&] { impl_->tables.change(put); }); });
 }
 
 void LogStore::condemn(Slot slot) {

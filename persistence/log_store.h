@@ -7,6 +7,7 @@
 #include <memory>
 #include <optional>
 #include <span>
+#include <stop_token>
 #include <string>
 #include <vector>
 
@@ -76,8 +77,8 @@ public:
     // There is an entry of that slot, and it cannot be read. No settle() changes that.
     bool is_damaged(paxos::Slot slot) const;
     // Removes the entries up to `through`, which the durable state must hold, some at a time.
-    // Durable when it returns.
-    void cut(paxos::Slot through);
+    // Durable when it returns. Once it is asked to `stop`, it ends with the step under way.
+    void cut(paxos::Slot through, const std::stop_token& stop = {});
     // The first slot that has not been cut.
     paxos::Slot oldest() const;
     // The highest slot that has settled, cut or not. Only while nothing is written.
@@ -89,7 +90,7 @@ public:
     // Three quarters are, or will be when `more` has come: no more ought to come before some goes.
     bool is_nearly_full(std::size_t more) const;
     // Cuts in the same way, until less than that is in use, with some room for what comes next.
-    void make_room(paxos::Slot through);
+    void make_room(paxos::Slot through, const std::stop_token& stop = {});
 
     // The other members, as this one came to know them. Durable when it returns.
     void remember(std::uint16_t member, const proto::Acquaintance& acquaintance);

@@ -143,7 +143,17 @@ void Disk::cut(paxos::Slot through) {
 
 void Disk::keep_notes() {
     notes_wait_ = true;
+    keep_soon();
+}
+
+void Disk::keep_soon() {
+    cutting_.request_stop();
     start_keeping();
+}
+
+void Disk::stop_keeping() {
+    may_keep_ = false;
+    cutting_.request_stop();
 }
 
 // Bounded transactions: the next batch may come to wait for one.
@@ -158,10 +168,11 @@ void Disk::start_keeping() {
     asked_in_vain_ = notes_wait_ = false;
     const paxos::Slot through{std::min(cut_target_.number, oldest.number + cut_step)};
     keeping_ = true;
-    log_keeper_.start([this, cuts, executed, through] {
+    cutting_ = {};
+    log_keeper_.start([this, cuts, executed, through, stop = cutting_.get_token()] {
         log_.settle(executed);
-        if (cuts) log_.cut(through);
-        if (log_.is_crowded()) log_.make_room(executed);
+        if (cuts) log_.cut(through, stop);
+        if (log_.is_crowded()) log_.make_room(executed, stop);
         post_([this] {
             keeping_ = false;
             start_keeping();
@@ -208,7 +219,7 @@ paxos::LearnAnswer Disk::read(const paxos::LogRead& wanted) {
         // A quiet cluster may not write again for hours: it must not wait for the journal to fill
         // up. What was cut does not come back that way.
         asked_in_vain_ = true;
-        start_keeping();
+        keep_soon();
     }
     return answer;
 }

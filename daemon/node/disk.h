@@ -5,6 +5,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <stop_token>
 #include <vector>
 
 #include "core/core.h"
@@ -66,8 +67,8 @@ public:
     void cut(paxos::Slot through);
     // What was noted of other members reaches the disk soon.
     void keep_notes();
-    // Starts no more keeping of the log, which may have much left to cut: it can be done later.
-    void stop_keeping() { may_keep_ = false; }
+    // Ends the keeping of the log soon. What is left to cut can be cut later.
+    void stop_keeping();
 
     // Chosen values for a peer that asks; bounded, on the core thread, from memory-mapped pages.
     // There may be none yet; of what the durable state holds there are some soon.
@@ -109,6 +110,7 @@ private:
 
     void start_log();
     void start_keeping();
+    void keep_soon();
     void start_state();
     void start_aside();
     void on_log_durable(Batch batch);
@@ -124,6 +126,7 @@ private:
     bool log_busy_ = false;
     bool may_keep_ = true;
     bool keeping_ = false;
+    std::stop_source cutting_;    // Of the keeping under way, for work that should not wait for it.
     bool asked_in_vain_ = false;  // For what the tables have once the log is kept.
     bool notes_wait_ = false;
     bool state_busy_ = false;

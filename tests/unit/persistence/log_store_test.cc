@@ -349,6 +349,21 @@ TEST_F(Log, LetsACommitInWhileItCutsLargeEntries) {
     EXPECT_LT(log.oldest(), Slot{45});
 }
 
+TEST_F(Log, EndsACutAfterOneStepWhenItIsAskedToStop) {
+    LogStore log = store();
+    for (std::uint64_t slot = 1; slot <= 20; ++slot) {
+        log.commit(std::vector<Record>{accepted(slot, std::string(1 << 20, 'v'))});
+    }
+    log.settle();
+    std::stop_source stop;
+    stop.request_stop();
+
+    log.cut({20}, stop.get_token());
+
+    EXPECT_GT(log.oldest(), Slot{1});
+    EXPECT_LT(log.oldest(), Slot{10});
+}
+
 TEST_F(Log, FindsInTheJournalWhatHasNotSettled) {
     {
         LogStore log = store();
