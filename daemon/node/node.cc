@@ -209,6 +209,7 @@ void Node::Impl::hand_state_over(bool now) {
     if (!rhythm_.is_due(unwritten, Clock::now()) && !is_wanted) return;
     rhythm_.on_written(Clock::now());
     bound_snapshots();
+    growth_committing_ = growth_to_commit();
     disk_.commit_state(core_->take_state_batch());
 }
 

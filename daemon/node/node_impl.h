@@ -104,6 +104,7 @@ private:
     static const char* words_for(VolumeIs volume);
     VolumeIs judge_volume() const;
     void watch_volume();
+    std::uint64_t growth_to_commit() const;  // Of the state's file, in bytes, about.
     bool cannot_write() const { return volume_ >= VolumeIs::full; }
     bool is_left_behind() const;
     bool lacks_room() const;
@@ -213,6 +214,7 @@ private:
     Clock::time_point told_time_at_{};
     Clock::time_point alive_at_{};
     Clock::time_point looked_at_{};
+    std::uint64_t growth_committing_ = 0;  // What growth_to_commit() gave for the last commit.
     Clock::time_point filling_until_{};
     Clock::time_point tend_at_{};
     Clock::time_point call_at_{};

@@ -47,12 +47,16 @@ bool Node::Impl::is_left_behind() const {
     return !core_->serves() || core_->replica().known_chosen() > core_->replica().chosen_prefix();
 }
 
+// A value stands in the state up to three times. Pages that are only written anew have a reserve of
+// their own.
+std::uint64_t Node::Impl::growth_to_commit() const {
+    return core_ ? std::min(core_->dirty_bytes(), 3 * core_->dirty_weight()) : 0;
+}
+
 void Node::Impl::watch_volume() {
     if (Clock::now() - looked_at_ >= volume_interval) {
         looked_at_ = Clock::now();
-        // A value stands in the state up to three times. Pages that are only written anew have a
-        // reserve of their own.
-        disk_.look_at_volume(core_ ? std::min(core_->dirty_bytes(), 3 * core_->dirty_weight()) : 0);
+        disk_.look_at_volume(growth_to_commit() + (disk_.state_is_idle() ? 0 : growth_committing_));
     }
     const VolumeIs before = std::exchange(volume_, judge_volume());
     if (!std::exchange(was_left_behind_, is_left_behind()) && was_left_behind_) {
