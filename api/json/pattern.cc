@@ -180,6 +180,8 @@ private:
             all.size += part.size;
             all.parts.push_back(std::move(part));
         }
+        // A level that adds no step would be walked for nothing, with each repetition around it.
+        if (all.parts.size() == 1) return std::move(all.parts.front());
         return bounded(std::move(all));
     }
 
@@ -208,6 +210,7 @@ private:
 
     Part repeated(Part body, const Times& times) {
         if (body.size == 0) return {};
+        if (times.least == 1 && times.most == 1 && !times.endless) return body;
         Part part{.kind = Part::Kind::repeated, .parts = {}, .times = times};
         const auto further = times.endless ? 1 : times.most - times.least;
         part.size = times.least * body.size + further * (body.size + 1) + (times.endless ? 1 : 0);

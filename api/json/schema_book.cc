@@ -36,10 +36,15 @@ SchemaBook::Verdict SchemaBook::judge(const Gateway::Schemas& schemas, std::stri
                                       Effort& effort) {
     Verdict verdict{.schema = governing(schemas, key), .reasons = {}};
     if (verdict.schema == nullptr) return verdict;
-    const auto ready = read(schemas, *verdict.schema, effort);
+    auto ready = find(*verdict.schema);
     if (ready == nullptr) {
-        verdict.reasons = {{"", std::string(too_much_effort)}};
-    } else if (ready->schema) {
+        ready = std::make_shared<Read>(JsonSchema::compile(verdict.schema->text));
+        // About what it takes. A short pattern may have many steps.
+        verdict.reading =
+            20 * verdict.schema->text.size() + (ready->schema ? ready->schema->bytes() : 0);
+        keep(schemas, *verdict.schema, ready);
+    }
+    if (ready->schema) {
         const std::uint64_t before = effort.left;
         verdict.reasons = judge(*ready->schema, content_type, value, effort);
         ready->last_effort = before - effort.left;
@@ -60,21 +65,12 @@ std::size_t SchemaBook::kept_bytes() const {
     return kept_bytes_;
 }
 
-std::shared_ptr<SchemaBook::Read> SchemaBook::read(const Gateway::Schemas& schemas,
-                                                   const Schema& schema, Effort& effort) {
-    {
-        const std::lock_guard guard(mutex_);
-        if (const auto kept = kept_.find(schema.revision); kept != kept_.end()) {
-            kept->second.last_use = ++uses_;
-            return kept->second.read;
-        }
-    }
-    // About what it takes, whatever the text is: how many steps its patterns have is bounded.
-    constexpr std::uint64_t per_byte = 20;
-    if (!effort.spend(schema.text.size() * per_byte)) return nullptr;
-    auto ready = std::make_shared<Read>(JsonSchema::compile(schema.text));
-    keep(schemas, schema, ready);
-    return ready;
+std::shared_ptr<SchemaBook::Read> SchemaBook::find(const Schema& schema) {
+    const std::lock_guard guard(mutex_);
+    const auto kept = kept_.find(schema.revision);
+    if (kept == kept_.end()) return nullptr;
+    kept->second.last_use = ++uses_;
+    return kept->second.read;
 }
 
 void SchemaBook::keep(const Gateway::Schemas& schemas, const Schema& schema,
@@ -83,8 +79,11 @@ void SchemaBook::keep(const Gateway::Schemas& schemas, const Schema& schema,
         sizeof(Read) + (read->schema ? read->schema->bytes() : read->schema.error().why.size());
     const std::lock_guard guard(mutex_);
     if (kept_.contains(schema.revision)) return;  // Another thread was quicker.
+    const auto newest =
+        std::ranges::max(*schemas, {}, [](const auto& one) { return one->revision; })->revision;
     std::erase_if(kept_, [&](const auto& one) {
         const auto& [revision, kept] = one;
+        if (revision > newest) return false;  // The caller may have held its list for long.
         const auto current = governing(schemas, kept.prefix);
         const bool is_replaced = current == nullptr || current->revision != revision;
         if (is_replaced) kept_bytes_ -= kept.bytes;

@@ -21,6 +21,9 @@ public:
     struct Verdict {
         statemachine::Ptr<statemachine::Schema> schema{};  // That governs the key; null: none does.
         std::vector<JsonSchema::Reason> reasons{};         // Empty: the value fits.
+        // What it took to compile the schema first. That is no part of the value's effort: a
+        // verdict must not depend on what this member has kept.
+        std::uint64_t reading{};
         statemachine::Revision revision() const { return schema ? schema->revision : 0; }
     };
     Verdict judge(const Gateway::Schemas& schemas, std::string_view key,
@@ -37,8 +40,8 @@ public:
     // What the last value took that was judged by it; 0 when that is not known.
     std::uint64_t last_effort(const statemachine::Schema& schema) const;
 
-    // Of memory. A schema of ordinary fields takes three times its text, and the state has room for
-    // 64 MiB of text: all of them fit.
+    // Of memory. Fields without patterns take up to four times their text, and the state has room
+    // for 64 MiB of text.
     static constexpr std::size_t kept_bytes_max = 256 << 20;
     explicit SchemaBook(std::size_t bytes_max = kept_bytes_max) : bytes_max_(bytes_max) {}
     std::size_t kept_bytes() const;
@@ -55,9 +58,7 @@ private:
         std::uint64_t last_use{};
     };
 
-    // Null: to read it takes more than is left.
-    std::shared_ptr<Read> read(const Gateway::Schemas& schemas, const statemachine::Schema& schema,
-                               Effort& effort);
+    std::shared_ptr<Read> find(const statemachine::Schema& schema);  // Null: it is not kept.
     void keep(const Gateway::Schemas& schemas, const statemachine::Schema& schema,
               const std::shared_ptr<Read>& read);
 

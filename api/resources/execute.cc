@@ -153,9 +153,11 @@ void judge_in_turn(const CallPtr& call, const std::shared_ptr<Judged>& judged, s
 }
 
 void judge_for_good(const CallPtr& call, const std::shared_ptr<Judged>& judged) {
-    if (auto problem = judge(*call, judged->command))
-        return refuse_judged(call, judged, *std::move(problem));
-    submit_judged(call, judged);
+    judge(call, judged->command, judged->deadline,
+          [judged](const CallPtr& back, std::optional<Problem> problem) {
+              if (problem) return refuse_judged(back, judged, *std::move(problem));
+              submit_judged(back, judged);
+          });
 }
 
 // Said to be unfit by a state that others may be ahead of: that is no answer yet.
@@ -170,8 +172,11 @@ void look_again(const CallPtr& call, const std::shared_ptr<Judged>& judged) {
 }
 
 void judge_and_submit(const CallPtr& call, const std::shared_ptr<Judged>& judged) {
-    if (judge(*call, judged->command)) return look_again(call, judged);
-    submit_judged(call, judged);
+    judge(call, judged->command, judged->deadline,
+          [judged](const CallPtr& back, const std::optional<Problem>& problem) {
+              if (problem) return look_again(back, judged);
+              submit_judged(back, judged);
+          });
 }
 
 void submit_judged(const CallPtr& call, const std::shared_ptr<Judged>& judged) {
@@ -183,7 +188,7 @@ void submit_judged(const CallPtr& call, const std::shared_ptr<Judged>& judged) {
         if (is_late || judged->tries-- == 0) return respond(back, to_problem(executed.outcome));
         if (is_roll_back(judged->command)) return judge_roll_back(back, judged);
         // What changed is known here by now: the command was executed here.
-        judge_and_submit(back, judged);
+        judge_in_turn(back, judged, bytes_to_judge(*back, judged->command), judge_and_submit);
     });
 }
 

@@ -23,11 +23,12 @@ Problem violation(const PutOfCommand& put, const SchemaBook::Verdict& verdict) {
     JsonWriter key;
     key.text(put.key);
     const auto& first = verdict.reasons.front();
+    // A judge that gives up says a whole sentence.
+    const bool has_subject = first.text.starts_with("it ") || first.text.starts_with("the ");
+    const std::string subject = first.pointer.empty() ? "it " : "what is at " + first.pointer + ' ';
     return {ProblemCode::schema_violation,
             "the value of '" + std::string(put.key) + "' does not fit the schema of '" +
-                verdict.schema->prefix + "': " +
-                (first.pointer.empty() ? std::string("it") : "what is at " + first.pointer) + ' ' +
-                first.text,
+                verdict.schema->prefix + "': " + (has_subject ? "" : subject) + first.text,
             ",\"key\":" + key.take() + ",\"schema\":" + json.take() +
                 ",\"violations\":" + violations.take()};
 }
@@ -79,19 +80,37 @@ void make_unfit(statemachine::Command& command) {
     if (auto* back = std::get_if<statemachine::RollBack>(&command)) back->judged = no_schema;
 }
 
-std::optional<Problem> judge(const Call& call, statemachine::Command& command) {
-    const auto schemas = call.services.gateway.schemas();
-    Effort effort;
-    for (const auto& put : puts_of(command)) {
-        const auto verdict =
-            call.services.schemas.judge(schemas, put.key, put.content_type, put.value, effort);
-        if (!verdict.reasons.empty()) return violation(put, verdict);
-        *put.schema = verdict.revision();
-    }
-    return std::nullopt;
-}
-
 namespace {
+
+// A command whose values are being judged.
+struct Putting {
+    std::vector<PutOfCommand> puts{};
+    Gateway::Schemas schemas{};
+    Deadline deadline{};
+    std::function<void(const CallPtr&, std::optional<Problem>)> then{};
+    std::size_t next{};
+    Effort effort{};  // For all of them.
+};
+
+void judge_further(const CallPtr& call, Putting putting) {
+    Effort turn{.left = effort_per_turn};
+    while (putting.next < putting.puts.size() && turn.left > 0) {
+        const PutOfCommand& put = putting.puts[putting.next++];
+        const std::uint64_t before = putting.effort.left;
+        const auto verdict = call->services.schemas.judge(
+            putting.schemas, put.key, put.content_type, put.value, putting.effort);
+        if (!verdict.reasons.empty()) return putting.then(call, violation(put, verdict));
+        *put.schema = verdict.revision();
+        turn.spend(before - putting.effort.left + verdict.reading);
+    }
+    if (putting.next == putting.puts.size()) return putting.then(call, std::nullopt);
+    if (std::chrono::steady_clock::now() >= putting.deadline) {
+        return respond(call, to_problem(Failure{Failure::Kind::overloaded}, false));
+    }
+    call->services.mailbox.in_turn(effort_per_turn, [call, putting = std::move(putting)]() mutable {
+        if (!call->is_gone()) judge_further(call, std::move(putting));
+    });
+}
 
 // A rollback whose values are being judged.
 struct Restoring {
@@ -111,7 +130,7 @@ struct Restoring {
         const auto verdict = call.services.schemas.judge(schemas, past->key, past->content_type,
                                                          past->value.view(), own);
         effort.spend(before - own.left);
-        turn.spend(before - own.left + schemas->size());
+        turn.spend(before - own.left + verdict.reading + 100);
         if (verdict.reasons.empty()) return std::nullopt;
         return violation({past->key, past->content_type, past->value.view(), nullptr}, verdict);
     }
@@ -143,6 +162,12 @@ void judge_further(const CallPtr& call, const std::shared_ptr<Restoring>& restor
 }
 
 }  // namespace
+
+void judge(const CallPtr& call, statemachine::Command& command, Deadline deadline,
+           std::function<void(const CallPtr& call, std::optional<Problem> problem)> then) {
+    judge_further(call, Putting{puts_of(command), call->services.gateway.schemas(), deadline,
+                                std::move(then)});
+}
 
 void judge(const CallPtr& call, const statemachine::RollBackPlan& plan, Deadline deadline,
            std::function<void(const CallPtr& call, const RestoredVerdict& verdict)> then) {

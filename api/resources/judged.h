@@ -27,14 +27,15 @@ std::vector<PutOfCommand> puts_of(statemachine::Command& command);
 // From now on it is refused wherever it is executed, unless it is a repetition.
 void make_unfit(statemachine::Command& command);
 
-// Judges what the command puts by the schemas of this member's state, and notes in it by which. A
-// problem: a value does not fit, or all of them together take too much.
-std::optional<Problem> judge(const Call& call, statemachine::Command& command);
-
 using Deadline = std::chrono::steady_clock::time_point;
 
-// Likewise what a rollback would bring back. That may be much: others have their turn in between,
-// and past the deadline the call is answered that it has taken too long.
+// Judges what the command puts by the schemas of this member's state, and notes in it by which. A
+// problem: a value does not fit, or all of them together take too much. Others have their turn in
+// between, and past the deadline the call is refused. `then` has to keep the command alive.
+void judge(const CallPtr& call, statemachine::Command& command, Deadline deadline,
+           std::function<void(const CallPtr& call, std::optional<Problem> problem)> then);
+
+// Likewise what a rollback would bring back.
 struct RestoredVerdict {
     std::optional<Problem> problem{};
     std::uint64_t judged{};  // For RollBack::judged.

@@ -453,6 +453,24 @@ TEST_F(SchemasOverHttp, AreAsManyAsThereMayBe) {
     EXPECT_EQ(refused->json()["limit"], "schemas");
 }
 
+TEST(ColdSchemas, RefuseNoTransactionAndLetOthersInWhileTheyAreCompiled) {
+    Desk desk;
+    const std::string text = json{{"description", std::string(65'000, 'x')}}.dump();
+    json puts = json::array();
+    for (int i = 0; i < 40; ++i) {
+        const std::string prefix = "c" + std::to_string(i) + "/";
+        ASSERT_EQ(desk.put("/v1/schemas/" + prefix, text)->status(), 200U);
+        puts.push_back({{"put", {{"key", prefix + "k"}, {"value", 1}}}});
+    }
+
+    const auto call = desk.send(Method::post, "/v1/transactions", json{{"then", puts}}.dump());
+    int turns = 0;
+    while (desk.take_one()) ++turns;
+
+    EXPECT_EQ(call->status(), 200U);
+    EXPECT_GE(turns, 40);
+}
+
 class SchemaBookOf : public ::testing::Test {
 protected:
     static constexpr int count = 80;
@@ -516,12 +534,9 @@ TEST_F(SchemaBookOf, ManyForgetsWhatItReadWhenItIsTooMuch) {
 }
 
 TEST_F(SchemaBookOf, ManyKeepsWhatIsUsedWhenItForgetsOthers) {
-    const std::string text = of_long_patterns();
-    const auto schemas = schemas_of(text);
+    const auto schemas = schemas_of(of_long_patterns());
     const auto is_kept = [&](const std::string& key) {
-        Effort effort;
-        book->judge(schemas, key, "application/json", "1", effort);
-        return Effort::most - effort.left < text.size() * 20;
+        return judge(schemas, key, "1").reading == 0;
     };
     judge(schemas, "k1/a", "1");
 
