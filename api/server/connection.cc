@@ -142,7 +142,11 @@ public:
                               ? options.change_bytes_max
                               : options.stream_bytes_max + streaming_->output.excused();
         if (streaming_->output.bytes() > most) return false;
+        // One large value must not make a quick client look slow while it is on its way.
+        const bool is_excused =
+            piece->size() > options.stream_bytes_max / 2 && streaming_->output.excused() == 0;
         streaming_->output.add(std::move(piece));
+        if (is_excused) streaming_->output.excuse();
         flush();
         return true;
     }
@@ -354,6 +358,7 @@ private:
         parser_.reset();
         begin();
         if (const auto problem = refuse(request, door_rules())) {
+            if (problem->code == ProblemCode::malformed_request) return fail(*problem);
             return respond(to_response(*problem, request_id));
         }
         if (body_share_ == nullptr) return dispatch(shared_from_this());

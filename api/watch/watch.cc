@@ -38,6 +38,7 @@ struct WatchRequest {
     std::shared_ptr<const Snapshot> snapshot{};  // What is there is to come first.
     WatchHub::Attention attention{};
     std::shared_ptr<void> place{};  // Of a stream, among the bounded number of them.
+    bool begins_anew{};             // It resumed too late, and is to get the snapshot after all.
 
     Revision revision() const { return since ? since->revision : 0; }
 };
@@ -58,7 +59,8 @@ Start start_at(const Machine& state, const WatchRequest& asked, HistoryId histor
                HistoryIndex& index) {
     Start start{.applied = state.applied(), .floor = state.globals().history_floor};
     start.foreign = asked.since && asked.since->contradicts(history);
-    const Revision after = asked.since && !start.foreign ? asked.revision() : start.applied;
+    const Revision after =
+        asked.since && !start.foreign ? std::min(asked.revision(), start.applied) : start.applied;
     start.piece = HistoryPiece::read(state, index.skip(state, asked.filter, after));
     if (asked.snapshot != nullptr && (!asked.since || start.is_broken())) {
         start.there = asked.snapshot->read(state, {});
@@ -198,6 +200,7 @@ Response poll_response(const std::vector<const Event*>& events, Position positio
 // A stream that ends is opened again by the EventSource, with the same Last-Event-ID; by any other
 // code than 200 it is told to give up.
 void come_again(const CallPtr& call) {
+    if (call->request.method == Method::head) return call->respond(stream_head());
     call->start_stream(stream_head(), {});
     call->write_stream(std::make_shared<const std::string>("retry: 1000\n\n"));
     call->end_stream();
@@ -237,6 +240,29 @@ void answer_poll(const CallPtr& call, const Matched& matched, Position end) {
     call->respond(answer);
 }
 
+// To a poll whose `since` this member has not reached.
+void answer_nothing_yet(const CallPtr& call, Position since) {
+    Response nothing = poll_response({}, since);
+    nothing.applied.reset();
+    call->respond(std::move(nothing));
+}
+
+// False: nothing of it is new to the poll, which may have been ahead of this member.
+bool end_poll(const CallPtr& call, const Matched* matched, Position since) {
+    const Position end{call->services.hub.position(), call->services.gateway.history_id()};
+    if (matched == nullptr) {
+        end.revision < since.revision ? answer_nothing_yet(call, since)
+                                      : call->respond(poll_response({}, end));
+        return true;
+    }
+    const auto& events = matched->events();
+    const auto first = std::ranges::upper_bound(events, since.revision, {}, &Event::revision);
+    if (first == events.end()) return false;
+    first == events.begin() ? answer_poll(call, *matched, end)
+                            : call->respond(poll_response({first, events.end()}, end));
+    return true;
+}
+
 void start_poll(const CallPtr& call, const WatchRequest& asked, const Start& start) {
     if (start.is_broken()) return respond(call, broken(start));
     const auto events = select(asked.filter, start.piece.changes);
@@ -254,17 +280,13 @@ void start_poll(const CallPtr& call, const WatchRequest& asked, const Start& sta
         return ask(call, std::move(rest));
     }
     const auto left = left_until(asked.wait_end);
+    const Position since = asked.since.value_or(position);
+    if (left.count() == 0 && since.revision > start.applied) return answer_nothing_yet(call, since);
     if (left.count() == 0) return call->respond(poll_response(events, position));
     auto place = place_among(call->services.waits, call);
     if (place == nullptr) return;
-    const auto answer = [](const CallPtr& back, const Matched* matched) {
-        const Position end{back->services.hub.position(), back->services.gateway.history_id()};
-        if (matched == nullptr) {
-            back->respond(poll_response({}, end));
-        } else {
-            answer_poll(back, *matched, end);
-        }
-        return true;
+    const auto answer = [since](const CallPtr& back, const Matched* matched) {
+        return end_poll(back, matched, since);
     };
     std::make_shared<OnceWatcher>(call, answer, std::move(place))
         ->start(asked.filter, left, asked.attention);
@@ -310,9 +332,7 @@ void not_there_yet(const CallPtr& call, const WatchRequest& asked, Failure failu
     if (!asked.wait || failure.kind != Failure::Kind::timed_out) {
         return respond(call, to_problem(failure, false));
     }
-    Response nothing = poll_response({}, asked.since.value_or(Position{}));
-    nothing.applied.reset();  // It may be ahead of this member.
-    call->respond(std::move(nothing));
+    answer_nothing_yet(call, asked.since.value_or(Position{}));
 }
 
 void ask_now(const CallPtr& call, const WatchRequest& asked) {
@@ -321,19 +341,24 @@ void ask_now(const CallPtr& call, const WatchRequest& asked) {
     const bool counts = asked.since && !asked.since->contradicts(gateway.history_id());
     const ReadOptions options{
         // What is there is to be what is there now; who resumes has seen it.
-        .stale = asked.snapshot == nullptr || counts,
-        .min_revision = counts ? asked.revision() : 0,
-        .timeout = asked.wait ? left_until(asked.wait_end) : call->services.options.request_timeout,
+        .stale = asked.snapshot == nullptr || (counts && !asked.begins_anew),
+        // A poll may wait for minutes. It does so in the hub, where it leaves with its client.
+        .min_revision = counts && !asked.wait ? asked.revision() : 0,
+        .timeout = call->services.options.request_timeout,
         .watches = true};
     query(
         call, options,
         [asked, &gateway, &index = call->services.hub.index()](const Machine& state) {
             return start_at(state, asked, gateway.history_id(), index);
         },
-        [asked](const CallPtr& back, const Start& start, Revision applied) {
+        [asked, is_stale = options.stale](const CallPtr& back, const Start& start,
+                                          Revision applied) {
             back->services.hub.advance(applied);
             if (asked.wait) return start_poll(back, asked, start);
-            start_stream(back, asked, start);
+            if (!start.there || !is_stale) return start_stream(back, asked, start);
+            WatchRequest anew = asked;
+            anew.begins_anew = true;
+            ask_now(back, anew);
         },
         [asked](const CallPtr& back, Failure failure) { not_there_yet(back, asked, failure); });
 }

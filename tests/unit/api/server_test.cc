@@ -272,8 +272,9 @@ TEST(Server, RefusesStrangeHostsOnLoopback) {
     Running running;
     EXPECT_THAT(running.client().ask("GET /v1/status HTTP/1.1\r\nHost: evil.example\r\n\r\n"),
                 StartsWith("HTTP/1.1 421"));
-    EXPECT_THAT(running.client().ask("GET /v1/status HTTP/1.1\r\n\r\n"),
-                StartsWith("HTTP/1.1 400"));
+    const auto without = running.client().ask("GET /v1/status HTTP/1.1\r\n\r\n");
+    EXPECT_THAT(without, StartsWith("HTTP/1.1 400"));
+    EXPECT_THAT(without, HasSubstr("Connection: close"));
 }
 
 TEST(Server, TakesARequestIdOverOrMakesOne) {
@@ -420,6 +421,22 @@ TEST(Server, ForgetsAWatcherThatHasGone) {
     EXPECT_EQ(metric(running, "gavel_http_watches"), "1");
     client.hang_up();
     EXPECT_TRUE(eventually([&] { return metric(running, "gavel_http_watches") == "0"; }));
+}
+
+TEST(Server, CutsNoWatcherForOneLargeValueThatIsOnItsWay) {
+    Running running;
+    auto watcher = running.client();
+    auto witness = running.client();
+    watcher.send(get("/v1/watch?prefix="));
+    witness.send(get("/v1/watch?key=small"));
+    for (auto* client : {&watcher, &witness}) client->read_until("id: 0.c1a2b3c4\n\n");
+
+    running.gateway.put("large", std::string(1 << 20, '\1'));  // More than the sockets hold.
+    watcher.read_until("event: put");
+    running.gateway.put("small", "v");
+    witness.read_until("id: 2.c1a2b3c4\n\n");
+
+    EXPECT_THAT(watcher.read_until("id: 2.c1a2b3c4\n\n"), HasSubstr(R"("key":"small")"));
 }
 
 TEST(Server, CutsAWatcherThatDoesNotReadWhileOthersGoOn) {

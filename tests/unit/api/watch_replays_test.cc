@@ -148,9 +148,10 @@ TEST(WatchReplay, AWatchFromTheFutureIsToldOfNothingOlder) {
     desk.gateway.put("a", "v");
     // As long as this member has not come that far there is no stream, and so nothing on it.
     EXPECT_EQ(desk.get("/v1/watch?prefix=&since=3")->code(), "timed-out");
-    EXPECT_EQ(desk.get("/v1/watch?prefix=&since=3&wait=1s")->json(),
-              json::parse(R"({"events":[],"since":3,"position":"3"})"));
     EXPECT_EQ(desk.gateway.reads.back().min_revision, 3U);
+    const auto poll = desk.get("/v1/watch?prefix=&since=3&wait=1s");
+    desk.pass(milliseconds(1'000));
+    EXPECT_EQ(poll->json(), json::parse(R"({"events":[],"since":3,"position":"3"})"));
 
     for (int i = 0; i < 2; ++i) desk.gateway.put("a", "v");
     const auto call = desk.get("/v1/watch?prefix=&since=3");
@@ -163,6 +164,24 @@ TEST(WatchReplay, AWatchFromTheFutureIsToldOfNothingOlder) {
     EXPECT_EQ(events[0].event, "bookmark");
     EXPECT_EQ(events[0].revision, 3U);
     EXPECT_EQ(events[1].revision, 4U);
+}
+
+TEST(WatchReplay, APollFromTheFutureWaitsAmongTheOthersAndNotInTheCore) {
+    Desk desk;
+    desk.gateway.put("a", "v");
+    const auto poll = desk.get("/v1/watch?prefix=&since=3&wait=10m");
+    EXPECT_EQ(desk.gateway.reads.back().min_revision, 0U);
+    EXPECT_EQ(desk.waits.taken(), 1U);
+
+    desk.gateway.put("a", "v");
+    desk.take_mail();
+    EXPECT_EQ(desk.waits.taken(), 1U);
+    for (int i = 0; i < 2; ++i) desk.gateway.put("a", "v");
+    desk.take_mail();
+
+    ASSERT_THAT(poll->json()["events"], SizeIs(1));
+    EXPECT_EQ(poll->json()["events"][0]["revision"], 4);
+    EXPECT_EQ(desk.waits.taken(), 0U);
 }
 
 // etcd #9291, python-etcd3 #729: the events of one transaction came in several responses, and who

@@ -294,6 +294,7 @@ TEST(WatchSnapshot, FollowsAResetThatItIsAskedFor) {
         EXPECT_EQ(events[1].data["snapshot"], true);
         EXPECT_EQ(events[2].event, "bookmark");
         EXPECT_EQ(events[2].id, "5.c1a2b3c4");
+        EXPECT_FALSE(desk.gateway.reads.back().stale) << id;
     }
 }
 

@@ -231,6 +231,8 @@ TEST(Watch, LetsAnEventSourceComeBackToAMemberThatIsBehind) {
     EXPECT_TRUE(call->ended);
     EXPECT_EQ(desk.gateway.reads.back().min_revision, 99U);
     EXPECT_EQ(desk.get("/v1/watch?prefix=&since=99")->code(), "timed-out");
+    EXPECT_EQ(desk.ask(Method::head, "/v1/watch?prefix=", "", {{"last-event-id", "99"}})->stream,
+              "");
 }
 
 TEST(Watch, IsToldItsPositionNowAndThen) {
@@ -329,7 +331,9 @@ TEST(Watch, SaysInItsHeadWhereItBegins) {
     EXPECT_EQ(desk.get("/v1/watch?prefix=&since=3")->answer->applied, 3U);
     EXPECT_EQ(desk.ask(Method::head, "/v1/watch?prefix=&since=3")->answer->applied, 3U);
     EXPECT_EQ(desk.get("/v1/watch?prefix=", {{"last-event-id", "1"}})->answer->applied, 5U);
-    EXPECT_EQ(desk.get("/v1/watch?prefix=&wait=1s&since=9")->answer->applied, 5U);
+    const auto ahead = desk.get("/v1/watch?prefix=&wait=1s&since=9");
+    desk.pass(milliseconds(1'000));
+    EXPECT_EQ(ahead->answer->applied, 5U);
 }
 
 // A thousand watchers that come back at once must not copy the whole history each.
