@@ -429,6 +429,7 @@ bool LogStore::try_to_keep_addresses(std::string_view text) {
 }
 
 void LogStore::condemn(Slot slot) {
+    const std::lock_guard next(impl_->changing);
     or_end_process([&] {
         impl_->tables.change([&](Transaction& transaction, const MarkTable& marks) {
             marks.put_diverged(transaction, slot);
@@ -437,6 +438,7 @@ void LogStore::condemn(Slot slot) {
 }
 
 void LogStore::retire(Slot slot) {
+    const std::lock_guard next(impl_->changing);
     or_end_process([&] {
         impl_->tables.change([&](Transaction& transaction, const MarkTable& marks) {
             marks.put_retired(transaction, slot);
@@ -445,6 +447,7 @@ void LogStore::retire(Slot slot) {
 }
 
 void LogStore::quarantine() {
+    const std::lock_guard next(impl_->changing);
     or_end_process([&] {
         impl_->tables.change([&](Transaction& transaction, const MarkTable& marks) {
             marks.put_set_back(transaction, boot());
@@ -454,10 +457,12 @@ void LogStore::quarantine() {
 
 // Reading.
 
-Result<paxos::Durable, StorageError> LogStore::recover(Slot applied, Slot replaced) {
+Result<paxos::Durable, StorageError> LogStore::recover(Slot applied, Slot replaced,
+                                                       const std::stop_token& stop) {
     try {
         impl_->settle({});
-        impl_->cut_up_to(replaced);
+        impl_->cut_up_to(replaced, 0, stop);
+        if (stop.stop_requested()) return StorageError{"it was asked to stop"};
         auto log = impl_->tables.read_above(applied);
         if (!log) return log.error();
         if (applied < log->cut) {

@@ -152,13 +152,13 @@ void Disk::keep_soon() {
 }
 
 void Disk::stop_keeping() {
-    may_keep_ = false;
+    stopping_.request_stop();
     cutting_.request_stop();
 }
 
 // Bounded transactions: the next batch may come to wait for one.
 void Disk::start_keeping() {
-    if (keeping_ || !may_keep_) return;
+    if (keeping_ || stopping_.stop_requested()) return;
     const paxos::Slot oldest = log_.oldest();
     const paxos::Slot executed{durable_applied_};
     const bool cuts = cut_target_ >= oldest + cut_from;
@@ -265,7 +265,7 @@ void Disk::install(const statemachine::Machine& snapshot, std::function<void(Fre
         state_.replace(snapshot.rows(), snapshot.globals());
         auto fresh = std::make_shared<Fresh>();
         fresh->boot = log_.next_boot();
-        fresh->durable = log_.recover(applied, applied);
+        fresh->durable = log_.recover(applied, applied, stopping_.get_token());
         post_([this, applied, fresh, done] {
             state_busy_ = false;
             room_.state_bytes = state_.bytes_used();

@@ -124,7 +124,7 @@ private:
     Batch collecting_;
     std::size_t waiting_bytes_ = 0;  // Of what collects and what is being synced.
     bool log_busy_ = false;
-    bool may_keep_ = true;
+    std::stop_source stopping_;
     bool keeping_ = false;
     std::stop_source cutting_;    // Of the keeping under way, for work that should not wait for it.
     bool asked_in_vain_ = false;  // For what the tables have once the log is kept.

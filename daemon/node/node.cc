@@ -163,6 +163,8 @@ void Node::Impl::turn() {
     for (const auto& [from, ask] : turn.snapshot_asks) {
         source_.on_ask(from, ask, monotonic_now());
     }
+    // What they wait for is in the snapshot, and will not be executed here.
+    if (turn.snapshot && leaving_) clients_.fail(api::Failure::Kind::shutting_down);
     if (turn.snapshot && !leaving_ && may_take(*turn.snapshot)) {
         return begin_anew_from(std::move(*turn.snapshot));
     }

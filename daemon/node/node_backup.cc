@@ -39,7 +39,7 @@ void Node::Impl::backup(statemachine::Revision least, std::chrono::milliseconds 
     if (!core_ || lacks_state()) return done(api::Failure{unavailable()});
     // Of a state from nothing there is no copy.
     waiting_backups_.push_back({.least = std::max<statemachine::Revision>(least, 1),
-                                .wished = cannot_write() ? 0 : globals().applied,
+                                .wished = volume_ == VolumeIs::full ? 0 : globals().applied,
                                 .wished_until = Clock::now() + timeout / 2,
                                 .deadline = Clock::now() + timeout,
                                 .done = std::move(done)});

@@ -231,4 +231,5 @@ def test_a_member_whose_files_are_removed_takes_no_writes_and_gives_a_backup(run
 
         await_that('it notices', lambda: member.has_alarm('was removed'))
         assert cluster.put('k').status == 503
+        assert cluster.written['k'] in member.ask('GET', '/v1/backup?consistency=stale').body
         assert cluster.written['k'] in member.ask('GET', '/v1/backup').body
