@@ -1,5 +1,5 @@
 // Stands between a gaveld and its data directory, by LD_PRELOAD. It keeps what a disk would hold
-// after a power failure, and lets calls fail. tests/disks/seam.py is its other half.
+// after a power failure, and lets calls fail. tests/support/seam.py is its other half.
 //
 // GAVEL_SEAM_ROOT names the folder that it watches. In the folder GAVEL_SEAM it keeps, for each
 // path below the root with % for /:

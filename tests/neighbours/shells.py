@@ -111,14 +111,17 @@ def test_a_lock_that_a_script_starts_in_the_background_leaves_it_the_terminal(ru
 
 def test_the_editor_of_a_script_goes_on_after_bg_and_fg(run: Run) -> None:
     with Desk(run) as desk:
-        (desk.folder / 'ask').write_text('echo asks; read word; echo "got $word"')
+        (desk.folder / 'ask').write_text('echo $$ >editor; echo asks; read word; echo "got $word"')
         (desk.folder / 'script').write_text('EDITOR="sh ask" gavel edit k; echo "ended $?"')
         terminal = Terminal(desk, 'bash', '--norc', '-i', '-b')
         terminal.type('bash script\n')
         terminal.expect('asks')
+        status = Path(f'/proc/{desk.pid_in("editor")}/status')
         for keys in '\x1a', 'bg\n':
             terminal.type(keys)
             terminal.expect('Stopped')
+            # Until it has had its turn on a processor, its read could take the next keys.
+            await_that('the editor is stopped', lambda: '(stopped)' in status.read_text(), 9)
         terminal.type('fg\nyes\n')
         terminal.expect('got yes')
         terminal.expect('ended 0')

@@ -118,7 +118,7 @@ class Cluster:
     def __init__(self, run: Run, size: int = 3, options: Sequence[str] = (), seam: bool = False,
                  volume_mib: int = 0) -> None:
         self.run, self.options, self.seam, self.volume_mib = run, options, seam, volume_mib
-        self.folder = Path(tempfile.mkdtemp(prefix='gavel-disks-')).resolve()
+        self.folder = Path(tempfile.mkdtemp(prefix='gavel-members-')).resolve()
         self.made: list[Member] = []
         self.members = [self.make_member() for _ in range(size)]
         founders = ','.join(f'{each.name}=127.0.0.1:{each.peer_port}' for each in self.members)

@@ -23,7 +23,7 @@ def lives(pid: int) -> bool:
 class Desk(ExitStack):
     def __init__(self, run: Run) -> None:
         super().__init__()
-        self.folder = Path(self.enter_context(tempfile.TemporaryDirectory(prefix='gavel-neighbours-')))
+        self.folder = Path(self.enter_context(tempfile.TemporaryDirectory(prefix='gavel-desk-')))
         self.port, peer_port = free_ports(2)
         self.environment = {'PATH': f'{run.programs}:{os.environ["PATH"]}', 'HOME': str(self.folder),
                             'GAVEL_ENDPOINTS': f'127.0.0.1:{self.port}', 'TERM': 'xterm', 'LANG': 'C.UTF-8'}
@@ -87,5 +87,9 @@ class Terminal:
         return self.unread
 
     def expect(self, text: str) -> None:
-        await_that(f'{text!r} is shown', lambda: text.encode() in self.shown(), 20)
+        try:
+            await_that(f'{text!r} is shown', lambda: text.encode() in self.shown(), 20)
+        except AssertionError as error:
+            processes = subprocess.getoutput(f'ps -o pid,pgid,tpgid,stat,args -s {self.process.pid}')
+            raise AssertionError(f'{error}; there is {self.unread!r}\n{processes}') from None
         self.unread = self.unread.split(text.encode(), 1)[1]
