@@ -257,8 +257,14 @@ bool Child::has_left_others() {
     }
     if (::kill(-pid_, 0) != 0) return errno == EPERM;
     // The dead count there until they are buried, and many a container's first process buries none.
-    if (left_ <= 0 || !lives(state_in(left_, pid_))) {
-        left_ = one_of(pid_, [](pid_t, char) { return true; });
+    if (left_ > 0 && lives(state_in(left_, pid_))) return true;
+    const auto any = [](pid_t, char) { return true; };
+    left_ = one_of(pid_, any);
+    if (left_ == 0) {
+        // One that forks and ends during the search hides its child. A stopped group forks no more.
+        ::kill(-pid_, SIGSTOP);
+        left_ = one_of(pid_, any);
+        ::kill(-pid_, SIGCONT);
     }
     return left_ != 0;
 }

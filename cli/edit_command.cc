@@ -10,6 +10,7 @@
 #include <ostream>
 
 #include "base/hex.h"
+#include "base/utf8.h"
 #include "cli/api_call.h"
 #include "cli/author.h"
 #include "cli/child.h"
@@ -18,6 +19,7 @@
 #include "cli/edited_file.h"
 #include "cli/exit_code.h"
 #include "cli/render.h"
+#include "cli/saved_json.h"
 #include "cli/signals.h"
 #include "cli/supervisor.h"
 #include "cli/text.h"
@@ -124,10 +126,19 @@ private:
                         "; nothing was put");
     }
 
-    // Editors end the last line of a file; where the value's had no end, that is no change.
+    // Editors end the last line of a file, and some save a text with a byte-order mark or in
+    // UTF-16. Where the value was not so, that is no change.
     std::string as_before(std::string text) const {
-        const bool had_end = original_.value.empty() || original_.value.ends_with('\n');
-        if (!had_end && text.ends_with('\n')) text.pop_back();
+        const std::string& before = original_.value;
+        const bool was_plain = (!before.empty() || is_json_type(content_type())) &&
+                               valid_utf8(before) && as_utf8(before) == before;
+        if (was_plain) text = as_utf8(text).value_or(text);
+        const bool is_new = original_.etag.empty();
+        if (before.ends_with('\n') || !text.ends_with('\n')) return text;
+        if (before.empty() && (is_new || text.find_first_not_of('\r') + 1 != text.size()))
+            return text;
+        text.pop_back();
+        if (text.ends_with('\r') && !before.ends_with('\r')) text.pop_back();
         return text;
     }
 

@@ -166,7 +166,40 @@ void write(const json& value, std::size_t indent, std::size_t level, std::string
     into += is_object ? '}' : ']';
 }
 
+// Of an object that is valid JSON; `member` needs no escapes.
+std::string text_of_member(std::string_view object, const std::string& member) {
+    const std::string name = '"' + member + "\":";
+    std::string text;  // Of the member that is being read, with its name.
+    int level = 0;
+    bool is_quoted = false;
+    for (std::size_t at = 0; at < object.size(); ++at) {
+        const char c = object[at];
+        if (is_quoted || c == '"') {
+            text += c;
+            if (c == '\\') text += object[++at];
+            if (c == '"') is_quoted = !is_quoted;
+        } else if (level == 1 && (c == ',' || c == '}')) {
+            if (text.starts_with(name)) return text.substr(name.size());
+            text.clear();
+        } else if (c > ' ') {
+            if (level > 0) text += c;
+            if (c == '{' || c == '[') ++level;
+            if (c == '}' || c == ']') --level;
+        }
+    }
+    return {};
+}
+
 }  // namespace
+
+json parse_json_keeping(std::string_view text, const std::string& member) {
+    json document = parse_json(text);
+    if (!document.is_object() || !document.contains(member) || !document[member].is_structured())
+        return document;
+    const std::string kept = text_of_member(text, member);
+    if (!kept.empty()) document[member] = json::binary({kept.begin(), kept.end()});
+    return document;
+}
 
 json parse_json(std::string_view text) {
     std::string readable(text);

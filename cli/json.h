@@ -13,6 +13,10 @@ namespace gavel::cli {
 // its text, a binary value, which JSON has none of.
 nlohmann::json parse_json(std::string_view text);  // Discarded: it is not JSON.
 
+// Likewise, and an object or a list that is the document's `member` is kept as its text, without
+// the blanks between its parts: its members keep their order, and those that it has twice.
+nlohmann::json parse_json_keeping(std::string_view text, const std::string& member);
+
 // The byte up to which a text may be the beginning of JSON; none: it is JSON.
 std::optional<std::size_t> find_json_error(std::string_view text);
 

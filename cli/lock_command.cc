@@ -13,6 +13,7 @@
 #include <memory>
 #include <nlohmann/json.hpp>
 
+#include "base/hex.h"
 #include "cli/api_call.h"
 #include "cli/child.h"
 #include "cli/commands.h"
@@ -35,6 +36,7 @@ using Clock = std::chrono::steady_clock;
 // For calls that only tidy up: what they do not manage, the end of the TTL does.
 constexpr milliseconds tidy_patience{2000};
 constexpr milliseconds tidy_attempt_limit{1000};
+constexpr milliseconds last_word_patience{2000};
 // However little time is left: a member that is there can answer within it.
 constexpr milliseconds least_attempt_limit{1000};
 // As long as any call is repeated.
@@ -49,9 +51,9 @@ std::string session_name() {
 
 // A stopped terminal (^S) takes no message, nor does a full pipe: whoever writes there all the same
 // is held up, and the command would not be ended in time.
-bool takes_a_message(int descriptor) {
+bool takes_a_message(int descriptor, milliseconds patience = {}) {
     pollfd sink{.fd = descriptor, .events = POLLOUT, .revents = 0};
-    return ::poll(&sink, 1, 0) != 0;
+    return ::poll(&sink, 1, static_cast<int>(patience.count())) != 0;
 }
 
 // `gavel lock … | less`: others of our process group may need the terminal, and one that finds
@@ -184,8 +186,11 @@ private:
                              SIGPIPE, SIGTTOU, SIGTTIN, SIGTSTP},
                             SignalQueue::Hangup::is_passed_on);
         const int code = run_child(token, signals);
-        leave();
-        return code;
+        if (!leave(Farewell::after_holding) || code == exit_lock_lost || !complaint_.empty())
+            return code;
+        complaint_ =
+            "lock lost before the command had ended; its exit code was " + std::to_string(code);
+        return exit_lock_lost;
     }
 
     // Its time counts from the first try to make the session, and others may have followed. While
@@ -262,27 +267,47 @@ private:
     }
 
     // What was not got needs no word about what lapses by itself.
-    enum class Farewell { told, quiet };
+    enum class Farewell { told, quiet, after_holding };
 
-    // Releases the lock or leaves its queue, and ends the session.
-    void leave(Farewell farewell = Farewell::told) {
+    // Releases the lock or leaves its queue, and ends the session. True: the lock had been taken
+    // away.
+    bool leave(Farewell farewell = Farewell::told) {
         keeper_.reset();
-        if (session_.empty()) return;
+        if (session_.empty()) return false;
         Client client(context_.endpoints);  // One that no signal interrupts.
         Call release = release_lock_call(options_.name, session_);
         release.patience = tidy_patience;
         release.attempt_limit = tidy_attempt_limit;
-        const auto released = client.call(release);
+        // A repeat cannot tell a lock that was taken away from one that the first try released.
+        const auto first = client.attempt(release);
+        const auto released = first || !first.error().retryable ? first : client.call(release);
+        const bool was_taken = farewell == Farewell::after_holding && !first &&
+                               is_not_ours(first.error()) && !was_given_back(client);
 
         Call end = end_session_call(session_);
         end.patience = tidy_patience;
         end.attempt_limit = tidy_attempt_limit;
         const auto ended = client.call(end);
         const bool done = ended || ended.error().status == 404 || released;
-        if (!done && farewell == Farewell::told) {
+        if (!done && farewell != Farewell::quiet) {
             mention("could not end session " + session_ +
                     " (it lapses by itself): " + describe(ended.error()));
         }
+        return was_taken;
+    }
+
+    static bool is_not_ours(const Failure& refusal) {
+        return refusal.code == "session-not-found" || refusal.code == "not-holder";
+    }
+
+    // A command may release the lock itself, by GAVEL_SESSION.
+    bool was_given_back(Client& client) const {
+        const auto lock = call_json(client, {.target = "/v1/locks/" + percent_encode(options_.name),
+                                             .attempt_limit = tidy_attempt_limit,
+                                             .patience = tidy_patience});
+        if (!lock || !lock->contains("last_release")) return false;
+        const auto& last = lock->at("last_release");
+        return text_of(last, "session") == session_ && text_of(last, "reason") == "released";
     }
 
     const Context& context_;
@@ -298,10 +323,11 @@ private:
 }  // namespace
 
 int run_under_lock(const Context& context, const LockOptions& options) {
-    // Standard error may block. By then the session has ended, and signals act again.
+    // Standard error may be slow. By then the session has ended, and signals act again.
     std::string complaint;
     const int code = LockRun(context, options, complaint).run();
-    if (!complaint.empty()) context.fail(complaint);
+    if (!complaint.empty() && takes_a_message(STDERR_FILENO, last_word_patience))
+        context.fail(complaint);
     return code;
 }
 

@@ -31,16 +31,6 @@ std::optional<std::string> from_utf16(std::string_view bytes, bool is_big_endian
     return text;
 }
 
-// JSON begins with ASCII, so a zero byte tells UTF-16 also where there is no mark.
-std::optional<std::string> as_utf8(std::string_view bytes) {
-    const bool is_big = bytes.starts_with("\xFE\xFF") || bytes.starts_with('\0');
-    const bool is_little = bytes.starts_with("\xFF\xFE") || (bytes.size() > 1 && bytes[1] == '\0');
-    auto text = is_big || is_little ? from_utf16(bytes, is_big) : std::string(bytes);
-    if (!text || text->find('\0') != std::string::npos) return std::nullopt;
-    if (text->starts_with("\xEF\xBB\xBF")) text->erase(0, 3);
-    return text;
-}
-
 std::string place_of(std::string_view text, std::size_t at) {
     const std::string_view before = text.substr(0, at);
     const std::size_t line_begin = before.rfind('\n') + 1;
@@ -61,6 +51,16 @@ std::string what_is_wrong(std::string_view text) {
 }
 
 }  // namespace
+
+// JSON begins with ASCII, so a zero byte tells UTF-16 also where there is no mark.
+std::optional<std::string> as_utf8(std::string_view bytes) {
+    const bool is_big = bytes.starts_with("\xFE\xFF") || bytes.starts_with('\0');
+    const bool is_little = bytes.starts_with("\xFF\xFE") || (bytes.size() > 1 && bytes[1] == '\0');
+    auto text = is_big || is_little ? from_utf16(bytes, is_big) : std::string(bytes);
+    if (!text || text->find('\0') != std::string::npos) return std::nullopt;
+    if (text->starts_with("\xEF\xBB\xBF")) text->erase(0, 3);
+    return text;
+}
 
 std::optional<std::string> read_saved_json(const std::string& file, Complaint& complaint) {
     const auto bytes = read_input(file, complaint);

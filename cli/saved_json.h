@@ -2,10 +2,15 @@
 
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "cli/complaint.h"
 
 namespace gavel::cli {
+
+// Without a byte-order mark, and turned from UTF-16. None: it is neither that nor free of zero
+// bytes.
+std::optional<std::string> as_utf8(std::string_view bytes);
 
 // JSON as an editor or a shell saved it, made plain UTF-8: with a byte-order mark or without, or in
 // UTF-16. None, and where and why, when it cannot be read or is no JSON. `file` as of read_input().

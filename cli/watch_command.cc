@@ -71,7 +71,7 @@ public:
           position_(options.since) {}
 
     int run() {
-        std::set<std::string> refused;
+        std::size_t refused = 0;  // In a row, each at the next endpoint.
         bool was_open = false;
         milliseconds pause = first_watch_pause;
         for (;;) {
@@ -83,9 +83,9 @@ public:
                 const Failure& failure = answer.error();
                 if (failure.code == "interrupted") return interrupted();
                 if (!failure.retryable) return fail(failure);
-                if (failure.code == "refused") refused.insert(failure.detail);
+                refused = failure.code == "refused" ? refused + 1 : 0;
                 // Once it has worked it goes on trying for ever: the cluster will be back.
-                if (!was_open && refused.size() >= context_.endpoints.size()) {
+                if (!was_open && refused >= context_.endpoints.size()) {
                     return fail(failure);
                 }
             } else {
@@ -147,7 +147,7 @@ private:
     // False ends the watch, with exit_code_ set.
     bool take(const SseEvent& event) {
         const auto id = event.id ? parse_event_id(*event.id) : std::nullopt;
-        const auto data = parse_json(event.data);
+        const auto data = parse_json_keeping(event.data, "value");
         if (event.type == "reset") return begin_anew(id, data);
         if (data.is_object() && data.value("snapshot", false)) {
             const bool goes_on = event.type == "bookmark" ? close_snapshot(id, data)

@@ -22,6 +22,25 @@ def test_the_lock_is_kept_for_what_the_command_leaves_behind(run: Run) -> None:
         assert holder.wait(20) == 0 and lives(desk.pid_in('service'))
 
 
+def test_the_lock_is_kept_for_a_group_that_forks_and_ends_again_and_again(run: Run) -> None:
+    with Desk(run) as desk:
+        (desk.folder / 'hop').write_text('if [ $1 = 0 ]; then touch landed; else sh hop $(($1 - 1)) & fi')
+        for _ in range(5):
+            assert desk.start('gavel', 'lock', 'a', '--', 'sh', 'hop', '200').wait(60) == 0
+            (desk.folder / 'landed').unlink()
+
+
+def test_a_lock_that_was_broken_between_two_keep_alives_is_said_to_be_lost(run: Run) -> None:
+    with Desk(run) as desk:
+        lock = ['gavel', 'lock', 'a', '--', 'sh', '-c']
+        code, said = desk.run(*lock, 'gavel locks break a --reason=test')
+        assert code == 122 and b'lock lost' in said, said
+        assert desk.run(*lock, 'gavel locks release a --session=$GAVEL_SESSION')[0] == 0
+        take_another = """curl -sXPUT -d '{"session":"'$GAVEL_SESSION'"}' $GAVEL_ENDPOINTS/v1/locks/b"""
+        code, said = desk.run(*lock, f'{take_another}; gavel locks break a --reason=test')
+        assert code == 122 and b'lock lost' in said, said
+
+
 def test_the_whole_group_ends_in_time_though_gavel_is_killed_or_frozen(run: Run) -> None:
     with Desk(run) as desk:
         for number in signal.SIGKILL, signal.SIGSTOP:
@@ -44,7 +63,7 @@ def test_an_interrupt_that_a_program_sends_is_an_exit_code(run: Run) -> None:
         assert holder.wait(20) == 130
 
 
-def test_a_last_message_that_nobody_reads_holds_neither_the_lock_nor_a_signal(run: Run) -> None:
+def test_a_last_message_that_nobody_reads_holds_neither_the_lock_nor_the_end(run: Run) -> None:
     with Desk(run) as desk:
         reader, full = os.pipe2(os.O_NONBLOCK)
         desk.callback(os.close, reader)
@@ -55,11 +74,7 @@ def test_a_last_message_that_nobody_reads_holds_neither_the_lock_nor_a_signal(ru
         os.set_blocking(full, True)
         holder = desk.start('gavel', 'lock', 'a', '--', './missing', stderr=full)
         await_that('it is released', lambda: desk.ask('GET', '/v1/locks/a').json().get('last_release'), 9)
-
-        def has_ended() -> bool:
-            holder.terminate()
-            return holder.poll() is not None
-        await_that('TERM ends it', has_ended, 9)
+        assert holder.wait(20) == 127
 
 
 def test_a_put_without_any_value_says_that_it_empties_the_key(run: Run) -> None:

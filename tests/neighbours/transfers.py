@@ -4,41 +4,23 @@ import os
 import re
 import socket
 import threading
-import time
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 from asking import await_that
 from desk import Desk
 from parts import Run
 from ports import free_ports
+from throttle import Throttle
 
-PIECES = 64
-PIECE = b'x' * 16_384
+MEBIBYTE = b'x' * (1 << 20)
 
 
 class Server(BaseHTTPRequestHandler):
-    """Takes and gives a mebibyte in eight seconds. An attempt of gavel has five."""
-
-    def head(self, length: int) -> None:
-        self.send_response(200)
-        self.send_header('Content-Length', str(length))
-        if 'slow' in self.path:
-            self.send_header('Gavel-Revision', '1')
-        self.end_headers()
-
     def do_GET(self) -> None:
-        pieces = PIECES if 'slow' in self.path else 1
-        self.head(pieces * len(PIECE))
-        for _ in range(pieces):
-            self.wfile.write(PIECE)
-            time.sleep(8 / PIECES)
-
-    def do_PUT(self) -> None:
-        for _ in range(PIECES):
-            self.rfile.read(len(PIECE))
-            time.sleep(8 / PIECES)
-        self.head(2)
-        self.wfile.write(b'{}')
+        self.send_response(200)
+        self.send_header('Content-Length', '5')
+        self.end_headers()
+        self.wfile.write(b'hello')
 
     def log_message(self, format: str, *_: object) -> None:
         pass
@@ -46,7 +28,6 @@ class Server(BaseHTTPRequestHandler):
 
 def serve(desk: Desk) -> str:
     server = desk.enter_context(ThreadingHTTPServer(('127.0.0.1', 0), Server))
-    server.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 65_536)
     threading.Thread(target=server.serve_forever).start()
     desk.callback(server.shutdown)
     return f'--endpoint=127.0.0.1:{server.server_port}'
@@ -54,11 +35,24 @@ def serve(desk: Desk) -> str:
 
 def test_a_slow_transfer_goes_on_while_it_makes_progress(run: Run) -> None:
     with Desk(run) as desk:
-        endpoint = serve(desk)
-        (desk.folder / 'value').write_bytes(PIECES * PIECE)
-        writer = desk.start('gavel', endpoint, 'put', 'slow', '--file=value')
-        assert desk.run('gavel', endpoint, 'get', 'slow') == (0, PIECES * PIECE)
-        assert writer.wait(30) == 0
+        # A mebibyte takes eight seconds. An attempt of gavel has five.
+        endpoint = f'--endpoint=127.0.0.1:{desk.enter_context(Throttle(desk.port, 1 << 17)).port}'
+        (desk.folder / 'value').write_bytes(MEBIBYTE)
+        assert desk.ask('PUT', '/v1/config/read', MEBIBYTE).ok
+        writer = desk.start('gavel', endpoint, 'put', 'written', '--file=value')
+        assert desk.run('gavel', endpoint, 'get', 'read') == (0, MEBIBYTE)
+        assert writer.wait(30) == 0 and desk.ask('GET', '/v1/config/written').body == MEBIBYTE
+
+
+def test_a_transfer_that_stalls_goes_on_at_the_next_endpoint(run: Run) -> None:
+    with Desk(run) as desk:
+        line = desk.enter_context(Throttle(desk.port, 1 << 17))
+        assert desk.ask('PUT', '/v1/config/k', MEBIBYTE).ok
+        endpoints = (f'--endpoint=127.0.0.1:{port}' for port in (line.port, desk.port))
+        reader = desk.start('gavel', *endpoints, 'get', 'k')
+        await_that('a part has passed', lambda: line.passed_bytes > 1 << 16)
+        line.bytes_per_second = 0
+        assert reader.communicate(timeout=60)[0] == MEBIBYTE and reader.returncode == 0
 
 
 def test_another_web_server_does_not_pass_for_a_member(run: Run) -> None:
@@ -100,7 +94,7 @@ def test_a_write_whose_answer_was_lost_is_not_said_to_be_undone(run: Run) -> Non
 def test_a_backup_waits_for_its_turn(run: Run) -> None:
     with Desk(run) as desk:
         for number in range(8):
-            assert desk.ask('PUT', f'/v1/config/k{number}', PIECES * PIECE).ok
+            assert desk.ask('PUT', f'/v1/config/k{number}', MEBIBYTE).ok
         stalled = [desk.start('gavel', 'backup', '-') for _ in range(2)]
         assert all(each.stdout and each.stdout.read(1) for each in stalled)
         endpoints = (f'--endpoint=127.0.0.1:{port}' for port in (desk.port, *free_ports(1)))
@@ -116,3 +110,28 @@ def test_json_that_is_too_deep_for_a_member_is_put_as_text(run: Run) -> None:
         for levels, kind in (512, 'application/json'), (513, 'text/plain'):
             assert desk.run('gavel', 'put', 'k', '[' * levels + r'"\"["' + ']' * levels)[0] == 0
             assert desk.ask('GET', '/v1/config/k?meta=true').json()['content_type'].startswith(kind)
+
+
+def test_a_watch_prints_json_in_the_order_in_which_it_was_written(run: Run) -> None:
+    with Desk(run) as desk:
+        written = r'{"value":[1.0,{"b":"} \",","a":1E2}],"a":-0,"a":2}'
+        in_lines = written.replace(':', ':\n')
+        assert desk.run('gavel', 'put', 'k', '--content-type=application/json', in_lines)[0] == 0
+        watch = ['watch', 'k', '--snapshot', '--count=1']
+        assert desk.run('gavel', '-o', 'value', *watch) == (0, written.encode() + b'\n')
+        assert written.encode() in desk.run('gavel', '-o', 'jsonl', *watch)[1]
+
+
+def test_a_watch_gives_up_on_a_dead_endpoint_that_is_named_twice(run: Run) -> None:
+    with Desk(run) as desk:
+        dead = f'--endpoint=127.0.0.1:{free_ports(1)[0]}'
+        assert desk.run('gavel', dead, dead, 'watch', 'k')[0] == 125
+
+
+def test_how_an_editor_saves_a_text_is_no_change(run: Run) -> None:
+    with Desk(run) as desk:
+        for value, saved in [('abc', b'abc\r\n'), ('', b'\n'), ('', b'\r\n'), ('ä', 'ä\r\n'.encode('utf-16')),
+                             ('{}', b'\xef\xbb\xbf{}\n')]:
+            assert desk.run('gavel', 'put', 'k', value)[0] == 0
+            (desk.folder / 'saved').write_bytes(saved)
+            assert b'nothing was changed' in desk.run('EDITOR=cp saved', 'gavel', 'edit', 'k')[1], saved
