@@ -42,7 +42,7 @@ const std::vector<Section> read_elsewhere{{"README.md", "## Two minutes"},
 
 // Sections whose commands cannot be run here, and why.
 const std::vector<std::pair<Section, std::string>> not_run{
-    {{"docs/operating.md", "## Logs"}, "asks the journal of a service that systemd runs"},
+    {{"docs/operating.md", "## Logs"}, "asks the journal; tests/procedures does"},
 };
 
 struct Untyped {
@@ -63,18 +63,16 @@ const std::vector<Untyped> untyped{
     {"docs/cli.md", "gavel: deploy is in jeopardy", "messages"},
     {"docs/http-api.md", "HTTP/1.1 409 Conflict", "an answer"},
     {"docs/http-api.md", R"({"revision":40,"member_id":4,)", "an event"},
-    {"docs/membership.md", "gaveld --name n4 ",
-     "addresses of other machines; the tutorial does it"},
-    {"docs/membership.md", "gavel member rm 3",
-     "a directory set back in time; ClusterSetBack does it"},
+    {"docs/membership.md", "gaveld --name n4 ", "tests/procedures types it"},
+    {"docs/membership.md", "gavel member rm 3", "tests/procedures types it"},
     {"docs/model/README.md", "docs/model/check ", "needs spin"},
     {"docs/operating.md", "scripts/setup ", "installs, as root"},
-    {"docs/operating.md", "gaveld --name n1 ", "addresses of other machines"},
-    {"docs/operating.md", "gaveld --data-dir ", "addresses of other machines"},
-    {"docs/operating.md", "GAVELD_NAME=n1", "a file"},
+    {"docs/operating.md", "gaveld --name n1 ", "tests/procedures types it"},
+    {"docs/operating.md", "gaveld --data-dir ", "tests/procedures types it"},
+    {"docs/operating.md", "GAVELD_NAME=n1", "tests/procedures writes that file"},
     {"docs/recipes.md", "UPDATE report ", "SQL"},
-    {"docs/recovery.md", "systemctl disable ", "of a service that systemd runs, as root"},
-    {"docs/recovery.md", "mv /var/lib/private/gavel ", "of that service, as root"},
+    {"docs/recovery.md", "systemctl disable ", "tests/procedures types it"},
+    {"docs/recovery.md", "mv /var/lib/private/gavel ", "tests/procedures types it"},
     {"docs/simulation.md", "gavel-sim --seed 146 ", "the test simulation-campaign runs them"},
     {"docs/storage.md", "<data directory>/ ", "files"},
     {"docs/tutorial.md", "scripts/setup ", "installs and builds"},

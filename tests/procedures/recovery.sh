@@ -1,0 +1,33 @@
+# shellcheck shell=bash
+# recovery.md under systemd: Step by step, When nothing is left but a backup.
+
+stop_everything() {
+    for number in 1 2 3; do on $number "$(from_page recovery.md 'systemctl disable') --quiet"; done
+    for number in 2 3; do on $number 'rm -r /var/lib/private/gavel'; done
+}
+
+# usage: found_anew OPTION     Steps 3 to 6, on the first machine and from what the option names.
+found_anew() {
+    local cluster
+    cluster=$(on 1 "gaveld recover $1" | sed -n 's/.*--accept-loss //p')
+    on 1 "gaveld recover $1 --make-cluster /var/lib/private/gavel --peer-address 10.0.0.1:7500 \
+        --accept-loss $cluster" >/dev/null
+    on 1 'sed -i /INITIAL_CLUSTER/d /etc/default/gaveld; systemctl enable --quiet --now gaveld'
+    join_service 2
+    join_service 3
+    await_voters 1 'n1 n2 n3'
+}
+
+boot 1 2 3
+start_services
+on 1 'gavel backup gavel.backup; gavel put app/motd "last words"' >/dev/null 2>&1
+
+stop_everything
+on 1 "$(from_page recovery.md 'mv /var/lib')"
+found_anew '--data-dir /var/lib/private/gavel-old'
+expect 'last words' "$(on 3 'gavel get app/motd')"
+
+stop_everything
+on 1 'rm -r /var/lib/private/gavel /var/lib/private/gavel-old'
+found_anew '--backup gavel.backup'
+expect hello "$(on 3 'gavel get app/motd')"

@@ -1,0 +1,35 @@
+# shellcheck shell=bash
+# operating.md: Under systemd, Logs.
+
+# usage: property N NAME
+property() { on "$1" "systemctl show --value -p $2 gaveld"; }
+
+boot 1 2 3
+start_services
+first=$(leader 1)
+other=$((first % 3 + 1))
+
+command=$(from_page operating.md '$ journalctl' | sed -n 's/^\$ //p')
+eventually on "$first" "$command | grep -q '^role role=leader leader=$first ballot='"
+
+on "$first" 'systemctl stop gaveld'
+expect 'success 0' "$(property "$first" Result) $(property "$first" ExecMainStatus)"
+expect hello "$(on $other 'gavel get app/motd')"
+on "$first" 'systemctl start gaveld'
+await_ready "$first"
+
+on 1 'echo "log-level = \"warning\"" >/etc/gaveld.toml
+    echo GAVELD_CONFIG=/etc/gaveld.toml >>/etc/default/gaveld
+    systemctl restart gaveld
+    echo "log-level = \"info\"" >/etc/gaveld.toml
+    systemctl reload gaveld'
+eventually on 1 'journalctl -u gaveld -o cat | grep ^reloaded' >/dev/null
+
+# The watchdog's signal reaches a stopped process only when it goes on.
+on 2 'systemctl kill --signal=STOP gaveld'
+eventually on 2 'journalctl -u gaveld | grep "Watchdog timeout"' >/dev/null
+eventually on 2 'systemctl show -p NRestarts gaveld | grep -q =1'
+await_ready 2
+
+on 3 'echo GAVELD_ALPHA=many >>/etc/default/gaveld; ! systemctl restart gaveld 2>/dev/null'
+expect 'failed 2 0' "$(property 3 ActiveState) $(property 3 ExecMainStatus) $(property 3 NRestarts)"

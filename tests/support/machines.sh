@@ -1,0 +1,100 @@
+# shellcheck shell=bash
+# Machines for scenarios in the shell: containers with a real systemd and its journal, in which Gavel
+# is installed. Machine N is gavelN.example at 10.0.0.N. It sees a copy of this system's files.
+# Whatever it writes is in memory, and goes with the scenario.
+
+# usage: within_namespaces COMMAND...      Returns 77 where the system allows too little.
+within_namespaces() {
+    local kinds=(--mount --net --pid --kill-child --mount-proc) cgroup code=0
+    cgroup=$(findmnt -nfo TARGET -t cgroup2) || return 77
+    cgroup+=$(sed -n 's/^0:://p' /proc/self/cgroup)/gavel-machines-$$
+    unshare "${kinds[@]}" sh -ec 'ip link add name probe type bridge; mount -t tmpfs none /run
+        mkdir /run/a /run/b; mount -t overlay -o lowerdir=/run/a:/ none /run/b' || return 77
+    mkdir "$cgroup" || return 77
+    MACHINES_CGROUP=$cgroup unshare "${kinds[@]}" "$@" || code=$?
+    eventually grep -q 'populated 0' "$cgroup/cgroup.events"
+    find "$cgroup" -depth -type d -delete
+    return $code
+}
+
+# usage: make_site BUILD       The switch, and what is installed on each machine.
+make_site() {
+    [ $$ = 1 ] || fail "it would change the mounts and the network of this system"
+    mount -t tmpfs none /run
+    ip link add name switch up type bridge
+    DESTDIR=/run/installed cmake --install "$1" --prefix /usr >/dev/null
+}
+
+# usage: boot N...
+boot() {
+    local number root
+    for number; do
+        root=/run/machine$number/root
+        mkdir -p "/run/machine$number"/{root,upper,work} "$MACHINES_CGROUP/$number"
+        mount -t overlay -o "lowerdir=/run/installed:/,upperdir=${root%/*}/upper,workdir=${root%/*}/work" \
+            none "$root"
+        make_bare "$root"
+        (
+            echo 0 >"$MACHINES_CGROUP/$number/cgroup.procs"
+            exec unshare --cgroup --pid --kill-child --mount-proc \
+                sh -c 'mount -t cgroup2 none /sys/fs/cgroup && exec "$@"' sh \
+                systemd-nspawn --quiet --register=no --keep-unit --link-journal=no --console=passive \
+                --private-network --machine="gavel$number" --directory="$root" --boot </dev/null
+        ) &
+        eventually grep -m 1 . "$MACHINES_CGROUP/$number/payload/init.scope/cgroup.procs" \
+            >"/run/machine$number/pid"
+        ip link add name "port$number" up master switch type veth peer name eth0 \
+            netns "$(<"/run/machine$number/pid")"
+        give_address "$number" "10.0.0.$number"
+        eventually on "$number" 'systemctl is-active multi-user.target systemd-journald' >/dev/null
+    done
+}
+
+# No service of this system starts there, and nothing of a Gavel that it may have.
+make_bare() {
+    local units=$1/etc/systemd/system number
+    rm -rf "$1"/{etc,lib}/systemd/system/*.wants "$1"/lib/systemd/system-generators "$units"/gaveld.* \
+        "$1"/etc/{default/gaveld,gavel,fstab,hosts,machine-id,resolv.conf} "$1"/var/lib/{,private/}gavel
+    mkdir -p "$1/home/operator" "$units/sysinit.target.wants"
+    touch "$1/etc/machine-id" "$1/etc/resolv.conf"
+    ln -s /lib/systemd/system/systemd-journald.service "$units/sysinit.target.wants"
+    ln -sf /lib/systemd/system/multi-user.target "$units/default.target"
+    echo '127.0.0.1 localhost' >"$1/etc/hosts"
+    for number in {1..9}; do echo "10.0.0.$number gavel$number.example" >>"$1/etc/hosts"; done
+}
+
+# usage: give_address N ADDRESS        In place of the one that it has. `gavel` there asks its member.
+give_address() {
+    echo "$2" >"/run/machine$1/address"
+    on "$1" "ip address flush dev eth0; ip address add $2/24 dev eth0; ip link set eth0 up"
+}
+
+# usage: on N SCRIPT       Runs it there as root.
+on() {
+    nsenter --target "$(<"/run/machine$1/pid")" --all env --ignore-environment --chdir=/home/operator \
+        HOME=/home/operator PATH=/usr/bin:/usr/sbin:/bin:/sbin LANG=C.UTF-8 \
+        GAVEL_ENDPOINTS="$(<"/run/machine$1/address"):7400" bash -euo pipefail -c "$2"
+}
+
+# usage: eventually COMMAND...     Prints what the try printed that went well. Fails after a minute.
+eventually() {
+    local end=$((SECONDS + 60)) said
+    until said=$("$@" 2>&1); do
+        ((SECONDS < end)) || fail "waited in vain for: $*"$'\n'"$said"
+        sleep 0.1
+    done
+    [ -z "$said" ] || echo "$said"
+}
+
+fail() {
+    echo "FAILED: $*" >&2
+    exit 1
+}
+
+show_machines() {
+    local folder
+    for folder in /run/machine?; do
+        echo "---- ${folder##*/}"
+        on "${folder: -1}" 'journalctl --no-pager -n 25; tail -n 15 ./*.log' 2>/dev/null || true
+    done
+}
