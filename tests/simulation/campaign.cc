@@ -1,8 +1,14 @@
 #include "tests/simulation/campaign.h"
 
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
 #include <array>
 #include <chrono>
+#include <csignal>
 #include <cstdio>
+#include <filesystem>
 
 #include "tests/simulation/commit.h"
 #include "tests/simulation/failure.h"
@@ -18,6 +24,7 @@ constexpr std::array must_be_reached{
     "all voters replaced at once",
     "another's LeaderStart executed under a leader",
     "ballot rejected",
+    "bulk executed",
     "change watched",
     "chosen command carried over by a recovery",
     "chosen commands left for the next turn",
@@ -41,6 +48,7 @@ constexpr std::array must_be_reached{
     "crash when a batch is durable and its answers wait",
     "cut under way lost in a crash",
     "cut under way survived a crash",
+    "damaged entry asked for",
     "deadlock refused",
     "directory recorded",
     "directory set back",
@@ -51,10 +59,14 @@ constexpr std::array must_be_reached{
     "disk stalled",
     "ephemeral key deleted with an ended session",
     "ephemeral key deleted with an expired session",
+    "executed entry spoiled in the leader's log",
+    "execution took its time",
     "faulty reported",
     "gap filled by a no-op",
     "guarded write done",
     "guarded write refused",
+    "hand-over on request done",
+    "hand-over on request failed",
     "healthy leader kept while others suffered",
     "healthy member left out by a leader that serves others",
     "held state batch lost in a crash",
@@ -160,6 +172,7 @@ constexpr std::array must_be_reached{
     "transaction did its else branch",
     "transaction did its then branch",
     "transaction refused by a quota",
+    "value of the largest size sent",
     "value proposed again",
     "voters changed while some suffered",
     "watch began anew with what is there",
@@ -191,6 +204,30 @@ bool run_next(Progress& progress) {
                      std::to_string(progress.count).c_str());
     }
     return !outcome.failure;
+}
+
+void announce(const Progress& progress) {
+    name_seed_at_the_end(progress.first + progress.done);
+    std::fprintf(stderr, "seeds %s to %s at commit %s\n", std::to_string(progress.first).c_str(),
+                 std::to_string(progress.first + progress.count - 1).c_str(), commit());
+}
+
+// A broken invariant ends the process. The file then names its seed.
+bool run_in_a_child(Progress progress, const std::string& file) {
+    name_seed_at_the_end(progress.first + progress.done);
+    std::fflush(nullptr);
+    const pid_t child = ::fork();
+    if (child != 0) {
+        int status = -1;
+        if (child > 0) ::waitpid(child, &status, 0);
+        // A sanitizer's report ends it by a code, and leaves no note.
+        return status == 0 || WIFSIGNALED(status);
+    }
+    ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+    do {
+        run_next(progress);
+    } while (save(progress, file) && progress.done < progress.count);
+    std::exit(0);
 }
 
 // True: nothing failed, and nothing is missing.
@@ -239,17 +276,31 @@ RunResult run(const Settings& settings, bool print) {
     return outcome;
 }
 
-bool run_campaign(Progress progress, const std::optional<std::string>& file) {
-    name_seed_at_the_end(progress.first + progress.done);
-    if (file) name_seeds_in(*file);
-    std::fprintf(stderr, "seeds %s to %s at commit %s\n", std::to_string(progress.first).c_str(),
-                 std::to_string(progress.first + progress.count - 1).c_str(), commit());
-    // First of all: a seed that ends the process by a signal is noted there.
-    while (!file || save(progress, *file)) {
-        if (progress.done == progress.count) return sum_up(progress);
-        if (!run_next(progress) && !file) return false;
+bool run_until_one_fails(Progress progress) {
+    announce(progress);
+    while (progress.done < progress.count) {
+        if (!run_next(progress)) return false;
     }
-    std::fprintf(stderr, "gavel-sim: %s cannot be written\n", file->c_str());
+    return sum_up(progress);
+}
+
+bool run_campaign(Progress progress, const std::optional<std::string>& file) {
+    const std::string kept = file.value_or(std::filesystem::temp_directory_path() /
+                                           ("gavel-sim-" + std::to_string(::getpid())));
+    name_seeds_in(kept);
+    announce(progress);
+    bool is_sound = save(progress, kept);
+    while (is_sound && progress.done < progress.count) {
+        is_sound = run_in_a_child(progress, kept);
+        Progress later{.first = progress.first, .count = progress.count};
+        is_sound =
+            is_sound && !resume(later, kept) && later.done > progress.done && save(later, kept);
+        progress = std::move(later);
+    }
+    if (!file) std::remove(kept.c_str());
+    if (is_sound) return sum_up(progress);
+    std::fprintf(stderr, "gavel-sim: cannot go on: %s cannot be written, or a run ended unnamed\n",
+                 kept.c_str());
     return false;
 }
 

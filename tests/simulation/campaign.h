@@ -22,10 +22,11 @@ struct RunResult {
 // One run, from start to verdict. `print` writes its trace to standard output.
 RunResult run(const Settings& settings, bool print = false);
 
-// Runs the seeds that are left and says on standard output what was reached. Stops at the first
-// failure, unless `file` keeps how far it came: then all are run. True: every seed passed, and
-// everything that a campaign of this size has to reach was reached.
+// Runs all seeds that are left, and says on standard output what was reached and which failed.
+// `file` keeps how far it came. True: every seed passed, and everything that a campaign of this
+// size has to reach was reached.
 bool run_campaign(Progress progress, const std::optional<std::string>& file);
+bool run_until_one_fails(Progress progress);
 
 // What a campaign has to reach, if it is large, and did not.
 std::vector<std::string> never_reached(const Reached& reached);

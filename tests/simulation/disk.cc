@@ -47,6 +47,17 @@ paxos::LogEntry through_codec(const paxos::LogEntry& entry) {
     return std::move(*decoded);
 }
 
+std::uint64_t bytes_of(const paxos::Record& record) {
+    return std::visit(
+        [](const auto& one) -> std::uint64_t {
+            if constexpr (requires { one.proposal.value; })
+                return one.proposal.value.command.size();
+            if constexpr (requires { one.value; }) return one.value.command.size();
+            return 0;
+        },
+        record);
+}
+
 }  // namespace
 
 Disk::Disk(const Settings& settings, Schedule& schedule, Reached& reached, std::uint64_t seed,
@@ -111,6 +122,10 @@ Time Disk::sync_time() {
     return time;
 }
 
+Time Disk::write_time(std::uint64_t bytes) const {
+    return healed_ ? 0 : cost_of(bytes, settings_.write_mib);
+}
+
 void Disk::append(std::vector<paxos::Record> records, std::vector<core::Outgoing> once_durable) {
     if (records.empty() && once_durable.empty()) return;
     if (settings_.sabotage == Sabotage::answers_before_durable) {
@@ -154,7 +169,9 @@ void Disk::start_log() {
     }
     syncing_ = std::exchange(collecting_, {});
     ++handed_;
-    begin(Transaction::log, sync_time(), [this] { on_log_durable(); });
+    std::uint64_t bytes = 0;
+    for (const auto& record : syncing_->records) bytes += bytes_of(record);
+    begin(Transaction::log, sync_time() + write_time(bytes), [this] { on_log_durable(); });
 }
 
 void Disk::write(const std::vector<paxos::Record>& records) {
@@ -212,6 +229,11 @@ paxos::LearnAnswer Disk::read(const paxos::LogRead& wanted) const {
         if (!answer.values.empty() && bytes > learn_bytes) break;
         answer.values.push_back(through_codec(entry->second).proposal.value);
     }
+    // As daemon/node/disk.cc: who lacks it is given the state, which holds what it did.
+    if (kept_.log.faulty.contains(wanted.from) && wanted.from.number <= kept_.applied) {
+        reached_.count("damaged entry asked for");
+        answer.oldest = wanted.from.next();
+    }
     if (wanted.from <= kept_.log.cut) reached_.count("log cut before a laggard asked");
     if (!answer.values.empty()) reached_.count("log read served");
     return answer;
@@ -230,7 +252,8 @@ void Disk::start_state() {
     state_busy_ = true;
     syncing_state_ = std::move(held_state_);
     held_state_.reset();
-    begin(Transaction::state, 2 * sync_time(), [this] { on_state_durable(); });
+    begin(Transaction::state, 2 * sync_time() + write_time(syncing_state_->bytes),
+          [this] { on_state_durable(); });
 }
 
 void Disk::write(const core::StateBatch& batch) {
@@ -329,6 +352,19 @@ bool Disk::spoil_an_entry() {
     const auto entry = std::next(first, static_cast<std::ptrdiff_t>(which));
     if (settings_.sabotage != Sabotage::unreadable_is_none) kept_.log.faulty.insert(entry->first);
     kept_.log.log.erase(entry);
+    return true;
+}
+
+bool Disk::spoil_an_executed_entry(std::uint64_t which) {
+    auto& log = kept_.log.log;
+    const auto end = log.upper_bound({kept_.applied});
+    const auto count = static_cast<std::uint64_t>(std::distance(log.begin(), end));
+    if (count == 0) return false;
+    // The newest are those that laggards need.
+    const auto back = 1 + which % std::min<std::uint64_t>(count, 64);
+    const auto entry = std::prev(end, static_cast<std::ptrdiff_t>(back));
+    kept_.log.faulty.insert(entry->first);
+    log.erase(entry);
     return true;
 }
 

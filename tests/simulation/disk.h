@@ -87,6 +87,8 @@ public:
     void crash();
     // An entry above the durable state becomes unreadable; false: there is none.
     bool spoil_an_entry();
+    // One that the durable state has executed: any number of disks may lose those.
+    bool spoil_an_executed_entry(std::uint64_t which);
     void stall_until(Time until) { stalled_until_ = until; }
     // No transaction ends any more, until it is thawed.
     void freeze() { frozen_ = true; }
@@ -103,6 +105,7 @@ private:
     };
 
     Time sync_time();
+    Time write_time(std::uint64_t bytes) const;
     // `done` follows once the transaction is durable, unless there is a crash first.
     void begin(Transaction transaction, Time lasts, std::function<void()> done);
     void end(std::uint64_t run, const std::function<void()>& done);

@@ -19,16 +19,16 @@ using namespace gavel::simulation;
 
 constexpr const char* usage =
     "usage: gavel-sim --seed S [--trace]\n"
-    "       gavel-sim --seeds N [--first-seed K] [--progress FILE]\n"
+    "       gavel-sim --seeds N [--first-seed K] [--progress FILE | --stop-at-first]\n"
     "\n"
     "Runs simulated clusters over the production core, codec and recovery. One seed decides\n"
     "everything; the same seed gives the same run, to the byte.\n"
     "\n"
     "  --seed S        run one seed; --trace prints each event\n"
-    "  --seeds N       run N seeds, from 1 or from K on; stops at the first failure\n"
+    "  --seeds N       run N seeds, from 1 or from K on; lists all that fail\n"
     "  --first-seed K  where to begin\n"
-    "  --progress FILE keep there how far it came, and go on from there; seeds that fail are\n"
-    "                  noted there and do not stop it\n"
+    "  --progress FILE keep there how far it came, and go on from there\n"
+    "  --stop-at-first end at the first seed that fails\n"
     "  --help          this text\n"
     "\n"
     "Exit code: 0 when all passed, 1 when one failed, 2 for a bad option. A run that ends by a\n"
@@ -66,6 +66,7 @@ int main(int count, char** words) {
     }
     if (options.seed) return run_one(*options.seed, options.trace);
     Progress progress{.first = options.first_seed.value_or(1), .count = *options.seeds};
+    if (options.stop_at_first) return run_until_one_fails(std::move(progress)) ? 0 : 1;
     if (options.progress) {
         if (const auto complaint = resume(progress, *options.progress)) {
             std::fprintf(stderr, "gavel-sim: %s\n", complaint->c_str());

@@ -102,6 +102,7 @@ void Member::make_core(statemachine::Machine machine) {
                            .paxos_limits = settings.paxos_limits},
         std::move(machine), disk_.recover(applied), monotonic(), wall());
     for (const auto& [member, known] : others_->known()) core_->met({member}, known.incarnation);
+    weight_paid_ = 0;
     fetched_ = {};
     fetched_rather_than_learned_ = false;
     source_ = std::make_unique<core::SnapshotSource>(core::SnapshotSource::Callbacks{
@@ -223,10 +224,25 @@ void Member::pause(Time lasts) {
     if (!core_ || is_paused()) return;
     around_.trace.line(around_.schedule.now(), id_.number, "pauses", lasts);
     around_.reached.count("member paused");
-    paused_until_ = around_.schedule.now() + lasts;
-    around_.schedule.after(lasts, [this, run = run_] {
-        if (run == run_) resume();
+    hold_up(lasts);
+}
+
+void Member::hold_up(Time lasts) {
+    const Time now = around_.schedule.now();
+    paused_until_ = std::max(paused_until_, now) + lasts;
+    around_.schedule.after(paused_until_ - now, [this, run = run_] {
+        if (run == run_ && !is_paused()) resume();
     });
+}
+
+// The core hears nothing while it executes. Small amounts are gathered.
+void Member::pay_for_execution() {
+    if (!core_ || disk_.is_healed()) return;
+    const Time lasts = cost_of(core_->dirty_weight() - weight_paid_, around_.settings.execute_mib);
+    if (lasts < millisecond) return;
+    weight_paid_ = core_->dirty_weight();
+    around_.reached.count("execution took its time");
+    hold_up(lasts);
 }
 
 // What piled up and the timer that is overdue are found together, in any order; what clients ask
@@ -480,6 +496,7 @@ void Member::tick() {
     if (disk_.state_is_idle() && core_->dirty_rows() > 0 &&
         now - state_handed_at_ >= around_.settings.state_commit_every) {
         state_handed_at_ = now;
+        weight_paid_ = 0;
         disk_.commit_state(core_->take_state_batch());
     }
     around_.observer.on_state_durable(id_, disk_.durable_applied());
@@ -520,6 +537,7 @@ void Member::turn() {
         enter([](core::Core&) {});
     }
     spend(std::move(turn));
+    pay_for_execution();
 }
 
 void Member::spend(core::Turn turn) {

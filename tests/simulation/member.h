@@ -67,6 +67,9 @@ public:
     void lack_room(Time lasts) { lacks_room_until_ = around_.schedule.now() + lasts; }
     void begin_shutdown();
     void spoil_disk();
+    bool spoil_an_executed_entry(std::uint64_t which) {
+        return disk_.spoil_an_executed_entry(which);
+    }
     const Disk& disk() const { return disk_; }
     void heal();
 
@@ -106,6 +109,8 @@ private:
     bool may_vote() const;
     void note_others();
     void enter(std::function<void(core::Core&)> take, bool of_client = false);
+    void hold_up(Time lasts);
+    void pay_for_execution();
     void resume();
     void release_held_back();
     void schedule_turn();
@@ -150,6 +155,7 @@ private:
     bool tick_missed_ = false;
     std::vector<std::vector<core::Outgoing>> held_back_;  // While it was paused.
     Time state_handed_at_ = 0;
+    std::uint64_t weight_paid_ = 0;  // Of what the core executed since then.
     Time lacks_room_until_ = 0;
     std::int64_t clock_offset_ms_ = 0;
     std::int64_t clock_drift_percent_ = 0;

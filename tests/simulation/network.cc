@@ -13,7 +13,7 @@ void Network::send(paxos::MemberId from, paxos::MemberId to, std::string bytes, 
         return;
     }
     const std::uint64_t number = ++sent_[{from, to}];
-    Time delay = this->delay();
+    Time delay = this->delay() + time_on_the_way({from, to}, bytes.size());
     if (!healed_ && prng_.chance(settings_.late_percent)) {
         reached_.count("message late");
         delay += prng_.below(settings_.late);
@@ -33,6 +33,14 @@ void Network::send(paxos::MemberId from, paxos::MemberId to, std::string bytes, 
         newest = std::max(newest, number);
         deliver_(from, to, std::move(bytes), stamp);
     });
+}
+
+// Behind all that was sent that way before.
+Time Network::time_on_the_way(Way way, std::size_t bytes) {
+    if (healed_ || settings_.send_mib == 0) return 0;
+    Time& free_at = free_at_[way];
+    free_at = std::max(free_at, schedule_.now()) + cost_of(bytes, settings_.send_mib);
+    return free_at - schedule_.now();
 }
 
 void Network::arrive_after(Time delay, std::function<void()> arrive) {

@@ -53,6 +53,7 @@ public:
 private:
     using Way = std::pair<paxos::MemberId, paxos::MemberId>;
 
+    Time time_on_the_way(Way way, std::size_t bytes);
     void arrive_after(Time delay, std::function<void()> arrive);
 
     const Settings& settings_;
@@ -63,6 +64,7 @@ private:
     bool healed_ = false;
     Time troubled_until_ = 0;
     std::set<Way> cuts_;
+    std::map<Way, Time> free_at_;
     std::map<Way, std::uint64_t> sent_;
     std::map<Way, std::uint64_t> newest_arrived_;
 };

@@ -39,6 +39,8 @@ private:
             take_number(name, value, options_.first_seed);
         } else if (name == "--progress") {
             take_file(name, value, options_.progress);
+        } else if (name == "--stop-at-first") {
+            take_flag(name, value, options_.stop_at_first);
         } else if (name == "--trace") {
             take_flag(name, value, options_.trace);
         } else if (name == "--help") {
@@ -80,6 +82,8 @@ private:
         if (options_.first_seed && !options_.seeds)
             return complain("--first-seed goes with --seeds");
         if (options_.progress && !options_.seeds) return complain("--progress goes with --seeds");
+        if (options_.stop_at_first && (!options_.seeds || options_.progress))
+            return complain("--stop-at-first goes with --seeds, and without --progress");
         if (options_.trace && options_.seeds) return complain("--trace goes with --seed");
         if (!options_.seed && !options_.seeds) return complain("give --seed S or --seeds N");
         if (options_.seeds == 0U) return complain("--seeds needs at least 1");

@@ -15,6 +15,7 @@ struct Options {
     std::optional<std::uint64_t> seeds{};
     std::optional<std::uint64_t> first_seed{};
     std::optional<std::string> progress{};  // A file.
+    bool stop_at_first = false;
     bool trace = false;
     bool help = false;
 };

@@ -100,6 +100,16 @@ public:
         process_.signal(signal);
         return end();
     }
+    // The process that runs the seeds of a campaign.
+    bool signal_its_child(int signal) {
+        const std::string pid = std::to_string(process_.pid());
+        const auto deadline = std::chrono::steady_clock::now() + 30s;
+        for (; std::chrono::steady_clock::now() < deadline; ::poll(nullptr, 0, 5)) {
+            const auto child = test::contents("/proc/" + pid + "/task/" + pid + "/children");
+            if (!child.empty()) return ::kill(std::stoi(child), signal) == 0;
+        }
+        return false;
+    }
 
 private:
     std::filesystem::path folder_;
@@ -146,7 +156,7 @@ TEST(GavelSim, NamesTheSeedWhenASignalEndsIt) {
         ::setenv(options, "handle_segv=0:handle_sigbus=0:handle_sigfpe=0:handle_abort=0", 1);
     }
     for (const int signal : {SIGABRT, SIGSEGV, SIGBUS, SIGFPE}) {
-        Program program({"--seeds=1000000", "--first-seed=100"});
+        Program program({"--seeds=1000000", "--first-seed=100", "--stop-at-first"});
 
         EXPECT_EQ(program.end_by(signal), 128 + signal);
 
@@ -154,6 +164,15 @@ TEST(GavelSim, NamesTheSeedWhenASignalEndsIt) {
         EXPECT_THAT(program.out(), HasSubstr(" failed: ended by SIG"));
         EXPECT_THAT(program.out(), HasSubstr("\nreplay: gavel-sim --seed 1"));
     }
+}
+
+TEST(GavelSim, GoesOnBehindASeedThatEndsItsProcessAndListsIt) {
+    Program program({"--seeds=6"});
+
+    ASSERT_TRUE(program.signal_its_child(SIGABRT));
+
+    EXPECT_EQ(program.end(), 1);
+    EXPECT_THAT(program.out(), MatchesRegex(".*\n5 seeds passed.*failed: ended by SIGABRT.*"));
 }
 
 // Not sent but met: by a wild pointer, and where no stack is left to handle it on.

@@ -163,6 +163,25 @@ void set_differences(Settings& settings) {
     if (prng.chance(25)) settings.alpha = prng.between(513, 4'096);
 }
 
+// Commands at the limits, where bytes and work take their time. By numbers of its own.
+void set_bulk(Settings& settings) {
+    if (settings.seed % 11 != 4) return;
+    Prng prng(settings.seed ^ 0x6275'6c6b'79ULL);
+    settings.bulk_every = prng.between(1'000, 5'000) * millisecond;
+    settings.bulk_commands = prng.between(1, 8);
+    settings.bulk_largest_percent = prng.between(5, 30);
+    settings.send_mib = prng.between(1, 100) * millisecond;
+    settings.write_mib = prng.between(1, 50) * millisecond;
+    settings.execute_mib = prng.between(1, 200) * millisecond;
+}
+
+// Hand-overs on request, and damage while a member runs. By numbers of its own.
+void set_accidents(Settings& settings) {
+    Prng prng(settings.seed ^ 0x6163'6369'64ULL);
+    if (prng.chance(20)) settings.hand_over_asked_every = prng.between(300, 4'000) * millisecond;
+    if (prng.chance(20)) settings.spoil_every = prng.between(100, 2'000) * millisecond;
+}
+
 // Early: the state may not have recorded yet who has which directory.
 void set_loss(Settings& settings, Prng& prng) {
     if (settings.flaky_members == 0 || !prng.chance(40)) return;
@@ -203,6 +222,8 @@ Settings Settings::of_seed(std::uint64_t seed) {
     set_crowd(settings);
     set_squeeze(settings);
     set_differences(settings);
+    set_bulk(settings);
+    set_accidents(settings);
     settings.chaos = prng.between(10, 40) * second;
     set_loss(settings, prng);
     return settings;

@@ -12,6 +12,8 @@ namespace gavel::simulation {
 inline constexpr Time millisecond = 1'000;
 inline constexpr Time second = 1'000 * millisecond;
 
+inline Time cost_of(std::uint64_t bytes, Time mib) { return bytes * mib >> 20U; }
+
 // Something broken on purpose: the simulator has to notice.
 enum class Sabotage : std::uint8_t {
     none,
@@ -58,7 +60,8 @@ struct Settings {
     Time pause_every{};
     Time pause_lasts{};
     Time clock_jump_every{};
-    Time hand_over_every{};
+    Time hand_over_every{};        // Of a member that is stopped.
+    Time hand_over_asked_every{};  // By an operator.
     Time reconfigure_every{};
     std::uint64_t members_max{};  // Of one epoch.
     bool clocks_drift{};
@@ -80,7 +83,15 @@ struct Settings {
     std::uint64_t snapshot_bytes{};  // In a piece.
     std::uint64_t flaky_members{};   // A minority, whose disks may lose an entry while down.
     Time first_lost_after{};         // The first of these loses its directory; 0: it does not.
+    Time spoil_every{};              // An entry of a member that runs.
+    // What a MiB costs, until all is healed; of execution a MiB of weight (core/weight.h).
+    Time send_mib{};
+    Time write_mib{};
+    Time execute_mib{};
     // Clients.
+    Time bulk_every{};  // A burst of so many commands at the limits, at most.
+    std::uint64_t bulk_commands{};
+    std::uint64_t bulk_largest_percent{};
     std::uint64_t clients{};
     std::uint64_t watchers{};
     std::uint64_t looks_back_percent{};  // Of what clients do: reads in the past, roll backs.

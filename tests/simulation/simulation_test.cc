@@ -63,6 +63,36 @@ TEST(Simulation, PassesTheSeedsThatOnceFailed) {
     }
 }
 
+// Three members without a fault, on a slow network, and bursts of the largest values.
+std::uint64_t leaders_lost_to_bulk(core::Sluice::Limits sluice) {
+    Settings settings{.seed = 1, .members = 3, .alpha = 512, .heartbeat_ms = 100};
+    settings.election_timeout_ms = 500;
+    settings.tick_ms = 10;
+    settings.core_limits.sluice = sluice;
+    settings.chaos = 6 * second;
+    settings.delay = settings.sync = 500;
+    settings.state_commit_every = second;
+    settings.log_cut_at_least = settings.keys = settings.locks = settings.clients = 1;
+    settings.snapshot_bytes = 64U << 10U;
+    settings.think = 10 * millisecond;
+    settings.request_timeout = 4 * second;
+    settings.session_ttl_ms = 3'000;
+    settings.bulk_every = second;
+    settings.bulk_commands = 60;
+    settings.bulk_largest_percent = 100;
+    settings.send_mib = 60 * millisecond;
+    settings.write_mib = settings.execute_mib = 5 * millisecond;
+    const RunResult result = run(settings);
+    EXPECT_EQ(result.failure.value_or("none"), "none");
+    EXPECT_GT(result.reached.times("bulk executed"), 20U);
+    return result.reached.times("leader changed before the healing");
+}
+
+TEST(Simulation, LosesALeaderToLargeCommandsOnlyWithoutTheSluice) {
+    EXPECT_EQ(leaders_lost_to_bulk({}), 0U);
+    EXPECT_GT(leaders_lost_to_bulk({.heavy = ~0ULL}), 0U);
+}
+
 // Some seed among the first few hundred runs into what is broken on purpose. The simulator's own
 // checks of the order of disk and answers are off: the consequences must show. Where it is not the
 // point, nobody's directory is lost, which is a minority's trouble of its own.

@@ -122,6 +122,9 @@ void World::begin_troubles() {
         member(prng_.next()).jump_clock(by_ms);
     });
     every(settings_.hand_over_every, [this] { hand_over(); });
+    every(settings_.hand_over_asked_every, [this] { ask_for_a_hand_over(); });
+    every(settings_.spoil_every, [this] { spoil_an_entry(); });
+    every(settings_.bulk_every, [this] { bulk_.come(); });
     every(settings_.reconfigure_every, [this] { reconfigure(); });
     every(settings_.crowd_every, [this] {
         crowd_.come(member(prng_.next()));
@@ -246,6 +249,33 @@ void World::hand_over() {
     one.begin_shutdown();
     schedule_.after(prng_.between(10, 1'000) * millisecond, [&one] { one.crash(); });
     schedule_.after(prng_.between(1'001, 2'000) * millisecond, [this, &one] { restart(one); });
+}
+
+// At any member, and to any: also to one that is down, far behind, a learner or removed.
+void World::ask_for_a_hand_over() {
+    const auto anyone = static_cast<statemachine::MemberNumber>(prng_.below(members_.size() + 1));
+    const api::HandOverWish wish{.to = anyone, .force = prng_.chance(50)};
+    member(prng_.next())
+        .call(
+            [wish](core::Core& core, std::uint64_t ticket) { core.hand_over(ticket, wish, 1'000); },
+            [this, wish](const core::Core*, const core::Turn::Answer* answer) {
+                if (answer == nullptr) return;
+                const auto& result = std::get<core::Turn::HandedOver>(*answer).result;
+                const auto* led = std::get_if<api::Led>(&result);
+                if (led == nullptr) return reached_.count("hand-over on request failed");
+                expect(wish.to == 0 || led->leader_id == wish.to, "who was asked for leads");
+                reached_.count("hand-over on request done");
+            });
+}
+
+// Most often the leader's: laggards learn from its log.
+void World::spoil_an_entry() {
+    const std::uint16_t leader = observer_.leading().member.number;
+    Member& one = member(leader != 0 && prng_.chance(70) ? leader - 1U : prng_.next());
+    if (one.id().number <= settings_.flaky_members && prng_.chance(30)) return one.spoil_disk();
+    if (one.spoil_an_executed_entry(prng_.next()) && one.id().number == leader) {
+        reached_.count("executed entry spoiled in the leader's log");
+    }
 }
 
 // ---- Members come and go ------------------------------------------------------------------------

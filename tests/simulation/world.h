@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/prng.h"
+#include "tests/simulation/bulk.h"
 #include "tests/simulation/client.h"
 #include "tests/simulation/crowd.h"
 #include "tests/simulation/handshakes.h"
@@ -75,6 +76,8 @@ private:
     void pause();
     void partition();
     void hand_over();
+    void ask_for_a_hand_over();
+    void spoil_an_entry();
     void reconfigure();
     void admit(paxos::MemberId id, Time after);
     void admit_whoever_is_missing();
@@ -110,6 +113,7 @@ private:
     std::vector<std::unique_ptr<Member>> members_;
     std::vector<std::unique_ptr<Client>> clients_;
     std::vector<std::unique_ptr<Watcher>> watchers_;
+    Bulk bulk_{*this};
     Crowd crowd_{*this};
     Tenant tenant_{*this};
     Hardship hardship_{*this};

@@ -14,6 +14,7 @@ namespace gavel::simulation {
 void World::heal() {
     trace_.line(schedule_.now(), "heals");
     healed_ = true;
+    reached_.count("leader changed before the healing", reached_.times("leader changed"));
     network_.heal();
     handshakes_.disconnect_all();
     for (auto& member : members_) {

@@ -19,6 +19,7 @@ public:
     Process& operator=(Process&& other) noexcept;
 
     bool running() const { return pid_ > 0; }
+    pid_t pid() const { return pid_; }
     void signal(int number) const;
     // SIGSTOP, and waits until it has come to a halt.
     void freeze() const;
