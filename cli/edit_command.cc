@@ -10,7 +10,6 @@
 #include <ostream>
 
 #include "base/hex.h"
-#include "base/utf8.h"
 #include "cli/api_call.h"
 #include "cli/author.h"
 #include "cli/child.h"
@@ -130,9 +129,14 @@ private:
     // UTF-16. Where the value was not so, that is no change.
     std::string as_before(std::string text) const {
         const std::string& before = original_.value;
-        const bool was_plain = (!before.empty() || is_json_type(content_type())) &&
-                               valid_utf8(before) && as_utf8(before) == before;
-        if (was_plain) text = as_utf8(text).value_or(text);
+        const std::string& type = content_type();
+        const bool is_utf8 =
+            is_json_type(type) || type == "text/plain" || type == default_content_type("text");
+        const auto has_mark = [](std::string_view bytes) {
+            return bytes.starts_with("\xEF\xBB\xBF") || bytes.starts_with("\xFF\xFE") ||
+                   bytes.starts_with("\xFE\xFF");
+        };
+        if (is_utf8 && has_mark(text) && !has_mark(before)) text = as_utf8(text).value_or(text);
         const bool is_new = original_.etag.empty();
         if (before.ends_with('\n') || !text.ends_with('\n')) return text;
         if (before.empty() && (is_new || text.find_first_not_of('\r') + 1 != text.size()))

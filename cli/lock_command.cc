@@ -185,9 +185,9 @@ private:
         SignalQueue signals({SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2, SIGCONT, SIGCHLD,
                              SIGPIPE, SIGTTOU, SIGTTIN, SIGTSTP},
                             SignalQueue::Hangup::is_passed_on);
+        token_ = token;
         const int code = run_child(token, signals);
-        if (!leave(Farewell::after_holding) || code == exit_lock_lost || !complaint_.empty())
-            return code;
+        if (!leave() || code == exit_lock_lost || !complaint_.empty()) return code;
         complaint_ =
             "lock lost before the command had ended; its exit code was " + std::to_string(code);
         return exit_lock_lost;
@@ -267,10 +267,9 @@ private:
     }
 
     // What was not got needs no word about what lapses by itself.
-    enum class Farewell { told, quiet, after_holding };
+    enum class Farewell { told, quiet };
 
-    // Releases the lock or leaves its queue, and ends the session. True: the lock had been taken
-    // away.
+    // Releases the lock or leaves its queue, and ends the session. True: the lock had been broken.
     bool leave(Farewell farewell = Farewell::told) {
         keeper_.reset();
         if (session_.empty()) return false;
@@ -278,36 +277,37 @@ private:
         Call release = release_lock_call(options_.name, session_);
         release.patience = tidy_patience;
         release.attempt_limit = tidy_attempt_limit;
-        // A repeat cannot tell a lock that was taken away from one that the first try released.
-        const auto first = client.attempt(release);
-        const auto released = first || !first.error().retryable ? first : client.call(release);
-        const bool was_taken = farewell == Farewell::after_holding && !first &&
-                               is_not_ours(first.error()) && !was_given_back(client);
+        const auto released = client.call(release);
+        const bool is_refused = !released && (released.error().code == "session-not-found" ||
+                                              released.error().code == "not-holder");
+        const bool was_taken = is_refused && token_ && was_broken(client);
 
         Call end = end_session_call(session_);
         end.patience = tidy_patience;
         end.attempt_limit = tidy_attempt_limit;
         const auto ended = client.call(end);
         const bool done = ended || ended.error().status == 404 || released;
-        if (!done && farewell != Farewell::quiet) {
+        if (!done && farewell == Farewell::told) {
             mention("could not end session " + session_ +
                     " (it lapses by itself): " + describe(ended.error()));
         }
         return was_taken;
     }
 
-    static bool is_not_ours(const Failure& refusal) {
-        return refusal.code == "session-not-found" || refusal.code == "not-holder";
-    }
-
-    // A command may release the lock itself, by GAVEL_SESSION.
-    bool was_given_back(Client& client) const {
-        const auto lock = call_json(client, {.target = "/v1/locks/" + percent_encode(options_.name),
-                                             .attempt_limit = tidy_attempt_limit,
-                                             .patience = tidy_patience});
-        if (!lock || !lock->contains("last_release")) return false;
-        const auto& last = lock->at("last_release");
-        return text_of(last, "session") == session_ && text_of(last, "reason") == "released";
+    // The refusal of a release may also follow one by the command itself, a first try whose answer
+    // was lost, or a lapse after the command's end. Only the lock's events tell.
+    bool was_broken(Client& client) const {
+        const std::string target = "/v1/watch?wait=0s&locks=" + percent_encode(options_.name) +
+                                   "&since=" + std::to_string(*token_);
+        const auto poll = call_json(
+            client,
+            {.target = target, .attempt_limit = tidy_attempt_limit, .patience = tidy_patience});
+        if (!poll || !poll->contains("events")) return false;
+        const auto& events = poll->at("events");
+        return std::any_of(events.begin(), events.end(), [this](const nlohmann::json& event) {
+            return text_of(event, "change") == "broken" &&
+                   text_of(event, "lock") == options_.name && text_of(event, "session") == session_;
+        });
     }
 
     const Context& context_;
@@ -317,6 +317,7 @@ private:
     Client client_;
     std::optional<Clock::time_point> deadline_{};
     std::string session_{};
+    std::optional<std::uint64_t> token_{};  // Once the command is to run.
     std::optional<SessionKeeper> keeper_{};
 };
 

@@ -254,7 +254,10 @@ Result<std::vector<Named>, Failure> resolve(Client& client, const std::vector<st
         if (text.find_first_not_of("0123456789") != std::string::npos) {
             return Failure{.code = "member-not-found", .detail = "no member is called " + text};
         }
-        named.back() = {text, "member " + text};
+        // JSON takes no leading zeros.
+        const std::string id = text.substr(
+            std::min(text.find_first_not_of('0'), std::max<std::size_t>(text.size(), 1) - 1));
+        named.back() = {id, "member " + id};
     }
     return named;
 }

@@ -35,7 +35,10 @@ def test_a_lock_that_was_broken_between_two_keep_alives_is_said_to_be_lost(run: 
         lock = ['gavel', 'lock', 'a', '--', 'sh', '-c']
         code, said = desk.run(*lock, 'gavel locks break a --reason=test')
         assert code == 122 and b'lock lost' in said, said
-        assert desk.run(*lock, 'gavel locks release a --session=$GAVEL_SESSION')[0] == 0
+        assert desk.run(*lock, 'gavel locks release a --session=$GAVEL_SESSION; gavel lock a -- true')[0] == 0
+        dead_first = f'GAVEL_ENDPOINTS=127.0.0.1:{free_ports(1)[0]},127.0.0.1:{desk.port}'
+        code, said = desk.run(dead_first, *lock, 'gavel locks break a --reason=test; gavel lock a -- true')
+        assert code == 122, said
         take_another = """curl -sXPUT -d '{"session":"'$GAVEL_SESSION'"}' $GAVEL_ENDPOINTS/v1/locks/b"""
         code, said = desk.run(*lock, f'{take_another}; gavel locks break a --reason=test')
         assert code == 122 and b'lock lost' in said, said

@@ -135,3 +135,7 @@ def test_how_an_editor_saves_a_text_is_no_change(run: Run) -> None:
             assert desk.run('gavel', 'put', 'k', value)[0] == 0
             (desk.folder / 'saved').write_bytes(saved)
             assert b'nothing was changed' in desk.run('EDITOR=cp saved', 'gavel', 'edit', 'k')[1], saved
+        assert desk.ask('PUT', '/v1/config/bytes', b'hi').ok
+        (desk.folder / 'saved').write_bytes(b'\xff\xfe\1\0')
+        assert desk.run('EDITOR=cp saved', 'gavel', 'edit', 'bytes')[0] == 0
+        assert desk.ask('GET', '/v1/config/bytes').body == b'\xff\xfe\1\0'
