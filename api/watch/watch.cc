@@ -329,10 +329,10 @@ void start_stream(const CallPtr& call, const WatchRequest& asked, const Start& s
 // Most likely this member has not come as far as `since` in time.
 void not_there_yet(const CallPtr& call, const WatchRequest& asked, Failure failure) {
     if (asked.resumed && !asked.wait) return come_again(call);
-    if (!asked.wait || failure.kind != Failure::Kind::timed_out) {
+    if (!asked.wait || !asked.since || failure.kind != Failure::Kind::timed_out) {
         return respond(call, to_problem(failure, false));
     }
-    answer_nothing_yet(call, asked.since.value_or(Position{}));
+    answer_nothing_yet(call, *asked.since);
 }
 
 void ask_now(const CallPtr& call, const WatchRequest& asked) {
@@ -344,7 +344,7 @@ void ask_now(const CallPtr& call, const WatchRequest& asked) {
         .stale = asked.snapshot == nullptr || (counts && !asked.begins_anew),
         // A poll may wait for minutes. It does so in the hub, where it leaves with its client.
         .min_revision = counts && !asked.wait ? asked.revision() : 0,
-        .timeout = call->services.options.request_timeout,
+        .timeout = asked.wait ? left_until(asked.wait_end) : call->services.options.request_timeout,
         .watches = true};
     query(
         call, options,

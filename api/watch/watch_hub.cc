@@ -16,13 +16,19 @@ struct WatchHub::Group {
     std::vector<const Event*> events{};  // Of the present batch.
 };
 
+namespace {
+
+std::size_t event_bytes(const Event& event) {
+    const auto* put = std::get_if<statemachine::KeyPutEvent>(&event.body);
+    return 128 + subject_of(event.body).name.size() +
+           (put != nullptr ? put->value->value.size() : 0);
+}
+
+}  // namespace
+
 std::size_t bytes_of(const std::vector<const Event*>& events) {
     std::size_t bytes = 0;
-    for (const Event* event : events) {
-        const auto* put = std::get_if<statemachine::KeyPutEvent>(&event->body);
-        bytes += 128 + subject_of(event->body).name.size() +
-                 (put != nullptr ? put->value->value.size() : 0);
-    }
+    for (const Event* event : events) bytes += event_bytes(*event);
     return bytes;
 }
 
@@ -168,6 +174,26 @@ void WatchHub::on_changes(const std::vector<statemachine::Ptr<statemachine::Chan
     for (Group* group : std::exchange(emptied_, {})) {
         if (group->watchers.empty()) erase(*group);
     }
+    age_by(changes);
+}
+
+// The history is bounded in changes and in bytes, and others' writes push a quiet watcher's
+// position out of it long before its next bookmark is due.
+void WatchHub::age_by(const std::vector<statemachine::Ptr<statemachine::Change>>& changes) {
+    constexpr statemachine::Limits kept;
+    // Ten times what a bookmark costs, so that a crowd of watchers leaves the thread to others.
+    constexpr std::chrono::microseconds rest_for_each{100};
+    for (const auto& change : changes) {
+        std::uint64_t bytes = 0;
+        for (const auto& event : change->events) bytes += event_bytes(event);
+        aged_bytes_ += std::max(bytes, kept.history_bytes / kept.history_changes);
+    }
+    if (aged_bytes_ < kept.history_bytes / 4) return;
+    const auto now = std::chrono::steady_clock::now();
+    if (now - told_of_age_at_ < size() * rest_for_each) return;
+    aged_bytes_ = 0;
+    told_of_age_at_ = now;
+    for (const auto& watcher : everyone()) watcher->on_aged();
 }
 
 std::vector<std::shared_ptr<WatchHub::Watcher>> WatchHub::everyone() const {

@@ -79,6 +79,8 @@ public:
         virtual void on_changes(const Matched& matched) = 0;
         // Called now and then (about each second).
         virtual void on_tick(std::chrono::steady_clock::time_point now) = 0;
+        // A quarter of the history has passed since the last call.
+        virtual void on_aged() {}
         // Nothing more is handed out, from the hub's position on: a last word, no more.
         virtual void on_end() = 0;
     };
@@ -141,12 +143,15 @@ private:
     Group& group_of(WatchFilter filter);
     std::vector<std::shared_ptr<Watcher>> everyone() const;
     void erase(Group& group);
+    void age_by(const std::vector<statemachine::Ptr<statemachine::Change>>& changes);
     void match(const statemachine::Event& event);
     void note(const std::vector<Group*>& groups, const statemachine::Event& event);
     void note(const PrefixIndex& index, std::string_view name, const statemachine::Event& event);
 
     std::map<WatchFilter, std::unique_ptr<Group>> groups_;
     std::unordered_map<const Watcher*, Place> where_{};
+    std::uint64_t aged_bytes_ = 0;
+    std::chrono::steady_clock::time_point told_of_age_at_{};
     Places attention_{std::numeric_limits<std::size_t>::max()};
     Index by_key_{};
     HistoryIndex index_{};

@@ -49,7 +49,14 @@ public:
     void on_changes(const Matched& matched) override {
         if (gone_) return;
         if (!has_caught_up()) return meanwhile(matched);
+        is_quiet_ = false;
         send(matched.text(budget()));
+    }
+
+    void on_aged() override {
+        if (gone_ || !has_caught_up() || !std::exchange(is_quiet_, true)) return;
+        note_bookmark(steady_clock::now());
+        bookmark();
     }
 
     void on_tick(steady_clock::time_point now) override {
@@ -116,6 +123,7 @@ private:
     WatchFilter filter_;
     std::shared_ptr<void> place_;
     steady_clock::time_point last_bookmark_{};
+    bool is_quiet_ = true;  // No event came for it since the last on_aged().
     bool gone_{};
 };
 

@@ -250,6 +250,19 @@ TEST(Watch, IsToldItsPositionNowAndThen) {
     EXPECT_EQ(call->stream, bookmark(3));
 }
 
+TEST(Watch, ThatIsQuietIsToldItsPositionBeforeOthersWritesPushItOutOfTheHistory) {
+    for (const auto& [count, bytes] : {std::pair{4'096U, 1U}, {4U, 1U << 20U}}) {
+        Desk desk;
+        const auto call = desk.get("/v1/watch?key=quiet");
+        call->stream.clear();
+
+        for (unsigned i = 0; i < count; ++i) desk.gateway.put("loud", std::string(bytes, 'v'));
+        desk.take_mail();
+
+        EXPECT_EQ(call->stream, bookmark(count));
+    }
+}
+
 TEST(Watch, IsCutWhenItFallsBehindAndNeverSkips) {
     Desk desk;
     const auto call = desk.get("/v1/watch?prefix=&since=0");
