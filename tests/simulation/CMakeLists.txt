@@ -6,9 +6,10 @@ add_custom_target(commit BYPRODUCTS ${COMMIT_CC}
 
 # A library, so that gavel-sim and its own tests share it.
 gavel_room(simulation gavel-core)
-# Of api/ it needs these two, and is built without waiting for the rest.
+# Of api/ and daemon/ it needs these, and is built without waiting for the rest.
 target_sources(gavel-simulation PRIVATE ${COMMIT_CC}
-  ${CMAKE_SOURCE_DIR}/api/watch/watch_filter.cc ${CMAKE_SOURCE_DIR}/api/watch/watch_snapshot.cc)
+  ${CMAKE_SOURCE_DIR}/api/watch/watch_filter.cc ${CMAKE_SOURCE_DIR}/api/watch/watch_snapshot.cc
+  ${CMAKE_SOURCE_DIR}/daemon/peers/address_book.cc)
 add_dependencies(gavel-simulation commit)
 
 add_executable(gavel-sim main.cc)

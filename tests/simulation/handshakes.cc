@@ -56,10 +56,22 @@ bool Handshakes::let_through(Member& from, std::uint64_t run, Member& to) {
     if (!from.runs() || from.run() != run) return false;
     // Neither a refusal nor a hello comes back.
     if (network_.is_cut(to.id(), from.id())) return false;
+    if (!find_each_other(from, to)) return false;
     shake_hands(from, to);
     // Who was dialled dials back.
     if (from.runs() && to.runs() && !are_connected(to.id(), to.run(), from)) shake_hands(to, from);
     return to.runs() && are_connected(from.id(), run, to);
+}
+
+bool Handshakes::find_each_other(Member& one, Member& other) {
+    if (settings_.move_every == 0) return true;
+    const auto dials = [](Member& from, Member& to) {
+        return from.whereabouts().dials(to.whereabouts().place(), from.globals());
+    };
+    if (dials(one, other)) return true;
+    const bool is_dialled = dials(other, one);
+    if (is_dialled) reached_.count("member that moved found by its own call");
+    return is_dialled;
 }
 
 bool Handshakes::are_connected(MemberId from, std::uint64_t run, const Member& to) const {
@@ -74,6 +86,8 @@ void Handshakes::shake_hands(Member& from, Member& to) {
     }
     if (ask(from, to)) return;
     connected_[{from.id(), to.id()}] = {from.run(), to.run()};
+    from.whereabouts().on_hello(to.id().number, to.whereabouts().place());
+    to.whereabouts().on_hello(from.id().number, from.whereabouts().place());
     from.on_connected(to.hello());
 }
 

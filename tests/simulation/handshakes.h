@@ -46,6 +46,8 @@ private:
     };
 
     bool are_connected(paxos::MemberId from, std::uint64_t run, const Member& to) const;
+    // One of the two has to know where the other is.
+    bool find_each_other(Member& one, Member& other);
     void shake_hands(Member& from, Member& to);
     // Whether `by` takes the hello of `who`.
     std::optional<proto::Refusal> ask(Member& by, Member& who);

@@ -31,7 +31,8 @@ std::map<std::uint16_t, proto::Acquaintance> met_before(const Settings& settings
 
 }  // namespace
 
-Member::Member(Surroundings around, paxos::MemberId id, std::uint64_t incarnation)
+Member::Member(Surroundings around, paxos::MemberId id, std::uint64_t incarnation,
+               Whereabouts whereabouts)
     : around_(around),
       id_(id),
       prng_(around.settings.seed * 31 + id.number),
@@ -47,7 +48,8 @@ Member::Member(Surroundings around, paxos::MemberId id, std::uint64_t incarnatio
                  [this](std::vector<core::Outgoing> messages) { release(std::move(messages)); },
              .cut = [this](paxos::Slot through) { around_.observer.on_cut(id_, through); },
              .begins = [this](Disk::Transaction transaction,
-                              Time lasts) { on_transaction(transaction, lasts); }}) {
+                              Time lasts) { on_transaction(transaction, lasts); }}),
+      whereabouts_(std::move(whereabouts)) {
     disk_.replace({.incarnation = incarnation, .others = met_before(around.settings, id)});
     clock_offset_ms_ = static_cast<std::int64_t>(prng_.below(2'000));
     if (around.settings.clocks_drift) {
@@ -72,6 +74,7 @@ void Member::start() {
     around_.trace.line(around_.schedule.now(), id_.number, "starts", boot, machine.applied());
     if (boot > 1) around_.reached.count("member restarted");
     ++run_;
+    whereabouts_.start();
     // One that begins anew from a snapshot has them still.
     if (!others_) {
         others_.emplace(disk_.directory().others,
@@ -136,6 +139,7 @@ void Member::crash() {
     installing_.reset();
     unmet_.reset();
     others_.reset();
+    whereabouts_.stop();
     crashes_once_installed_ = false;
     inbox_.clear();
     held_back_.clear();
@@ -502,6 +506,8 @@ void Member::tick() {
     around_.observer.on_state_durable(id_, disk_.durable_applied());
     core_->on_state_durable(disk_.durable_applied());
     source_->tick(monotonic());
+    if (around_.settings.move_every > 0 && own_fate_.chance(5))
+        whereabouts_.tend(globals(), wall());
     disk_.cut(core_->cut_point(around_.settings.log_kept, source_->fetched()));
     const auto& fetched = core_->snapshot_sink().reached();
     if (fetched.resumed > fetched_.resumed) around_.reached.count("snapshot fetch resumed");

@@ -17,6 +17,7 @@
 #include "tests/simulation/reached.h"
 #include "tests/simulation/schedule.h"
 #include "tests/simulation/settings.h"
+#include "tests/simulation/whereabouts.h"
 
 namespace gavel::simulation {
 
@@ -42,7 +43,8 @@ public:
     using Sink = std::function<void(const Changes*)>;
 
     // Its directory is empty, and has that incarnation.
-    Member(Surroundings around, paxos::MemberId id, std::uint64_t incarnation);
+    Member(Surroundings around, paxos::MemberId id, std::uint64_t incarnation,
+           Whereabouts whereabouts);
 
     paxos::MemberId id() const { return id_; }
     bool is_up() const { return core_ != nullptr; }
@@ -81,6 +83,8 @@ public:
     const Directory& directory() const { return disk_.directory(); }
     // An operator sees to it that it does not serve again.
     void end();
+
+    Whereabouts& whereabouts() { return whereabouts_; }
 
     // As daemon/node/node_peers.cc does it. Only while it runs.
     proto::Hello hello() const;
@@ -138,6 +142,7 @@ private:
     Prng own_ways_;  // Of what it has unlike the others.
     Disk disk_;
     bool forgetful_ = false;
+    Whereabouts whereabouts_;
 
     std::uint64_t run_ = 0;  // Changed by start and crash: what was scheduled before is void.
     std::unique_ptr<core::Core> core_;

@@ -13,7 +13,10 @@ struct Alone {
     Trace trace{false};
     Observer observer{(settings.members = 1, settings), schedule, reached, trace};
     Network network{settings, schedule, reached, [](auto...) {}};
-    Member member{{settings, schedule, network, observer, reached, trace}, {1}, 5'001};
+    Member member{{settings, schedule, network, observer, reached, trace},
+                  {1},
+                  5'001,
+                  Whereabouts({.member = 1, .peer_address = "10.0.0.2:7500"})};
 
     void run_for(Time lasts) {
         const Time until = schedule.now() + lasts;

@@ -7,6 +7,7 @@
 #include "core/roster.h"
 #include "proto/codec.h"
 #include "tests/simulation/failure.h"
+#include "tests/simulation/whereabouts.h"
 
 namespace gavel::simulation {
 
@@ -35,7 +36,9 @@ Observer::Observer(const Settings& settings, const Schedule& schedule, Reached& 
 statemachine::Machine Observer::fresh_machine(const Settings& settings) {
     std::vector<statemachine::Member> members;
     for (std::uint16_t id = 1; id <= settings.members; ++id) {
-        members.push_back({.id = id, .name = "m" + std::to_string(id)});
+        members.push_back({.id = id,
+                           .name = "m" + std::to_string(id),
+                           .peer_address = to_string(Whereabouts::address_of(id))});
     }
     return {settings.state_limits, settings.alpha, std::move(members)};
 }

@@ -189,6 +189,15 @@ void set_loss(Settings& settings, Prng& prng) {
     settings.first_lost_after = prng.between(50, early ? 1'000 : 10'000) * millisecond;
 }
 
+// Not where directories are lost: what a member keeps of addresses would be lost with them. By
+// numbers of its own.
+void set_moves(Settings& settings) {
+    if (settings.set_back_every != 0 || settings.wipe_every != 0 || settings.first_lost_after != 0)
+        return;
+    Prng prng(settings.seed ^ 0x6d6f'7665'73ULL);
+    if (prng.chance(30)) settings.move_every = prng.between(500, 6'000) * millisecond;
+}
+
 void set_clients(Settings& settings, Prng& prng) {
     settings.clients = prng.between(2, 10);
     if (prng.chance(20)) settings.clients = prng.between(10, 30);
@@ -226,6 +235,7 @@ Settings Settings::of_seed(std::uint64_t seed) {
     set_accidents(settings);
     settings.chaos = prng.between(10, 40) * second;
     set_loss(settings, prng);
+    set_moves(settings);
     return settings;
 }
 

@@ -63,6 +63,7 @@ struct Settings {
     Time hand_over_every{};        // Of a member that is stopped.
     Time hand_over_asked_every{};  // By an operator.
     Time reconfigure_every{};
+    Time move_every{};            // Members get other addresses.
     std::uint64_t members_max{};  // Of one epoch.
     bool clocks_drift{};
     std::uint64_t speeds_permille{};  // By up to so much monotonic clocks run too fast or slowly.

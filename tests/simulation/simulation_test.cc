@@ -63,7 +63,7 @@ TEST(Simulation, PassesTheSeedsThatOnceFailed) {
     }
 }
 
-// Three members without a fault, on a slow network, and bursts of the largest values.
+// Three members without a fault, on slow disks, and bursts of the largest values.
 std::uint64_t leaders_lost_to_bulk(core::Sluice::Limits sluice) {
     Settings settings{.seed = 1, .members = 3, .alpha = 512, .heartbeat_ms = 100};
     settings.election_timeout_ms = 500;
@@ -80,8 +80,8 @@ std::uint64_t leaders_lost_to_bulk(core::Sluice::Limits sluice) {
     settings.bulk_every = second;
     settings.bulk_commands = 60;
     settings.bulk_largest_percent = 100;
-    settings.send_mib = 60 * millisecond;
-    settings.write_mib = settings.execute_mib = 5 * millisecond;
+    settings.write_mib = 60 * millisecond;
+    settings.send_mib = settings.execute_mib = 2 * millisecond;
     const RunResult result = run(settings);
     EXPECT_EQ(result.failure.value_or("none"), "none");
     EXPECT_GT(result.reached.times("bulk executed"), 20U);

@@ -30,10 +30,12 @@ World::World(const Settings& settings, Trace& trace)
       handshakes_(settings_, network_, reached_,
                   [this](const Member& forgetful) { on_refused(forgetful); }),
       fate_(settings.seed ^ 0x6661'7465ULL),
-      losses_(settings.seed ^ 0x6c6f'7373ULL) {
+      losses_(settings.seed ^ 0x6c6f'7373ULL),
+      moves_(settings.seed ^ 0x6d6f'7665ULL),
+      addresses_(settings.members) {
     for (std::uint16_t id = 1; id <= settings.members; ++id) {
-        members_.push_back(
-            std::make_unique<Member>(surroundings(), MemberId{id}, Settings::incarnation_of(id)));
+        members_.push_back(std::make_unique<Member>(
+            surroundings(), MemberId{id}, Settings::incarnation_of(id), whereabouts_of({id})));
     }
     for (std::uint64_t i = 1; i <= settings.clients; ++i) {
         clients_.push_back(std::make_unique<Client>(*this, i));
@@ -124,6 +126,7 @@ void World::begin_troubles() {
     every(settings_.hand_over_every, [this] { hand_over(); });
     every(settings_.hand_over_asked_every, [this] { ask_for_a_hand_over(); });
     every(settings_.spoil_every, [this] { spoil_an_entry(); });
+    every(settings_.move_every, [this] { move_some(); });
     every(settings_.bulk_every, [this] { bulk_.come(); });
     every(settings_.reconfigure_every, [this] { reconfigure(); });
     every(settings_.crowd_every, [this] {
@@ -311,7 +314,8 @@ void World::reconfigure() {
         const std::string name = "x" + std::to_string(++newcomers_);
         // Some are registered ahead of their first start, by nobody's directory.
         const std::uint64_t incarnation = prng_.chance(30) ? 0 : 1'000 + newcomers_;
-        change.changes.emplace_back(statemachine::AddMember{name, name, incarnation, wants_vote});
+        change.changes.emplace_back(
+            statemachine::AddMember{name, to_string(fresh_address()), incarnation, wants_vote});
         // Now and then one asks twice.
         if (prng_.chance(20)) change.changes.push_back(change.changes.back());
     };
@@ -359,7 +363,8 @@ void World::admit(MemberId id, Time after) {
     if (find(id) != nullptr) return;
     const auto recorded = core::recorded_incarnation(observer_.machine().globals(), id.number);
     members_.push_back(std::make_unique<Member>(
-        surroundings(), id, recorded != 0 ? recorded : Settings::incarnation_of(id.number)));
+        surroundings(), id, recorded != 0 ? recorded : Settings::incarnation_of(id.number),
+        whereabouts_of(id)));
     schedule_.after(after, [one = members_.back().get()] {
         if (!one->is_up()) one->start();
     });
@@ -514,7 +519,8 @@ void World::replace(MemberId forgetful) {
         const bool votes = place->role == statemachine::Role::voter;
         propose(at, {.based_on = newest.number,
                      .changes = {statemachine::RemoveMember{forgetful.number},
-                                 statemachine::AddMember{name, name, 1'000 + newcomers_, votes}}});
+                                 statemachine::AddMember{name, to_string(fresh_address()),
+                                                         1'000 + newcomers_, votes}}});
     }
     schedule_.after(fate_.between(100, 1'000) * millisecond,
                     [this, forgetful] { replace(forgetful); });

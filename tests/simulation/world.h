@@ -78,6 +78,10 @@ private:
     void hand_over();
     void ask_for_a_hand_over();
     void spoil_an_entry();
+    void move_some();
+    void move_several();
+    Address fresh_address();
+    Whereabouts whereabouts_of(paxos::MemberId id);
     void reconfigure();
     void admit(paxos::MemberId id, Time after);
     void admit_whoever_is_missing();
@@ -129,6 +133,8 @@ private:
     Prng fate_;
     std::vector<Copied> copies_;
     Prng losses_;
+    Prng moves_;
+    std::uint64_t addresses_;                   // That were given out.
     std::set<paxos::MemberId> forgot_;          // Something, at some time.
     std::optional<paxos::MemberId> forgetful_;  // The last one.
     bool refused_ = false;                      // It was, and an operator knows.

@@ -1,0 +1,51 @@
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+
+#include "base/address.h"
+#include "daemon/peers/address_book.h"
+#include "persistence/identity.h"
+#include "statemachine/state.h"
+
+namespace gavel::simulation {
+
+// Where one member is, and where it looks for the others: the production AddressBook, driven as
+// daemon/node/node_addresses.cc does.
+class Whereabouts {
+public:
+    using Number = statemachine::MemberNumber;
+
+    // No two serial numbers have the same one.
+    static Address address_of(std::uint64_t serial);
+
+    explicit Whereabouts(persistence::Identity identity);
+
+    const std::string& name() const { return identity_.name; }
+    const Address& place() const { return given_.listen; }
+
+    // What an operator does while the member is down.
+    void move_alone(const Address& to, bool advertises);
+    void move_with_others(const Address& to, std::map<std::string, Address> everybody);
+    void drop_list() { given_.by_name.clear(); }
+    // What the pages let an operator rely on, counted without the book.
+    bool has_kept(Number member, const Address& at) const;
+
+    void start();
+    void stop() { book_.reset(); }
+    void on_hello(Number member, const Address& from);
+    void tend(const statemachine::Globals& globals, statemachine::TimeMs now);
+    // Whoever answers there dials back, also if it is another one than was meant.
+    bool dials(const Address& address, const statemachine::Globals& globals) const;
+
+private:
+    persistence::Identity identity_;
+    daemon::GivenAddresses given_;
+    std::string kept_;                     // On its disk.
+    std::map<Number, Address> kept_seen_;  // What that ought to say, of itself too.
+    std::optional<daemon::AddressBook> book_;
+    std::map<Number, Address> seen_;  // In this run.
+};
+
+}  // namespace gavel::simulation
