@@ -55,6 +55,11 @@ class Cluster:
         self.processes = [None] * MEMBERS
         os.makedirs(self.folder)
 
+    @property
+    def backend(self):
+        """As gavel-bench calls the system."""
+        return self.name
+
     def member_folder(self, i):
         return os.path.join(self.folder, f'n{i + 1}')
 
@@ -146,6 +151,11 @@ class Gavel(Cluster):
                 if status['role'] == 'leader':
                     return i
         return None
+
+
+class Older(Gavel):
+    name = 'older'
+    backend = 'gavel'
 
 
 class Etcd(Cluster):

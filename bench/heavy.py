@@ -30,7 +30,7 @@ class Crowd:
     def __init__(self, ports: list[int], gavel: str) -> None:
         self.ports, self.gavel = ports, gavel  # The leader's port is the first.
         self.statuses: Counter[int] = Counter()  # 0: no answer.
-        self.idle: dict[int, list[socket.socket]] = {port: [] for port in ports}
+        self.idle: dict[int, list[tuple[socket.socket, float]]] = {port: [] for port in ports}  # Since when.
         self.loop = asyncio.get_running_loop()
         self.bin = bytearray(MIB)
 
@@ -45,7 +45,9 @@ class Crowd:
     async def ask(self, text: bytes, port: int = 0) -> tuple[int, bytes]:
         """Status and beginning of the answer. After a 503 it waits a tenth of what it is told to."""
         port = port or random.choice(self.ports)
-        link = self.idle[port].pop() if self.idle[port] else await self.connect(port)
+        if self.idle[port] and self.loop.time() - self.idle[port][-1][1] > 60:
+            self.idle[port].clear()  # The member closes them soon, and that would count as no answer.
+        link = self.idle[port].pop()[0] if self.idle[port] else await self.connect(port)
         status, body = 0, b''
         with suppress(OSError, IndexError):
             await self.loop.sock_sendall(link, text)
@@ -55,7 +57,7 @@ class Crowd:
                 left -= count
             status = 0 if left else int(head[9:12])
             if status and b'Connection: close' not in head:
-                self.idle[port].append(link)
+                self.idle[port].append((link, self.loop.time()))
         self.statuses[status] += 1
         await asyncio.sleep(0.1 if status in (0, 503) else 0)
         return status, body
