@@ -10,6 +10,7 @@
 #include "api/json/pattern.h"
 #include "base/utf8.h"
 #include "cli/json.h"
+#include "cli/saved_json.h"
 #include "tests/fuzz/target.h"
 
 namespace gavel::fuzz {
@@ -44,10 +45,16 @@ void compare_readers(std::string_view text) {
     if (!is_json) return;
     demand(!shown.is_discarded(), "the command line reads what a member takes");
     demand(cli::parse_json(cli::write_json(shown)) == shown, "what is shown is what was read");
+    const std::string event = R"({"key":"\"value\":","value":)" + std::string(text) + R"(,"z":[]})";
+    demand(cli::parse_json(cli::write_json(cli::parse_json_keeping(event, "value"))).at("value") ==
+               shown,
+           "a value that is kept as its text is that value");
     if (api::numbers_are_readable(text)) demand(json::accept(text), "the library reads our JSON");
 }
 
 void read_json(std::string_view input) {
+    const auto saved = cli::as_utf8("\xFF\xFE" + std::string(input));
+    demand(!saved || valid_utf8(*saved), "what is read as UTF-16 is a text");
     const std::string_view from = take_until(input, zero);
     const std::string_view to = take_until(input, zero);
     compare_readers(from);
