@@ -7,6 +7,7 @@
 #include <mutex>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "api/gateway.h"
@@ -48,6 +49,8 @@ public:
 
 private:
     struct Read {
+        explicit Read(Result<JsonSchema, Unfit> compiled) : schema(std::move(compiled)) {}
+
         Result<JsonSchema, Unfit> schema;
         std::atomic<std::uint64_t> last_effort{};
     };
