@@ -9,11 +9,6 @@
 #include <unistd.h>
 
 #include <array>
-#include <charconv>
-#include <filesystem>
-#include <fstream>
-#include <functional>
-#include <sstream>
 #include <string_view>
 #include <utility>
 
@@ -76,57 +71,6 @@ int file_with(const std::string& text) {
     }
     if (file >= 0) ::lseek(file, 0, SEEK_SET);
     return file;
-}
-
-// The fields of proc_pid_stat(5) behind the name, which may hold anything.
-std::istringstream status_of(pid_t process) {
-    std::ifstream file("/proc/" + std::to_string(process) + "/stat");
-    std::string text;
-    std::getline(file, text, '\0');
-    return std::istringstream(text.substr(text.rfind(')') + 1));
-}
-
-bool is_or_descends_from(pid_t process, pid_t ancestor) {
-    char state = 0;
-    while (process > 1 && process != ancestor && status_of(process) >> state >> process) {
-    }
-    return process == ancestor;
-}
-
-// The state of a process of that group as proc_pid_stat(5) has it; 'X' when it has ended, or is
-// none.
-char state_in(pid_t process, pid_t group) {
-    auto fields = status_of(process);
-    char state = 'X';
-    pid_t parent = 0;
-    pid_t found = 0;
-    fields >> state >> parent >> found;
-    std::string passed_over;
-    for (int i = 0; i < 14; ++i) fields >> passed_over;
-    int threads = 0;
-    fields >> threads;
-    if (found != group) return 'X';
-    const bool ended = state == 'Z' || state == 'X';
-    // Of a process whose first thread alone has ended the others go on.
-    if (ended && threads > 1) return 'S';
-    return ended ? 'X' : state;
-}
-
-bool lives(char state) { return state != 'X'; }
-
-// One of the group that is such; 0 when there is none, -1 when that cannot be told.
-pid_t one_of(pid_t group, const std::function<bool(pid_t process, char state)>& is_such) {
-    std::error_code error;
-    for (std::filesystem::directory_iterator at("/proc", error), end; !error && at != end;
-         at.increment(error)) {
-        const std::string name = at->path().filename();
-        pid_t process = 0;
-        std::from_chars(name.data(), name.data() + name.size(), process);
-        if (process <= 0) continue;
-        const char state = state_in(process, group);
-        if (lives(state) && is_such(process, state)) return process;
-    }
-    return error ? -1 : 0;
 }
 
 // The new process, from fork to exec. Others of our threads may hold any lock, so nothing here
@@ -255,18 +199,7 @@ bool Child::has_left_others() {
     // They are ours to bury when we are the first process of a container.
     while (::waitpid(-pid_, nullptr, WNOHANG) > 0) {
     }
-    if (::kill(-pid_, 0) != 0) return errno == EPERM;
-    // The dead count there until they are buried, and many a container's first process buries none.
-    if (left_ > 0 && lives(state_in(left_, pid_))) return true;
-    const auto any = [](pid_t, char) { return true; };
-    left_ = one_of(pid_, any);
-    if (left_ == 0) {
-        // One that forks and ends during the search hides its child. A stopped group forks no more.
-        ::kill(-pid_, SIGSTOP);
-        left_ = one_of(pid_, any);
-        ::kill(-pid_, SIGCONT);
-    }
-    return left_ != 0;
+    return others_.may_live();
 }
 
 bool Child::take_stopped() { return std::exchange(stopped_, false); }
@@ -296,8 +229,7 @@ bool Child::give_terminal() {
 }
 
 void Child::wake_others() const {
-    const pid_t stopped = one_of(pid_, [](pid_t, char state) { return state == 'T'; });
-    if (stopped > 0) ::kill(-pid_, SIGCONT);
+    if (has_a_stopped_process(pid_)) ::kill(-pid_, SIGCONT);
 }
 
 void Child::take_terminal_back() {

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "cli/process_group.h"
 
 namespace gavel::cli {
 
@@ -79,7 +80,7 @@ private:
     bool stopped_ = false;
     int stop_signal_ = 0;
     pid_t witness_ = -1;
-    pid_t left_ = 0;  // One of its group that was there when it had ended.
+    GroupCensus others_{pid_};
     std::optional<int> exit_code_{};
 };
 

@@ -20,14 +20,14 @@ LossDecision judge_loss(const Lease& lease, OnLost on_lost, LossStage stage,
         return {.stage = LossStage::warned, .next_look = kill_at};
     }
 
-    if (on_lost == OnLost::term && (lease.ended || now >= lease.term_due())) {
+    if (on_lost == OnLost::term && (lease.is_over() || now >= lease.term_due())) {
         // Who sleeps past this may hear of the end before he looks at the clock: no grace then.
         if (now >= lease.kill_due()) return lose();
         return {.stage = LossStage::warned,
                 .signal = SIGTERM,
                 .next_look = std::min(now + lease.grace(), lease.kill_due())};
     }
-    if (on_lost != OnLost::term && (lease.ended || now >= lease.kill_due())) return lose();
+    if (on_lost != OnLost::term && (lease.is_over() || now >= lease.kill_due())) return lose();
     return {.stage = LossStage::held, .next_look = lease.loss_due(on_lost)};
 }
 

@@ -1,6 +1,5 @@
 #pragma once
 
-#include <algorithm>
 #include <chrono>
 
 #include "cli/boot_clock.h"
@@ -15,13 +14,12 @@ struct Lease {
     std::chrono::milliseconds ttl{};
     BootClock::time_point confirmed{};  // When the last confirmed keep-alive was sent.
     bool ended = false;                 // The cluster said that the session is no more.
+    bool broken = false;                // Or that somebody broke the lock.
 
-    // A third of the TTL: two keep-alives may be lost before anything happens. Only a keep-alive
-    // learns that the lock was broken, so a long TTL does not make them rarer.
-    static constexpr std::chrono::milliseconds interval_max{5'000};
-    BootClock::time_point keepalive_due() const {
-        return confirmed + std::min(ttl / 3, interval_max);
-    }
+    bool is_over() const { return ended || broken; }
+
+    // A third of the TTL: two keep-alives may be lost before anything happens.
+    BootClock::time_point keepalive_due() const { return confirmed + ttl / 3; }
     // Half of the TTL: by then the keep-alive that was due at a third has failed more than once.
     BootClock::time_point jeopardy_due() const { return confirmed + ttl / 2; }
     // The child is asked to end at three quarters of the TTL and killed at nine tenths. The last

@@ -13,8 +13,8 @@
 #include <memory>
 #include <nlohmann/json.hpp>
 
-#include "base/hex.h"
 #include "cli/api_call.h"
+#include "cli/break_lookout.h"
 #include "cli/child.h"
 #include "cli/commands.h"
 #include "cli/duration.h"
@@ -185,7 +185,7 @@ private:
         SignalQueue signals({SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2, SIGCONT, SIGCHLD,
                              SIGPIPE, SIGTTOU, SIGTTIN, SIGTSTP},
                             SignalQueue::Hangup::is_passed_on);
-        token_ = token;
+        keeper_->look_out_with(lookout_.emplace(options_.name, session_, token));
         const int code = run_child(token, signals);
         if (!leave() || code == exit_lock_lost || !complaint_.empty()) return code;
         complaint_ =
@@ -280,7 +280,10 @@ private:
         const auto released = client.call(release);
         const bool is_refused = !released && (released.error().code == "session-not-found" ||
                                               released.error().code == "not-holder");
-        const bool was_taken = is_refused && token_ && was_broken(client);
+        // The refusal may also follow a release by the command itself, a first try whose answer
+        // was lost, or a lapse after the command's end.
+        const bool was_taken =
+            is_refused && lookout_ && lookout_->sees_a_break(client, tidy_patience);
 
         Call end = end_session_call(session_);
         end.patience = tidy_patience;
@@ -294,22 +297,6 @@ private:
         return was_taken;
     }
 
-    // The refusal of a release may also follow one by the command itself, a first try whose answer
-    // was lost, or a lapse after the command's end. Only the lock's events tell.
-    bool was_broken(Client& client) const {
-        const std::string target = "/v1/watch?wait=0s&locks=" + percent_encode(options_.name) +
-                                   "&since=" + std::to_string(*token_);
-        const auto poll = call_json(
-            client,
-            {.target = target, .attempt_limit = tidy_attempt_limit, .patience = tidy_patience});
-        if (!poll || !poll->contains("events")) return false;
-        const auto& events = poll->at("events");
-        return std::any_of(events.begin(), events.end(), [this](const nlohmann::json& event) {
-            return text_of(event, "change") == "broken" &&
-                   text_of(event, "lock") == options_.name && text_of(event, "session") == session_;
-        });
-    }
-
     const Context& context_;
     const LockOptions& options_;
     std::string& complaint_;
@@ -317,7 +304,7 @@ private:
     Client client_;
     std::optional<Clock::time_point> deadline_{};
     std::string session_{};
-    std::optional<std::uint64_t> token_{};  // Once the command is to run.
+    std::optional<BreakLookout> lookout_{};  // Once the command is to run.
     std::optional<SessionKeeper> keeper_{};
 };
 

@@ -15,6 +15,8 @@ namespace {
 
 using std::chrono::milliseconds;
 
+constexpr milliseconds look_interval{5000};
+
 void raise_event(int fd) { ::eventfd_write(fd, 1); }
 
 }  // namespace
@@ -59,14 +61,30 @@ void SessionKeeper::take_news() const {
 
 void SessionKeeper::run() {
     auto due = lease().keepalive_due();
-    for (;;) {
-        const auto left = std::chrono::ceil<milliseconds>(due - BootClock::now());
+    auto look_due = BootClock::now() + look_interval;
+    while (!lease().ended) {
+        const auto next = std::min(due, look_due);
+        const auto left = std::chrono::ceil<milliseconds>(next - BootClock::now());
         // A pause does not count the time that the machine sleeps.
         if (!client_.pause(std::clamp(left, milliseconds{0}, milliseconds{500}))) return;
-        if (BootClock::now() < due) continue;
-        due = keep_alive();
-        if (lease().ended) return;
+        if (BootClock::now() >= due) {
+            due = keep_alive();
+        } else if (BootClock::now() >= look_due) {
+            look_due = look_out(due);
+        }
     }
+}
+
+BootClock::time_point SessionKeeper::look_out(BootClock::time_point keepalive_due) {
+    const auto patience = std::min(lease().ttl / 6, milliseconds{3000});
+    if (BootClock::now() + patience > keepalive_due) return keepalive_due;
+    BreakLookout* const lookout = lookout_;
+    if (lookout == nullptr || !lookout->sees_a_break(client_, patience))
+        return BootClock::now() + look_interval;
+    const std::lock_guard lock(mutex_);
+    lease_.broken = true;
+    raise_event(news_fd_);
+    return BootClock::time_point::max();
 }
 
 BootClock::time_point SessionKeeper::keep_alive() {

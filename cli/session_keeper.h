@@ -1,19 +1,21 @@
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <mutex>
 #include <string>
 #include <thread>
 #include <vector>
 
+#include "cli/break_lookout.h"
 #include "cli/client.h"
 #include "cli/lease.h"
 
 namespace gavel::cli {
 
 // Keeps one session alive from a thread of its own, so that nothing else that blocks can make it
-// late. `fd()` becomes readable when there is news: the session turns out to have ended, or a
-// keep-alive was confirmed.
+// late. `fd()` becomes readable when there is news: the session turns out to have ended or its
+// lock to be broken, or a keep-alive was confirmed.
 class SessionKeeper {
 public:
     // `confirmed`: when the request that made the session was sent.
@@ -23,6 +25,10 @@ public:
     ~SessionKeeper();
     SessionKeeper(const SessionKeeper&) = delete;
     SessionKeeper& operator=(const SessionKeeper&) = delete;
+
+    // Keep-alives may be hours apart, and a session with further locks outlives a break. The
+    // lookout is the thread's until this object is no more.
+    void look_out_with(BreakLookout& lookout) { lookout_ = &lookout; }
 
     Lease lease() const;
     // Why the last keep-alive failed; empty when it did not.
@@ -35,11 +41,14 @@ private:
     void run();
     // One keep-alive; when to send the next.
     BootClock::time_point keep_alive();
+    // One look, if it can end before that keep-alive is due; when to take the next.
+    BootClock::time_point look_out(BootClock::time_point keepalive_due);
 
     const std::string session_;
     const int stop_fd_;
     const int news_fd_;
     Client client_;
+    std::atomic<BreakLookout*> lookout_{nullptr};
     mutable std::mutex mutex_;  // Guards lease_ and trouble_.
     Lease lease_;
     std::string trouble_{};

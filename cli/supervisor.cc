@@ -207,8 +207,9 @@ private:
     }
 
     void tell(const LossDecision& decision, const Lease& lease) const {
-        const std::string why =
-            lease.ended ? "the session has ended" : "no keep-alive was confirmed for too long";
+        std::string why = "no keep-alive was confirmed for too long";
+        if (lease.ended) why = "the session has ended";
+        if (lease.broken) why = "somebody broke it";
         if (decision.signal == SIGTERM) {
             say_("lock lost: " + why + "; sending TERM to the command", Tone::bad);
         } else if (decision.signal == SIGKILL) {

@@ -2,6 +2,7 @@
 import os
 import signal
 import subprocess
+import sys
 from contextlib import suppress
 
 from asking import await_that
@@ -22,12 +23,52 @@ def test_the_lock_is_kept_for_what_the_command_leaves_behind(run: Run) -> None:
         assert holder.wait(20) == 0 and lives(desk.pid_in('service'))
 
 
+# Runs a command as the first process of a container would: it adopts the orphans, and buries them or not.
+ADOPTER = """import ctypes, os, sys
+ctypes.CDLL(None).prctl(36, 1, 0, 0, 0)  # PR_SET_CHILD_SUBREAPER
+command = os.spawnvp(os.P_NOWAIT, sys.argv[2], sys.argv[2:])
+while (ended := os.waitpid(-1 if sys.argv[1] == 'buries' else command, 0))[0] != command:
+    pass
+sys.exit(os.waitstatus_to_exitcode(ended[1]))"""
+
+
 def test_the_lock_is_kept_for_a_group_that_forks_and_ends_again_and_again(run: Run) -> None:
     with Desk(run) as desk:
         (desk.folder / 'hop').write_text('if [ $1 = 0 ]; then touch landed; else sh hop $(($1 - 1)) & fi')
-        for _ in range(5):
-            assert desk.start('gavel', 'lock', 'a', '--', 'sh', 'hop', '200').wait(60) == 0
-            (desk.folder / 'landed').unlink()
+        for first in [], [sys.executable, '-c', ADOPTER, 'buries'], [sys.executable, '-c', ADOPTER, 'leaves']:
+            for _ in range(8):
+                assert desk.start(*first, 'gavel', 'lock', 'a', '--', 'sh', 'hop', '200').wait(60) == 0
+                (desk.folder / 'landed').unlink()
+
+
+def test_a_break_ends_a_command_with_a_long_ttl_and_its_own_release_does_not(run: Run) -> None:
+    with Desk(run) as desk:
+        def hold(lock: str, first: str) -> 'subprocess.Popen[bytes]':
+            return desk.start('gavel', 'lock', lock, '--ttl=1h', '--', 'sh', '-c',
+                              f'{first}; echo $$ >{lock}; until [ -e end ]; do sleep 0.1; done')
+
+        releaser = hold('a', 'gavel locks release a --session=$GAVEL_SESSION')
+        desk.pid_in('a')
+        take_another = """curl -sXPUT -d '{"session":"'$GAVEL_SESSION'"}' $GAVEL_ENDPOINTS/v1/locks/d"""
+        broken = [hold('b', 'gavel locks break b --reason=test'),
+                  hold('c', f'{take_another}; gavel locks break c --reason=test')]
+        for holder in broken:
+            assert b'somebody broke it' in holder.communicate(timeout=30)[0] and holder.returncode == 122
+        (desk.folder / 'end').touch()
+        assert releaser.wait(20) == 0
+
+
+def test_a_break_is_found_behind_many_events_of_other_locks(run: Run) -> None:
+    with Desk(run) as desk:
+        holder = desk.start('gavel', 'lock', 'a', '--ttl=1h', '--', 'sh', '-c', 'echo $$ >a; exec sleep 60')
+        command = desk.pid_in('a')
+        os.kill(holder.pid, signal.SIGSTOP)
+        for number in range(1100):
+            assert desk.ask('PUT', f'/v1/locks/a{number}?ttl=1h').ok
+        assert desk.run('gavel', 'locks', 'break', 'a', '--reason=test')[0] == 0
+        os.kill(command, signal.SIGKILL)
+        os.kill(holder.pid, signal.SIGCONT)
+        assert holder.wait(20) == 122
 
 
 def test_a_lock_that_was_broken_between_two_keep_alives_is_said_to_be_lost(run: Run) -> None:

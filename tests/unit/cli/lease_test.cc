@@ -20,13 +20,6 @@ Lease ended() {
     return over;
 }
 
-TEST(Lease, WithALongTtlIsKeptAliveEveryFiveSeconds) {
-    Lease long_one = lease;
-    long_one.ttl = std::chrono::hours{1};
-
-    EXPECT_EQ(long_one.keepalive_due(), at(5000));
-}
-
 TEST(Lease, IsKeptAliveThreeTimesWithinItsTtl) { EXPECT_EQ(lease.keepalive_due(), at(3333)); }
 
 TEST(Lease, IsHeldUntilThreeQuartersOfTheTtlHavePassedUnconfirmed) {
