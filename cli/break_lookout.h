@@ -14,19 +14,21 @@ class BreakLookout {
 public:
     BreakLookout(std::string lock, std::string session, std::uint64_t token);
 
-    // False also if no member tells within that time. The next look goes on from there.
-    bool sees_a_break(Client& client, std::chrono::milliseconds patience);
+    enum class Sight { no_break, a_break, none };  // None: no member told in time.
+
+    // The next look goes on where this one has ended.
+    Sight look(Client& client, std::chrono::milliseconds patience);
 
 private:
     using Deadline = std::chrono::steady_clock::time_point;
 
-    bool is_held(Client& client, Deadline deadline);
-    void read_events(Client& client, Deadline deadline);
+    Sight read_events(Client& client, Deadline deadline);
 
     std::string lock_;
     std::string session_;
+    std::uint64_t token_;
     std::uint64_t since_;  // There was no break up to this revision.
-    bool broken_ = false;
+    bool is_broken_ = false;
 };
 
 }  // namespace gavel::cli

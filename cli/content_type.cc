@@ -54,6 +54,12 @@ bool is_json_type(std::string_view content_type) {
     return type == "application/json" || type.ends_with("+json");
 }
 
+bool is_utf8_type(std::string_view content_type) {
+    std::string type = lower(std::string(content_type));
+    std::erase_if(type, [](char c) { return c == ' ' || c == '\t' || c == '"'; });
+    return is_json_type(type) || type == "text/plain" || type == "text/plain;charset=utf-8";
+}
+
 std::string json_complaint(const std::string& text) {
     const auto error = find_json_error(text);
     if (!error) return "";

@@ -12,6 +12,9 @@ std::string default_content_type(const std::string& value);
 // application/json, …+json, with parameters or without.
 bool is_json_type(std::string_view content_type);
 
+// That, or text/plain that names no other character set than UTF-8.
+bool is_utf8_type(std::string_view content_type);
+
 // Why a text is not JSON, with the line; empty when it is.
 std::string json_complaint(const std::string& text);
 

@@ -129,20 +129,19 @@ private:
     // UTF-16. Where the value was not so, that is no change.
     std::string as_before(std::string text) const {
         const std::string& before = original_.value;
-        const std::string& type = content_type();
-        const bool is_utf8 =
-            is_json_type(type) || type == "text/plain" || type == default_content_type("text");
-        const auto has_mark = [](std::string_view bytes) {
-            return bytes.starts_with("\xEF\xBB\xBF") || bytes.starts_with("\xFF\xFE") ||
-                   bytes.starts_with("\xFE\xFF");
-        };
-        if (is_utf8 && has_mark(text) && !has_mark(before)) text = as_utf8(text).value_or(text);
         const bool is_new = original_.etag.empty();
+        const bool is_utf8 = is_utf8_type(content_type()) || (is_new && content_type().empty());
+        const std::string_view mark = byte_order_mark(text);
+        if (is_utf8 && !mark.empty() && mark != byte_order_mark(before))
+            text = as_utf8(text).value_or(text);
+        // In UTF-16 that byte is half a character.
+        if (byte_order_mark(text).size() == 2) return text;
         if (before.ends_with('\n') || !text.ends_with('\n')) return text;
         if (before.empty() && (is_new || text.find_first_not_of('\r') + 1 != text.size()))
             return text;
         text.pop_back();
-        if (text.ends_with('\r') && !before.ends_with('\r')) text.pop_back();
+        const bool is_text = text.find('\0') == std::string::npos;
+        if (is_text && text.ends_with('\r') && !before.ends_with('\r')) text.pop_back();
         return text;
     }
 

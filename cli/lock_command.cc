@@ -278,12 +278,6 @@ private:
         release.patience = tidy_patience;
         release.attempt_limit = tidy_attempt_limit;
         const auto released = client.call(release);
-        const bool is_refused = !released && (released.error().code == "session-not-found" ||
-                                              released.error().code == "not-holder");
-        // The refusal may also follow a release by the command itself, a first try whose answer
-        // was lost, or a lapse after the command's end.
-        const bool was_taken =
-            is_refused && lookout_ && lookout_->sees_a_break(client, tidy_patience);
 
         Call end = end_session_call(session_);
         end.patience = tidy_patience;
@@ -294,7 +288,14 @@ private:
             mention("could not end session " + session_ +
                     " (it lapses by itself): " + describe(ended.error()));
         }
-        return was_taken;
+        if (released || !lookout_) return false;
+        // A refusal may also follow a release by the command itself, a first try whose answer was
+        // lost, or a lapse after the command's end. Members that are silent are not asked again.
+        const auto sight = lookout_->look(client, done ? tidy_patience : milliseconds{0});
+        if (sight == BreakLookout::Sight::none && done && released.error().retryable)
+            mention("cannot tell whether " + options_.name +
+                    " was broken: no member answered in time");
+        return sight == BreakLookout::Sight::a_break;
     }
 
     const Context& context_;

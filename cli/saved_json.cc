@@ -52,6 +52,13 @@ std::string what_is_wrong(std::string_view text) {
 
 }  // namespace
 
+std::string_view byte_order_mark(std::string_view bytes) {
+    for (const std::string_view mark : {"\xEF\xBB\xBF", "\xFF\xFE", "\xFE\xFF"}) {
+        if (bytes.starts_with(mark)) return mark;
+    }
+    return {};
+}
+
 // JSON begins with ASCII, so a zero byte tells UTF-16 also where there is no mark.
 std::optional<std::string> as_utf8(std::string_view bytes) {
     const bool is_big = bytes.starts_with("\xFE\xFF") || bytes.starts_with('\0');

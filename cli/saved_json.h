@@ -8,6 +8,9 @@
 
 namespace gavel::cli {
 
+// Of UTF-8 or UTF-16; empty: the bytes begin with none.
+std::string_view byte_order_mark(std::string_view bytes);
+
 // Without a byte-order mark, and turned from UTF-16. None: it is neither that nor free of zero
 // bytes.
 std::optional<std::string> as_utf8(std::string_view bytes);

@@ -79,7 +79,7 @@ BootClock::time_point SessionKeeper::look_out(BootClock::time_point keepalive_du
     const auto patience = std::min(lease().ttl / 6, milliseconds{3000});
     if (BootClock::now() + patience > keepalive_due) return keepalive_due;
     BreakLookout* const lookout = lookout_;
-    if (lookout == nullptr || !lookout->sees_a_break(client_, patience))
+    if (lookout == nullptr || lookout->look(client_, patience) != BreakLookout::Sight::a_break)
         return BootClock::now() + look_interval;
     const std::lock_guard lock(mutex_);
     lease_.broken = true;

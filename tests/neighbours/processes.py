@@ -1,6 +1,7 @@
 """Nothing of a command runs on after its lock may be another's."""
 import os
 import signal
+import socket
 import subprocess
 import sys
 from contextlib import suppress
@@ -35,7 +36,8 @@ sys.exit(os.waitstatus_to_exitcode(ended[1]))"""
 def test_the_lock_is_kept_for_a_group_that_forks_and_ends_again_and_again(run: Run) -> None:
     with Desk(run) as desk:
         (desk.folder / 'hop').write_text('if [ $1 = 0 ]; then touch landed; else sh hop $(($1 - 1)) & fi')
-        for first in [], [sys.executable, '-c', ADOPTER, 'buries'], [sys.executable, '-c', ADOPTER, 'leaves']:
+        for way in '', 'buries', 'leaves':
+            first = [sys.executable, '-c', ADOPTER, way] if way else []
             for _ in range(8):
                 assert desk.start(*first, 'gavel', 'lock', 'a', '--', 'sh', 'hop', '200').wait(60) == 0
                 (desk.folder / 'landed').unlink()
@@ -83,6 +85,16 @@ def test_a_lock_that_was_broken_between_two_keep_alives_is_said_to_be_lost(run: 
         take_another = """curl -sXPUT -d '{"session":"'$GAVEL_SESSION'"}' $GAVEL_ENDPOINTS/v1/locks/b"""
         code, said = desk.run(*lock, f'{take_another}; gavel locks break a --reason=test')
         assert code == 122 and b'lock lost' in said, said
+
+
+def test_a_break_is_found_though_the_release_is_not_answered(run: Run) -> None:
+    with Desk(run) as desk, socket.create_server(('127.0.0.1', 0)) as silent:
+        address = f'127.0.0.1:{silent.getsockname()[1]}'
+        code, said = desk.run('gavel', f'--endpoint={address}', f'--endpoint={address}',
+                              f'--endpoint=127.0.0.1:{desk.port}', 'lock', 'a', '--ttl=1h', '--',
+                              'env', f'GAVEL_ENDPOINTS=127.0.0.1:{desk.port}',
+                              'gavel', 'locks', 'break', 'a', '--reason=test')
+        assert code == 122, said
 
 
 def test_the_whole_group_ends_in_time_though_gavel_is_killed_or_frozen(run: Run) -> None:

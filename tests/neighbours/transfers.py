@@ -136,6 +136,11 @@ def test_how_an_editor_saves_a_text_is_no_change(run: Run) -> None:
             (desk.folder / 'saved').write_bytes(saved)
             assert b'nothing was changed' in desk.run('EDITOR=cp saved', 'gavel', 'edit', 'k')[1], saved
         assert desk.ask('PUT', '/v1/config/bytes', b'hi').ok
-        (desk.folder / 'saved').write_bytes(b'\xff\xfe\1\0')
-        assert desk.run('EDITOR=cp saved', 'gavel', 'edit', 'bytes')[0] == 0
-        assert desk.ask('GET', '/v1/config/bytes').body == b'\xff\xfe\1\0'
+        assert desk.run('gavel', 'put', 'web', 'a', '--content-type=text/plain;charset=UTF-8')[0] == 0
+        for key, saved, kept in [('bytes', b'\xff\xfe\1\0', b'\xff\xfe\1\0'),
+                                 ('bytes', b'\0\2\r\n', b'\0\2\r'),
+                                 ('bytes', b'\xfe\xff\0b\0\n', b'\xfe\xff\0b\0\n'),
+                                 ('web', 'b'.encode('utf-16'), b'b'), ('new', b'\xef\xbb\xbf{}', b'{}')]:
+            (desk.folder / 'saved').write_bytes(saved)
+            assert desk.run('EDITOR=cp saved', 'gavel', 'edit', key)[0] == 0
+            assert desk.ask('GET', f'/v1/config/{key}').body == kept, saved
