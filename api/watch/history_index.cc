@@ -6,14 +6,18 @@ namespace gavel::api {
 namespace {
 
 constexpr std::size_t stretch_events = 256;
-constexpr std::size_t indexed_at_once = 4'096;  // Events.
+constexpr std::size_t indexed_at_once = 4'096;   // Events.
+constexpr std::size_t searches_at_once = 1'024;  // For one name in one stretch.
 
 }  // namespace
 
 bool HistoryIndex::Stretch::concerns(const WatchFilter& filter) const {
     const auto has = [this](Subject::Kind kind, const std::vector<std::string>& names, bool whole) {
         return std::ranges::any_of(names, [&](const std::string& name) {
-            const auto at = std::ranges::lower_bound(subjects, std::pair(kind, name));
+            using Viewed = std::pair<Subject::Kind, std::string_view>;
+            const auto at =
+                std::ranges::lower_bound(subjects, Viewed(kind, name), {},
+                                         [](const auto& subject) { return Viewed(subject); });
             return at != subjects.end() && at->first == kind &&
                    (whole ? at->second == name : at->second.starts_with(name));
         });
@@ -51,9 +55,12 @@ statemachine::Revision HistoryIndex::skip(const statemachine::Machine& state,
     if (after < state.globals().history_floor || after + stretch_events > state.applied())
         return after;
     grow(state);
+    const std::size_t names = filter.keys.size() + filter.prefixes.size() + filter.locks.size();
+    std::size_t searches = 0;
     for (const Stretch& stretch : stretches_) {
         if (stretch.through <= after) continue;
-        if (stretch.concerns(filter)) break;
+        searches += names;
+        if (searches > searches_at_once || stretch.concerns(filter)) break;
         after = stretch.through;
     }
     return after;

@@ -1,5 +1,6 @@
 #include <algorithm>
 #include <chrono>
+#include <numeric>
 #include <utility>
 
 #include "api/durations.h"
@@ -61,7 +62,9 @@ Start start_at(const Machine& state, const WatchRequest& asked, HistoryId histor
     start.foreign = asked.since && asked.since->contradicts(history);
     const Revision after =
         asked.since && !start.foreign ? std::min(asked.revision(), start.applied) : start.applied;
-    start.piece = HistoryPiece::read(state, index.skip(state, asked.filter, after));
+    start.piece =
+        HistoryPiece::read(state, index.skip(state, asked.filter, after),
+                           asked.wait ? page_bytes_max : HistoryPiece::bytes_for_a_stream);
     if (asked.snapshot != nullptr && (!asked.since || start.is_broken())) {
         start.there = asked.snapshot->read(state, {});
     }
@@ -87,6 +90,7 @@ Result<WatchRequest, Problem> parse_watch(const Call& call) {
     const auto members = call.parameters.flag("members");
     if (!members) return members.error();
     filter.members = *members;
+    filter.tidy();
     if (filter == WatchFilter{}) {
         return bad_parameter("prefix",
                              "or key, locks or members is needed; prefix= watches every key");
@@ -258,8 +262,13 @@ bool end_poll(const CallPtr& call, const Matched* matched, Position since) {
     const auto& events = matched->events();
     const auto first = std::ranges::upper_bound(events, since.revision, {}, &Event::revision);
     if (first == events.end()) return false;
-    first == events.begin() ? answer_poll(call, *matched, end)
-                            : call->respond(poll_response({first, events.end()}, end));
+    if (first == events.begin()) {
+        answer_poll(call, *matched, end);
+        return true;
+    }
+    const std::vector<const Event*> rest(first, events.end());
+    call->services.answers.has_room_for(bytes_of(rest)) ? call->respond(poll_response(rest, end))
+                                                        : respond(call, no_room_for_answer());
     return true;
 }
 
@@ -316,12 +325,14 @@ void start_stream(const CallPtr& call, const WatchRequest& asked, const Start& s
         first = stream_event("bookmark", position_data(start.applied), position);
     }
     if (call->services.hub.stopped()) return stopping(call, asked);
-    NewStream stream{.call = call,
-                     .filter = asked.filter,
-                     .place = asked.place,
-                     .attention = asked.attention,
-                     .revision = revision,
-                     .first = std::move(first)};
+    NewStream stream{
+        .call = call,
+        .filter = asked.filter,
+        .place = asked.place,
+        .attention = asked.attention,
+        .revision = revision,
+        .first = std::move(first),
+        .is_far_behind = start.floor > 0 && revision < std::midpoint(start.floor, start.applied)};
     if (start.there) return begin_stream(std::move(stream), asked.snapshot, *start.there);
     begin_stream(std::move(stream), start.piece);
 }

@@ -1,14 +1,26 @@
 #include "api/watch/watch_filter.h"
 
 #include <algorithm>
+#include <iterator>
+#include <utility>
 #include <variant>
 
 namespace gavel::api {
 namespace {
 
 bool any_prefix(const std::vector<std::string>& prefixes, std::string_view name) {
-    return std::any_of(prefixes.begin(), prefixes.end(),
-                       [&](const std::string& prefix) { return name.starts_with(prefix); });
+    const auto behind = std::upper_bound(prefixes.begin(), prefixes.end(), name);
+    return behind != prefixes.begin() && name.starts_with(*std::prev(behind));
+}
+
+// What a prefix covers stands right behind it.
+void keep_shortest(std::vector<std::string>& prefixes) {
+    std::sort(prefixes.begin(), prefixes.end());
+    std::vector<std::string> kept;
+    for (std::string& prefix : prefixes) {
+        if (kept.empty() || !prefix.starts_with(kept.back())) kept.push_back(std::move(prefix));
+    }
+    prefixes = std::move(kept);
 }
 
 }  // namespace
@@ -24,11 +36,17 @@ Subject subject_of(const statemachine::EventBody& body) {
     return {Kind::member, {}};
 }
 
+void WatchFilter::tidy() {
+    keep_shortest(prefixes);
+    keep_shortest(locks);
+    std::sort(keys.begin(), keys.end());
+}
+
 bool WatchFilter::matches(const statemachine::EventBody& body) const {
     const auto [kind, name] = subject_of(body);
     if (kind == Subject::Kind::member) return members;
     if (kind == Subject::Kind::lock) return any_prefix(locks, name);
-    return any_prefix(prefixes, name) || std::find(keys.begin(), keys.end(), name) != keys.end();
+    return any_prefix(prefixes, name) || std::binary_search(keys.begin(), keys.end(), name);
 }
 
 }  // namespace gavel::api

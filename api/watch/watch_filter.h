@@ -16,6 +16,9 @@ struct WatchFilter {
     std::vector<std::string> locks{};  // Prefixes of lock names.
     bool members{};
 
+    // Sorts the names, and leaves out the prefixes that another one covers.
+    void tidy();
+    // Of a filter that is tidy.
     bool matches(const statemachine::EventBody& body) const;
     auto operator<=>(const WatchFilter&) const = default;
 };

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "api/watch/event_text.h"
+#include "statemachine/history.h"
 
 namespace gavel::api {
 
@@ -184,9 +185,8 @@ void WatchHub::age_by(const std::vector<statemachine::Ptr<statemachine::Change>>
     // Ten times what a bookmark costs, so that a crowd of watchers leaves the thread to others.
     constexpr std::chrono::microseconds rest_for_each{100};
     for (const auto& change : changes) {
-        std::uint64_t bytes = 0;
-        for (const auto& event : change->events) bytes += event_bytes(event);
-        aged_bytes_ += std::max(bytes, kept.history_bytes / kept.history_changes);
+        aged_bytes_ +=
+            std::max(statemachine::footprint(*change), kept.history_bytes / kept.history_changes);
     }
     if (aged_bytes_ < kept.history_bytes / 4) return;
     const auto now = std::chrono::steady_clock::now();

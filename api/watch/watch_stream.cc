@@ -8,6 +8,7 @@
 #include "api/resources/resources.h"
 #include "api/watch/event_text.h"
 #include "api/watch/watch_latest.h"
+#include "statemachine/history.h"
 
 namespace gavel::api {
 namespace {
@@ -20,6 +21,7 @@ using std::chrono::steady_clock;
 
 constexpr std::size_t replay_bytes = 64 * 1024;  // Of history, rendered at a time.
 constexpr std::size_t piece_changes = 1'024;     // Of history, read at a time.
+constexpr std::size_t piece_events = 2'048;
 // Of changes of what a snapshot has sent, in one go: more than of what comes next, so that they do
 // not gather when a client is just fast enough.
 constexpr std::size_t changed_bytes = 4 * replay_bytes;
@@ -107,12 +109,12 @@ protected:
         call_->end_stream();
     }
 
-private:
     void bookmark() {
         const Position position{hub().position(), history_id()};
         send(stream_event("bookmark", position_data(position.revision), position));
     }
 
+private:
     void leave() {
         if (std::exchange(gone_, true)) return;
         place_.reset();
@@ -133,16 +135,17 @@ private:
 // client: it is kept, or, when that is too much, read from the history in its turn.
 class HistoryStream : public Stream {
 public:
-    HistoryStream(NewStream& given, HistoryPiece piece) : Stream(given), piece_(std::move(piece)) {}
+    HistoryStream(NewStream& given, HistoryPiece piece)
+        : Stream(given), piece_(std::move(piece)), owes_bookmark_(given.is_far_behind) {}
 
 protected:
     bool has_caught_up() const override {
         return piece_.is_last && next_ >= piece_.changes.size() && kept_.empty() && !is_leaving();
     }
-    void begin() override { go_on(); }
+    void begin() override { catch_up(); }
     void on_drained() final {
         leaving_bytes_ = 0;
-        go_on();
+        catch_up();
     }
 
     void meanwhile(const Matched& matched) override {
@@ -191,6 +194,11 @@ private:
     std::size_t room() const { return call()->services.options.stream_bytes_max / 2; }
     bool is_leaving() const { return leaving_bytes_ > room(); }
 
+    void catch_up() {
+        go_on();
+        if (!gone() && has_caught_up() && std::exchange(owes_bookmark_, false)) bookmark();
+    }
+
     void forget_kept() {
         kept_ = {};
         kept_bytes_ = 0;
@@ -208,12 +216,17 @@ private:
 
     void read_on() {
         reading_ = true;
+        hub().start_line().enter(call(), [self = shared_from_this(), this] { read_now(); });
+    }
+
+    void read_now() {
         auto self = std::static_pointer_cast<HistoryStream>(shared_from_this());
         query(
             call(), {.stale = true, .timeout = call()->services.options.request_timeout},
             [after = piece_.through, &index = hub().index(),
              wanted = filter()](const Machine& state) {
-                return HistoryPiece::read(state, index.skip(state, wanted, after));
+                return HistoryPiece::read(state, index.skip(state, wanted, after),
+                                          HistoryPiece::bytes_for_a_stream);
             },
             [self](const CallPtr& back, HistoryPiece piece, Revision applied) {
                 self->reading_ = false;
@@ -221,7 +234,7 @@ private:
                 back->services.hub.advance(applied);
                 if (piece.compacted) return self->cut();
                 self->piece_ = std::move(piece);
-                self->go_on();
+                self->catch_up();
             },
             [self](const CallPtr&, Failure) {
                 if (!self->gone()) self->finish();
@@ -229,6 +242,7 @@ private:
     }
 
     HistoryPiece piece_;
+    bool owes_bookmark_;
     std::size_t next_{};  // In the changes of piece_.
     bool reading_{};
     std::size_t leaving_bytes_{};  // Sent since the client had taken everything.
@@ -355,13 +369,21 @@ std::string position_data(Revision revision) {
     return json.open('{').number("revision", revision).close('}').take();
 }
 
-HistoryPiece HistoryPiece::read(const Machine& state, Revision after) {
+HistoryPiece HistoryPiece::read(const Machine& state, Revision after, std::size_t bytes) {
     HistoryPiece piece{.through = state.applied(), .is_last = true};
     piece.compacted = after < state.globals().history_floor;
     if (piece.compacted) return piece;
-    piece.changes = state.history(after, piece_changes);
-    if (piece.changes.size() == piece_changes) {
-        piece.through = piece.changes.back()->revision;
+    auto& changes = piece.changes;
+    changes = state.history(after, piece_changes);
+    std::size_t count = 0;
+    for (std::size_t events = 0, taken = 0;
+         count < changes.size() && events < piece_events && taken < bytes; ++count) {
+        events += changes[count]->events.size();
+        if (events < piece_events) taken += statemachine::footprint(*changes[count]);
+    }
+    if (count < changes.size() || count == piece_changes) {
+        changes.resize(count);
+        piece.through = changes.back()->revision;
         piece.is_last = false;
     }
     return piece;

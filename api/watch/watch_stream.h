@@ -19,7 +19,13 @@ struct HistoryPiece {
     bool is_last{};                    // There was no more when it was read.
     bool compacted{};                  // Where it was to begin is not kept any more.
 
-    static HistoryPiece read(const statemachine::Machine& state, statemachine::Revision after);
+    // A stream keeps its piece alive for as long as its client takes to read it.
+    static constexpr std::size_t bytes_for_a_stream = 512U << 10U;
+
+    // It ends with the revision that reaches `bytes`, or the number of events that one look may
+    // take.
+    static HistoryPiece read(const statemachine::Machine& state, statemachine::Revision after,
+                             std::size_t bytes);
 };
 
 // An event stream in the making: what its call, its filter and its places are.
@@ -30,6 +36,7 @@ struct NewStream {
     WatchHub::Attention attention{};
     statemachine::Revision revision{};  // All that comes is above it, or is what is there.
     std::string first{};                // Is sent before all else.
+    bool is_far_behind{};               // Its position may soon be forgotten.
 };
 
 Response stream_head();

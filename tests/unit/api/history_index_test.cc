@@ -31,6 +31,14 @@ TEST(HistoryIndex, SkipsToTheStretchThatConcernsAWatcher) {
     EXPECT_EQ(past.index.skip(past.state, {.keys = {"busy"}}, 5), 5U);
 }
 
+TEST(HistoryIndex, SkipsLessAtOnceForAWatcherOfManyNames) {
+    Past past;
+    for (int i = 1; i <= 1'900; ++i) past.put("busy");
+
+    EXPECT_EQ(past.index.skip(past.state, {.keys = std::vector<std::string>(256, "quiet")}, 0),
+              1'024U);
+}
+
 TEST(HistoryIndex, SkipsNothingThatAWatcherWantsWhileTheHistoryMovesOn) {
     Past past;
     Prng prng(1);

@@ -95,6 +95,7 @@ TEST(WatchHub, AgreesWithItsFiltersWhateverComesAndGoes) {
             for (auto count = prng.below(3); count > 0; --count) filter.keys.push_back(name());
             watchers.emplace_back(filter, std::make_shared<Recorder>());
             hub.add(filter, watchers.back().second, hub.attend());
+            watchers.back().first.tidy();
         } else {
             const auto at = prng.below(watchers.size());
             hub.remove(watchers[at].second.get());

@@ -131,7 +131,8 @@ TEST(WatchReplay, ADeleteAtTheEdgeOfTheHistoryIsNotMissed) {
                 EXPECT_EQ(call->json()["oldest_revision"], floor);
                 continue;
             }
-            const auto events = heard(call->stream);
+            auto events = heard(call->stream);
+            std::erase_if(events, [](const Heard& one) { return one.event == "bookmark"; });
             ASSERT_THAT(events, SizeIs(now - since)) << since << " of " << now;
             for (std::size_t i = 0; i < events.size(); ++i) {
                 EXPECT_EQ(events[i].revision, since + 1 + i);
