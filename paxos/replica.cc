@@ -43,15 +43,17 @@ Effects Replica::step(const Input& input) {
 // Steps in what this member said to itself and need not be durable first, tells the acceptor how
 // far everything is chosen, and reports a change of role.
 void Replica::finish(Effects& effects) {
-    for (std::size_t at = 0; at < effects.at_once.size();) {
-        if (effects.at_once[at].peer != config_.self) {
-            ++at;
+    std::size_t kept =
+        0;  // A whole window may be filled at once, so the gaps are closed in one pass.
+    for (std::size_t at = 0; at < effects.at_once.size(); ++at) {
+        if (effects.at_once[at].peer == config_.self) {
+            append(effects, on(Received{std::move(effects.at_once[at])}));
             continue;
         }
-        const Envelope own = std::move(effects.at_once[at]);
-        effects.at_once.erase(effects.at_once.begin() + static_cast<std::ptrdiff_t>(at));
-        append(effects, on(Received{own}));
+        if (kept != at) effects.at_once[kept] = std::move(effects.at_once[at]);
+        ++kept;
     }
+    effects.at_once.resize(kept);
     acceptor_.on_prefix(learner_.chosen_prefix());
     tally_.on_prefix(learner_.chosen_prefix());
     if (learner_.chosen_prefix() > prefix_) {
