@@ -248,6 +248,9 @@ private:
         bool sent{};
         statemachine::DurationMs wait{};
         std::optional<std::weak_ptr<void>> asker{};
+
+        // It has not left, and nobody waits for it: it must not take a lock minutes later.
+        bool is_given_up() const { return !sent && asker && asker->expired(); }
     };
     struct Wait {
         std::uint64_t ticket{};

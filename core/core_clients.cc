@@ -87,7 +87,7 @@ void Core::send_off(std::uint64_t ticket, api::Submission submission) {
 // Hands the command to the leader, if one is heard; else it leaves when one is. What is sent into
 // nothing has an outcome that nobody can tell.
 void Core::dispatch(Pending& pending) {
-    if (!hears_leader()) return;
+    if (!hears_leader() || pending.is_given_up()) return;
     const paxos::MemberId leader = replica_.leader();
     pending.last_sent = now_;
     if (leader == config_.self) {
@@ -139,7 +139,7 @@ void Core::expire_requests() {
     }
     std::erase_if(pending_, [&](const auto& entry) {
         const Pending& pending = entry.second;
-        if (has_time(pending.deadline)) return false;
+        if (has_time(pending.deadline) && !pending.is_given_up()) return false;
         answer(pending.ticket, Failure{pending.sent ? Failure::Kind::outcome_unknown : unled});
         return true;
     });

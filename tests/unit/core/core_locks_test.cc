@@ -268,6 +268,24 @@ TEST(CoreLocks, KeepsNoRoomForAWaitOfWhichNobodyIsToldAnyMore) {
     EXPECT_EQ(cluster.core(leader).machine().queue_length("l"), 1U) << "the place stays";
 }
 
+TEST(CoreLocks, SendsOffNoAcquireWhoseClientLeftWhileThereWasNoLeader) {
+    Cluster cluster(3);
+    auto asker = std::make_shared<int>();
+    cluster.core(1).submit(
+        7'001, {.command = statemachine::AcquireLock{.name = "l", .wait = 50'000, .ttl = 60'000},
+                .timeout = 1s,
+                .asker = asker});
+
+    asker.reset();
+    cluster.leader();
+    cluster.run_for(2'000);
+
+    ASSERT_TRUE(cluster.submitted.contains(7'001));
+    EXPECT_TRUE(std::holds_alternative<api::Failure>(cluster.submitted.at(7'001)));
+    EXPECT_TRUE(cluster.outcome<statemachine::LockGranted>(
+        cluster.submit(1, statemachine::AcquireLock{.name = "l", .ttl = 60'000})));
+}
+
 TEST(CoreLocks, EndsAWaitInTimeHoweverManyWereOverBeforeIt) {
     Cluster cluster(1);
     const auto leader = cluster.leader();
