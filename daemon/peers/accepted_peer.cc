@@ -51,11 +51,13 @@ void AcceptedPeer::on_frame(const Frame& frame) {
             if (member_) return on_batch(frame);
             return refuse("a batch before the hello");
         case FrameKind::farewell:
-            return gone();  // Believed only where this member dialled, and knows whom.
+            break;  // Believed only where this member dialled, and knows whom.
         case FrameKind::refusal:
             handshake_.complain(who_, "refused by a member", handshake_.explain(frame.payload));
-            return gone();
+            break;
     }
+    connection_->close();  // Else it would go on to tell of frames.
+    gone();
 }
 
 void AcceptedPeer::on_hello(const Frame& frame) {

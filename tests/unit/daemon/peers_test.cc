@@ -484,6 +484,11 @@ TEST_F(StrangersBytes, AreRefusedWhenAMessageIsMalformed) {
                           encode_frame(FrameKind::batch, batch)),
                 HasSubstr("a malformed message"));
 }
+TEST_F(StrangersBytes, AreNotReadBehindTheirOwnRefusal) {
+    EXPECT_EQ(answer_to(encode_frame(FrameKind::refusal, "") +
+                        encode_frame(FrameKind::hello, proto::encode(hello_of(m2)))),
+              "");
+}
 TEST_F(StrangersBytes, AreNotWaitedForWithoutEnd) {
     EXPECT_THAT(answer_to("\x01"), HasSubstr("no hello in time"));
 }
