@@ -116,6 +116,8 @@ Result<RecoverOptions, ConfigError> parse_recover_options(std::span<const std::s
         if (!address) return ConfigError{"--peer-address: " + address.error().what};
         const auto error = check_peer_address(*address, "--peer-address");
         if (error) return *error;
+        if (is_wildcard(*address))
+            return ConfigError{"--peer-address: nobody can dial " + to_string(*address)};
         options.peer_address = *address;
     }
     const auto skipped = parse_slots(texts.skip_slots);

@@ -185,6 +185,11 @@ std::string made_text(const Report& report, const Recovery& recovery) {
                 "      that is known: whoever was granted a lock by those who are lost counts on "
                 "it that long.\n      What was held as far as is known is kept from others by "
                 "itself.\n";
+    } else {
+        text +=
+            "    - Wait until the longest TTL that anybody uses has passed since the old cluster "
+            "answered\n      last. No session is known, but those who are lost may have granted "
+            "locks.\n";
     }
     text += "    - Start it:\n      gaveld --data-dir " + folder + " --peer-listen " +
             made.peer_address + " --listen HOST:PORT\n" +

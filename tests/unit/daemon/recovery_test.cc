@@ -633,6 +633,14 @@ TEST_F(RecoverCommand, EndsByItselfWhateverPageOfTheStateIsDamaged) {
     }
 }
 
+TEST_F(RecoverCommand, SaysToWaitThoughItKnowsNoSession) {
+    const Outcome outcome = run(
+        making(leave({.chosen = 1, .executed = 1}, std::vector(history().size(), put("a", "1")))));
+
+    EXPECT_THAT(outcome.out, HasSubstr("Wait until the longest TTL that anybody uses"))
+        << outcome.err;
+}
+
 TEST_F(RecoverCommand, MakesAClusterOfOneBeyondAllThatTheOldOneGaveOut) {
     const auto known = leave({.chosen = 4, .executed = 3});
 
@@ -809,6 +817,8 @@ TEST(RecoverOptionsTest, AreRefusedInOneLine) {
     EXPECT_THAT(error_of({"--data-dir", "a", "-o", "xml"}), HasSubstr("text or json"));
     EXPECT_THAT(error_of({"--data-dir", "a", "--make-cluster", "b"}),
                 HasSubstr("needs --peer-address"));
+    EXPECT_THAT(error_of({"--data-dir", "a", "--make-cluster", "b", "--peer-address", "0.0.0.0:1"}),
+                HasSubstr("nobody can dial"));
     EXPECT_THAT(error_of({"--data-dir", "a", "--make-cluster", "b", "--peer-address", "h"}),
                 HasSubstr("not HOST:PORT"));
     EXPECT_THAT(error_of({"--data-dir", "a", "--make-cluster", "b", "--peer-address",
