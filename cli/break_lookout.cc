@@ -13,12 +13,12 @@ namespace gavel::cli {
 
 namespace {
 
-// A silent member leaves time to ask another one.
-Call read_until(std::string target, std::chrono::steady_clock::time_point deadline) {
+Call read_until(std::string target, std::chrono::milliseconds each,
+                std::chrono::steady_clock::time_point deadline) {
     using std::chrono::milliseconds;
     const auto left = std::chrono::ceil<milliseconds>(deadline - std::chrono::steady_clock::now());
     return {.target = std::move(target),
-            .attempt_limit = std::clamp(left, milliseconds{1}, milliseconds{1000}),
+            .attempt_limit = std::clamp(left, milliseconds{1}, each),
             .patience = left};
 }
 
@@ -32,30 +32,32 @@ std::uint64_t revision_in(const nlohmann::json& document, const char* member) {
 BreakLookout::BreakLookout(std::string lock, std::string session, std::uint64_t token)
     : lock_(std::move(lock)), session_(std::move(session)), token_(token), since_(token) {}
 
-BreakLookout::Sight BreakLookout::look(Client& client, std::chrono::milliseconds patience) {
+BreakLookout::Sight BreakLookout::look(Client& client, Patience patience) {
     if (is_broken_) return Sight::a_break;
-    if (patience.count() <= 0) return Sight::none;
-    const auto deadline = std::chrono::steady_clock::now() + patience;
+    const auto deadline = std::chrono::steady_clock::now() + patience.all;
     // The events alone would tell, but those of thousands who share the lock are many.
     const std::string target = "/v1/locks/" + percent_encode(lock_) +
                                "?token=" + std::to_string(token_) +
                                "&session=" + percent_encode(session_);
-    const auto hold = call_json(client, read_until(target, deadline));
+    const auto hold = call_json(client, read_until(target, patience.each, deadline));
     if (hold) {
         since_ = std::max(since_, revision_in(*hold, "revision"));
         return Sight::no_break;
     }
-    return hold.error().code == "stale-token" ? read_events(client, deadline) : Sight::none;
+    return hold.error().code == "stale-token" ? read_events(client, patience.each, deadline)
+                                              : Sight::none;
 }
 
-BreakLookout::Sight BreakLookout::read_events(Client& client, Deadline deadline) {
+BreakLookout::Sight BreakLookout::read_events(Client& client, std::chrono::milliseconds each,
+                                              Deadline deadline) {
     const auto is_the_break = [this](const nlohmann::json& event) {
         return text_of(event, "change") == "broken" && text_of(event, "lock") == lock_ &&
                text_of(event, "session") == session_;
     };
     const std::string target = "/v1/watch?wait=0s&locks=" + percent_encode(lock_) + "&since=";
     while (std::chrono::steady_clock::now() < deadline) {
-        const auto page = call_json(client, read_until(target + std::to_string(since_), deadline));
+        const auto page =
+            call_json(client, read_until(target + std::to_string(since_), each, deadline));
         // Where the history has dropped the oldest events, the others may still tell.
         const auto next = page ? revision_in(*page, "since")
                                : revision_in(parse_json(page.error().body), "oldest_revision");

@@ -16,13 +16,18 @@ public:
 
     enum class Sight { no_break, a_break, none };  // None: no member told in time.
 
+    struct Patience {
+        std::chrono::milliseconds each{};  // With one member.
+        std::chrono::milliseconds all{};
+    };
+
     // The next look goes on where this one has ended.
-    Sight look(Client& client, std::chrono::milliseconds patience);
+    Sight look(Client& client, Patience patience);
 
 private:
     using Deadline = std::chrono::steady_clock::time_point;
 
-    Sight read_events(Client& client, Deadline deadline);
+    Sight read_events(Client& client, std::chrono::milliseconds each, Deadline deadline);
 
     std::string lock_;
     std::string session_;

@@ -130,12 +130,18 @@ private:
     std::string as_before(std::string text) const {
         const std::string& before = original_.value;
         const bool is_new = original_.etag.empty();
-        const bool is_utf8 = is_utf8_type(content_type()) || (is_new && content_type().empty());
         const std::string_view mark = byte_order_mark(text);
-        if (is_utf8 && !mark.empty() && mark != byte_order_mark(before))
-            text = as_utf8(text).value_or(text);
+        if (!mark.empty() && mark != byte_order_mark(before)) {
+            const std::string plain = as_utf8(text).value_or(text);
+            // Without a type only JSON is surely text.
+            const bool is_text = content_type().empty() ? is_json_type(default_content_type(plain))
+                                                        : is_utf8_type(content_type());
+            if (is_text) text = plain;
+        }
         // In UTF-16 that byte is half a character.
-        if (byte_order_mark(text).size() == 2) return text;
+        if (byte_order_mark(text).size() == 2 ||
+            lower(content_type()).find("utf-16") != std::string::npos)
+            return text;
         if (before.ends_with('\n') || !text.ends_with('\n')) return text;
         if (before.empty() && (is_new || text.find_first_not_of('\r') + 1 != text.size()))
             return text;

@@ -271,6 +271,7 @@ private:
 
     // Releases the lock or leaves its queue, and ends the session. True: the lock had been broken.
     bool leave(Farewell farewell = Farewell::told) {
+        const bool was_over = keeper_ && keeper_->lease().is_over();
         keeper_.reset();
         if (session_.empty()) return false;
         Client client(context_.endpoints);  // One that no signal interrupts.
@@ -288,13 +289,14 @@ private:
             mention("could not end session " + session_ +
                     " (it lapses by itself): " + describe(ended.error()));
         }
-        if (released || !lookout_) return false;
+        // Members that are silent are not asked again.
+        if (released || !lookout_ || !done) return false;
         // A refusal may also follow a release by the command itself, a first try whose answer was
-        // lost, or a lapse after the command's end. Members that are silent are not asked again.
-        const auto sight = lookout_->look(client, done ? tidy_patience : milliseconds{0});
-        if (sight == BreakLookout::Sight::none && done && released.error().retryable)
-            mention("cannot tell whether " + options_.name +
-                    " was broken: no member answered in time");
+        // lost, or a lapse after the command's end.
+        const auto sight =
+            lookout_->look(client, {.each = tidy_attempt_limit, .all = tidy_patience});
+        if (sight == BreakLookout::Sight::none && !was_over)
+            mention("cannot tell whether " + options_.name + " was broken: no member told in time");
         return sight == BreakLookout::Sight::a_break;
     }
 

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "base/hex.h"
@@ -16,8 +17,22 @@ namespace {
 using std::chrono::milliseconds;
 
 constexpr milliseconds look_interval{5000};
+// No less than a keep-alive gets: where those are confirmed, looks are answered.
+constexpr BreakLookout::Patience look_patience{.each = milliseconds{3000},
+                                               .all = milliseconds{15'000}};
 
 void raise_event(int fd) { ::eventfd_write(fd, 1); }
+
+// The thread takes no signals: they are for whoever polls for them.
+std::thread start_deaf(std::function<void()> work) {
+    sigset_t all;
+    sigset_t before;
+    sigfillset(&all);
+    pthread_sigmask(SIG_SETMASK, &all, &before);
+    std::thread thread(std::move(work));
+    pthread_sigmask(SIG_SETMASK, &before, nullptr);
+    return thread;
+}
 
 }  // namespace
 
@@ -28,18 +43,13 @@ SessionKeeper::SessionKeeper(std::vector<Endpoint> endpoints, std::string sessio
       news_fd_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)),
       client_(std::move(endpoints), stop_fd_),
       lease_{.ttl = ttl, .confirmed = confirmed} {
-    // The thread takes no signals: they are for whoever polls for them.
-    sigset_t all;
-    sigset_t before;
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &before);
-    thread_ = std::thread([this] { run(); });
-    pthread_sigmask(SIG_SETMASK, &before, nullptr);
+    thread_ = start_deaf([this] { run(); });
 }
 
 SessionKeeper::~SessionKeeper() {
     raise_event(stop_fd_);
     thread_.join();
+    if (looker_.joinable()) looker_.join();
     ::close(stop_fd_);
     ::close(news_fd_);
 }
@@ -61,30 +71,28 @@ void SessionKeeper::take_news() const {
 
 void SessionKeeper::run() {
     auto due = lease().keepalive_due();
-    auto look_due = BootClock::now() + look_interval;
-    while (!lease().ended) {
-        const auto next = std::min(due, look_due);
-        const auto left = std::chrono::ceil<milliseconds>(next - BootClock::now());
+    for (;;) {
+        const auto left = std::chrono::ceil<milliseconds>(due - BootClock::now());
         // A pause does not count the time that the machine sleeps.
         if (!client_.pause(std::clamp(left, milliseconds{0}, milliseconds{500}))) return;
-        if (BootClock::now() >= due) {
-            due = keep_alive();
-        } else if (BootClock::now() >= look_due) {
-            look_due = look_out(due);
-        }
+        if (BootClock::now() < due) continue;
+        due = keep_alive();
+        if (lease().ended) return;
     }
 }
 
-BootClock::time_point SessionKeeper::look_out(BootClock::time_point keepalive_due) {
-    const auto patience = std::min(lease().ttl / 6, milliseconds{3000});
-    if (BootClock::now() + patience > keepalive_due) return keepalive_due;
-    BreakLookout* const lookout = lookout_;
-    if (lookout == nullptr || lookout->look(client_, patience) != BreakLookout::Sight::a_break)
-        return BootClock::now() + look_interval;
+void SessionKeeper::look_out_with(BreakLookout& lookout) {
+    looker_ = start_deaf([this, &lookout] { look_out(lookout); });
+}
+
+void SessionKeeper::look_out(BreakLookout& lookout) {
+    Client client(client_.endpoints(), stop_fd_);
+    do {
+        if (!client.pause(look_interval)) return;
+    } while (lookout.look(client, look_patience) != BreakLookout::Sight::a_break);
     const std::lock_guard lock(mutex_);
     lease_.broken = true;
     raise_event(news_fd_);
-    return BootClock::time_point::max();
 }
 
 BootClock::time_point SessionKeeper::keep_alive() {

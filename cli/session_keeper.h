@@ -1,6 +1,5 @@
 #pragma once
 
-#include <atomic>
 #include <chrono>
 #include <mutex>
 #include <string>
@@ -26,9 +25,10 @@ public:
     SessionKeeper(const SessionKeeper&) = delete;
     SessionKeeper& operator=(const SessionKeeper&) = delete;
 
-    // Keep-alives may be hours apart, and a session with further locks outlives a break. The
-    // lookout is the thread's until this object is no more.
-    void look_out_with(BreakLookout& lookout) { lookout_ = &lookout; }
+    // Keep-alives may be hours apart, and a session with further locks outlives a break. The looks
+    // have a thread and a client of their own, so that they cannot hold up or misdirect a
+    // keep-alive. The lookout is that thread's until this object is no more.
+    void look_out_with(BreakLookout& lookout);
 
     Lease lease() const;
     // Why the last keep-alive failed; empty when it did not.
@@ -41,18 +41,17 @@ private:
     void run();
     // One keep-alive; when to send the next.
     BootClock::time_point keep_alive();
-    // One look, if it can end before that keep-alive is due; when to take the next.
-    BootClock::time_point look_out(BootClock::time_point keepalive_due);
+    void look_out(BreakLookout& lookout);
 
     const std::string session_;
     const int stop_fd_;
     const int news_fd_;
     Client client_;
-    std::atomic<BreakLookout*> lookout_{nullptr};
     mutable std::mutex mutex_;  // Guards lease_ and trouble_.
     Lease lease_;
     std::string trouble_{};
     std::thread thread_;
+    std::thread looker_{};
 };
 
 }  // namespace gavel::cli

@@ -140,7 +140,8 @@ def test_how_an_editor_saves_a_text_is_no_change(run: Run) -> None:
         for key, saved, kept in [('bytes', b'\xff\xfe\1\0', b'\xff\xfe\1\0'),
                                  ('bytes', b'\0\2\r\n', b'\0\2\r'),
                                  ('bytes', b'\xfe\xff\0b\0\n', b'\xfe\xff\0b\0\n'),
-                                 ('web', 'b'.encode('utf-16'), b'b'), ('new', b'\xef\xbb\xbf{}', b'{}')]:
+                                 ('web', 'b'.encode('utf-16'), b'b'), ('new', b'\xef\xbb\xbf{}', b'{}'),
+                                 ('new-bytes', b'\xff\xfe\1\2', b'\xff\xfe\1\2')]:
             (desk.folder / 'saved').write_bytes(saved)
             assert desk.run('EDITOR=cp saved', 'gavel', 'edit', key)[0] == 0
             assert desk.ask('GET', f'/v1/config/{key}').body == kept, saved

@@ -610,6 +610,27 @@ TEST_F(Lock, KillsWhatTheCommandLeavesBehindWhenTheLockIsLost) {
     EXPECT_EQ(said(), "");
 }
 
+TEST_F(Lock, KeepsAliveAtTheMemberThatConfirmsThoughItsLooksForABreakFail) {
+    std::atomic<bool> looked_elsewhere{false};
+    FakeMember member([&](const FakeRequest& request) -> std::optional<FakeReply> {
+        if (request.method == "GET") return problem(503, "overloaded", "", true);
+        if (is_keepalive(request) && looked_elsewhere) say();
+        return std::nullopt;
+    });
+    FakeMember other([&](const FakeRequest& request) -> std::optional<FakeReply> {
+        if (request.method == "GET") looked_elsewhere = true;
+        return std::nullopt;
+    });
+
+    const auto ran =
+        lock({member.endpoint(), other.endpoint()},
+             "for i in $(seq 300); do [ -s " + file_ + " ] && exit; sleep 0.05; done; exit 1",
+             {"--ttl", "3s"});
+
+    EXPECT_EQ(ran.code, 0);
+    EXPECT_EQ(other.requests("POST").size(), 0U);
+}
+
 // As in a container whose first process buries nobody.
 TEST_F(Lock, DoesNotWaitForTheDeadOfTheCommandsGroup) {
     ::prctl(PR_SET_CHILD_SUBREAPER, 1);
