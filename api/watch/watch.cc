@@ -272,8 +272,7 @@ bool end_poll(const CallPtr& call, const Matched* matched, Position since) {
     return true;
 }
 
-void start_poll(const CallPtr& call, const WatchRequest& asked, const Start& start) {
-    if (start.is_broken()) return respond(call, broken(start));
+void search_for_poll(const CallPtr& call, const WatchRequest& asked, const Start& start) {
     const auto events = select(asked.filter, start.piece.changes);
     const Position position{start.piece.through, call->services.gateway.history_id()};
     if (!events.empty()) {
@@ -299,6 +298,17 @@ void start_poll(const CallPtr& call, const WatchRequest& asked, const Start& sta
     };
     std::make_shared<OnceWatcher>(call, answer, std::move(place))
         ->start(asked.filter, left, asked.attention);
+}
+
+void start_poll(const CallPtr& call, const WatchRequest& asked, const Start& start) {
+    if (start.is_broken()) return respond(call, broken(start));
+    const std::size_t weight = start.piece.weight_from(0);
+    if (weight == 0) return search_for_poll(call, asked, start);
+    Start later = start;
+    later.piece.is_last = false;  // Changes pass the hub until its turn comes.
+    call->services.mailbox.in_turn(weight, [call, asked, later = std::move(later)] {
+        if (!call->is_gone()) search_for_poll(call, asked, later);
+    });
 }
 
 void start_stream(const CallPtr& call, const WatchRequest& asked, const Start& start) {

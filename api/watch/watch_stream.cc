@@ -1,5 +1,6 @@
 #include "api/watch/watch_stream.h"
 
+#include <algorithm>
 #include <limits>
 #include <optional>
 #include <utility>
@@ -162,6 +163,8 @@ protected:
     // Sends what comes next, when nothing is on its way.
     virtual void go_on() {
         if (gone() || reading_ || is_leaving() || has_caught_up()) return;
+        const std::size_t weight = piece_.weight_from(next_);
+        if (weight > 0 && !std::exchange(has_turn_, false)) return await_turn(weight);
         // Whole revisions, for a piece may be the last one sent.
         std::string text;
         while (next_ < piece_.changes.size() && text.size() < replay_bytes) {
@@ -193,6 +196,16 @@ private:
     // Both fit into what may be on its way to the client.
     std::size_t room() const { return call()->services.options.stream_bytes_max / 2; }
     bool is_leaving() const { return leaving_bytes_ > room(); }
+
+    // One revision may have thousands of events, and thousands of streams may resume over it.
+    void await_turn(std::size_t weight) {
+        reading_ = true;
+        call()->services.mailbox.in_turn(weight, [self = shared_from_this(), this] {
+            reading_ = false;
+            has_turn_ = true;
+            catch_up();
+        });
+    }
 
     void catch_up() {
         go_on();
@@ -244,7 +257,8 @@ private:
     HistoryPiece piece_;
     bool owes_bookmark_;
     std::size_t next_{};  // In the changes of piece_.
-    bool reading_{};
+    bool reading_{};      // Or waiting for its turn.
+    bool has_turn_{};
     std::size_t leaving_bytes_{};  // Sent since the client had taken everything.
     // What came behind piece_.through, the last piece there was.
     std::vector<std::shared_ptr<const std::string>> kept_{};
@@ -387,6 +401,14 @@ HistoryPiece HistoryPiece::read(const Machine& state, Revision after, std::size_
         piece.is_last = false;
     }
     return piece;
+}
+
+std::size_t HistoryPiece::weight_from(std::size_t first) const {
+    constexpr std::size_t few_events = 256;
+    std::size_t events = 0;
+    for (std::size_t at = first; at < changes.size(); ++at)
+        events = std::max(events, changes[at]->events.size());
+    return events <= few_events ? 0 : events * item_bytes;
 }
 
 void begin_stream(NewStream stream, HistoryPiece piece) {

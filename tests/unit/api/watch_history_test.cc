@@ -51,6 +51,24 @@ TEST(HistoryPiece, IsFollowedByOthersUntilAStreamHasEverything) {
     EXPECT_THAT(call->stream, HasSubstr("at last"));
 }
 
+TEST(HistoryPiece, WithALargeRevisionWaitsForItsTurnAndMissesNothingMeanwhile) {
+    Desk desk;
+    for (int i = 0; i < 300; ++i) desk.gateway.put("a/" + std::to_string(i), "v");
+    desk.gateway.run(statemachine::DeletePrefix{.key = "a"});
+    desk.take_mail();
+
+    const auto stream = desk.send(Method::get, "/v1/watch?prefix=&since=300");
+    const auto poll = desk.send(Method::get, "/v1/watch?key=later&since=300&wait=10s");
+    desk.gateway.put("later", "v");
+    ASSERT_TRUE(desk.take_one());
+    EXPECT_TRUE(stream->streaming);
+    EXPECT_EQ(stream->stream, "");
+    desk.take_mail();
+
+    EXPECT_THAT(stream->stream, ::testing::ContainsRegex("id: 301.*later.*id: 302"));
+    EXPECT_EQ(poll->json()["events"][0]["key"], "later");
+}
+
 TEST(QuietWatcher, ThatResumesFarBehindIsToldItsPositionOnceItHasCaughtUp) {
     Desk desk({}, {.history_changes = 10});
     for (int i = 0; i < 30; ++i) desk.gateway.put("loud", "v");
