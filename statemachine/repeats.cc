@@ -13,16 +13,20 @@ namespace {
 struct Asked {
     SessionId session{};  // 0: one was made for it.
     std::vector<std::string> locks{};
+    std::vector<LockMode> modes{};  // Of each.
 };
 
 std::optional<Asked> asked_by(const Command& command) {
     if (const auto* one = std::get_if<AcquireLock>(&command)) {
-        return Asked{one->session, {one->name}};
+        return Asked{one->session, {one->name}, {one->mode}};
     }
     const auto* several = std::get_if<AcquireLocks>(&command);
     if (several == nullptr) return std::nullopt;
-    Asked asked{several->session, {}};
-    for (const auto& wanted : several->locks) asked.locks.push_back(wanted.name);
+    Asked asked{several->session};
+    for (const auto& wanted : several->locks) {
+        asked.locks.push_back(wanted.name);
+        asked.modes.push_back(wanted.mode);
+    }
     return asked;
 }
 
@@ -34,10 +38,15 @@ StaleToken no_longer_held(const Machine& state, const std::string& lock) {
 std::optional<Outcome> lost_since(const Machine& state, const Asked& asked, const Outcome& first) {
     if (const auto* granted = std::get_if<LockGranted>(&first)) {
         const SessionId session = asked.session != 0 ? asked.session : granted->session;
-        const auto lost = std::ranges::find_if(asked.locks, [&](const auto& lock) {
-            return !state.is_live(lock, granted->token, session);
-        });
-        if (lost != asked.locks.end()) return no_longer_held(state, *lost);
+        for (std::size_t i = 0; i < asked.locks.size(); ++i) {
+            const std::string& lock = asked.locks[i];
+            // A later request of the session may have taken the place of a wait, and got another
+            // mode.
+            const auto holder = state.holder(lock, session);
+            if (!holder || holder->mode != asked.modes[i] ||
+                !state.is_live(lock, granted->token, session))
+                return no_longer_held(state, lock);
+        }
         if (state.session(session) != nullptr) return std::nullopt;
         // It has ended, and a command is yet to free what it held: nobody has that any more.
         return StaleToken{};

@@ -179,6 +179,32 @@ TEST(CoreLocks, TellsARepeatThatWhatItsFirstTryWasGrantedIsLost) {
     }
 }
 
+TEST(CoreLocks, TellsNoRepeatOfAnExclusiveWaitThatItHoldsWhatItsSessionShares) {
+    using statemachine::AcquireLock;
+    constexpr auto shared = statemachine::LockMode::shared;
+    Cluster cluster(1);
+    const auto leader = cluster.leader();
+    const auto own = cluster.open_session(leader, 60'000);
+    const auto other = cluster.open_session(leader, 60'000);
+    const AcquireLock wait{.name = "l", .session = own, .wait = 5'000};
+    const auto wait_with_key = [&](std::uint64_t ticket) {
+        cluster.core(leader).submit(
+            ticket,
+            {.command = wait, .idempotency = statemachine::IdempotencyKey{"k", 1}, .timeout = 1s});
+        cluster.run_for(100);
+    };
+    cluster.submit(leader, AcquireLock{.name = "l", .session = other, .mode = shared});
+    wait_with_key(7'000);
+    cluster.submit(leader, wait, 100);
+    cluster.submit(leader, statemachine::ReleaseLock{.name = "l", .session = own});
+    ASSERT_TRUE(cluster.outcome<statemachine::LockGranted>(
+        cluster.submit(leader, AcquireLock{.name = "l", .session = own, .mode = shared})));
+
+    wait_with_key(7'001);
+
+    EXPECT_TRUE(cluster.outcome<statemachine::StaleToken>(cluster.submitted.at(7'001)));
+}
+
 // Its place went over to another request, and with it what became of the wait.
 TEST(CoreLocks, TellsARepeatOfAWaitThatWasAskedForAgainThatItIsOne) {
     Cluster cluster(3);
