@@ -289,12 +289,12 @@ private:
             mention("could not end session " + session_ +
                     " (it lapses by itself): " + describe(ended.error()));
         }
-        // Members that are silent are not asked again.
-        if (released || !lookout_ || !done) return false;
+        if (released || !lookout_) return false;
         // A refusal may also follow a release by the command itself, a first try whose answer was
-        // lost, or a lapse after the command's end.
+        // lost, or a lapse after the command's end. Members that are silent are not asked again.
         const auto sight =
-            lookout_->look(client, {.each = tidy_attempt_limit, .all = tidy_patience});
+            done ? lookout_->look(client, {.each = tidy_attempt_limit, .all = tidy_patience})
+                 : BreakLookout::Sight::none;
         if (sight == BreakLookout::Sight::none && !was_over)
             mention("cannot tell whether " + options_.name + " was broken: no member told in time");
         return sight == BreakLookout::Sight::a_break;
