@@ -160,6 +160,7 @@ public:
 
     void on_changes(const Matched& matched) override { finish(&matched); }
     void on_tick(steady_clock::time_point) override {}
+    void on_passed_over() override { finish(nullptr); }
     void on_end() override { finish(nullptr); }
 
 private:
@@ -302,7 +303,7 @@ void search_for_poll(const CallPtr& call, const WatchRequest& asked, const Start
 
 void start_poll(const CallPtr& call, const WatchRequest& asked, const Start& start) {
     if (start.is_broken()) return respond(call, broken(start));
-    const std::size_t weight = start.piece.weight_from(0);
+    const std::size_t weight = start.piece.weight_from(0, asked.filter);
     if (weight == 0) return search_for_poll(call, asked, start);
     Start later = start;
     later.piece.is_last = false;  // Changes pass the hub until its turn comes.

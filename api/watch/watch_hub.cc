@@ -15,14 +15,24 @@ struct WatchHub::Group {
     WatchFilter filter{};
     std::vector<std::shared_ptr<Watcher>> watchers{};
     std::vector<const Event*> events{};  // Of the present batch.
+    bool is_passed_over{};
 };
 
 namespace {
 
+// Of one batch: how often an event is noted for a filter, and the text beyond twice its own bytes.
+constexpr std::size_t batch_notes_max = 1U << 20U;
+constexpr std::size_t batch_text_bytes = 4U << 20U;
+constexpr std::size_t event_overhead_bytes = 128;
+
 std::size_t event_bytes(const Event& event) {
     const auto* put = std::get_if<statemachine::KeyPutEvent>(&event.body);
-    return 128 + subject_of(event.body).name.size() +
+    return event_overhead_bytes + subject_of(event.body).name.size() +
            (put != nullptr ? put->value->value.size() : 0);
+}
+
+bool is_within(const std::vector<const Event*>& events, std::size_t bytes) {
+    return events.size() * event_overhead_bytes <= bytes && bytes_of(events) <= bytes;
 }
 
 }  // namespace
@@ -131,7 +141,11 @@ void WatchHub::remove(const Watcher* watcher) {
 }
 
 void WatchHub::note(const std::vector<Group*>& groups, const Event& event) {
+    // An entry of one filter costs no more than the event itself.
+    const bool is_too_much = groups.size() > 1 && (notes_ += groups.size()) > batch_notes_max;
+    if (is_too_much && !passed_over_.insert(&groups).second) return;
     for (Group* group : groups) {
+        group->is_passed_over = group->is_passed_over || is_too_much;
         // Several entries of one filter may match the same event.
         if (!group->events.empty() && group->events.back() == &event) continue;
         if (group->events.empty()) touched_.push_back(group);
@@ -158,24 +172,51 @@ void WatchHub::match(const Event& event) {
 
 void WatchHub::on_changes(const std::vector<statemachine::Ptr<statemachine::Change>>& changes,
                           HistoryId history) {
+    Revision through = position_;
+    std::size_t bytes = 0;
     for (const auto& change : changes) {
-        for (const auto& event : change->events) match(event);
-        position_ = std::max(position_, change->revision);
+        for (const auto& event : change->events) {
+            match(event);
+            bytes += event_bytes(event);
+        }
+        through = std::max(through, change->revision);
     }
-    // Filters that differ mostly find the same events, and share their text.
-    std::map<std::vector<const Event*>, Matched> found;
-    for (std::size_t i = 0; i < touched_.size(); ++i) {
-        const auto events = std::exchange(touched_[i]->events, {});
-        const Matched& matched = found.try_emplace(events, events, history).first->second;
-        // A copy: watchers leave while they are told.
-        const auto watchers = touched_[i]->watchers;
-        for (const auto& watcher : watchers) watcher->on_changes(matched);
-    }
+    hand_out(history, bytes, through);
+    notes_ = 0;
+    passed_over_.clear();
     touched_.clear();
     for (Group* group : std::exchange(emptied_, {})) {
         if (group->watchers.empty()) erase(*group);
     }
     age_by(changes);
+}
+
+void WatchHub::hand_out(HistoryId history, std::size_t batch_bytes, Revision through) {
+    constexpr std::size_t little_bytes = 1'024;  // Costs no more than its system call.
+    // Filters that differ mostly find the same events, and share their text.
+    std::map<std::vector<const Event*>, Matched> found;
+    std::vector<std::pair<Group*, const Matched*>> served;
+    std::size_t bytes = 0;
+    for (Group* group : touched_) {
+        const auto events = std::exchange(group->events, {});
+        const bool is_whole = !std::exchange(group->is_passed_over, false);
+        auto at = is_whole ? found.find(events) : found.end();
+        const bool has_room = bytes <= 2 * batch_bytes + batch_text_bytes;
+        if (is_whole && at == found.end() && (has_room || is_within(events, little_bytes))) {
+            bytes += bytes_of(events);
+            at = found.try_emplace(events, events, history).first;
+        }
+        if (at != found.end()) {
+            served.emplace_back(group, &at->second);
+            continue;
+        }
+        // A copy: watchers leave while they are told.
+        for (const auto& watcher : std::vector(group->watchers)) watcher->on_passed_over();
+    }
+    position_ = std::max(position_, through);
+    for (const auto& [group, matched] : served) {
+        for (const auto& watcher : std::vector(group->watchers)) watcher->on_changes(*matched);
+    }
 }
 
 // The history is bounded in changes and in bytes, and others' writes push a quiet watcher's

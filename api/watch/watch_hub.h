@@ -77,6 +77,9 @@ public:
         virtual ~Watcher() = default;
         // May call remove(), also for itself.
         virtual void on_changes(const Matched& matched) = 0;
+        // A batch that would take too long to hand out to all may hold something for it, above the
+        // hub's position. It has to get that from the history. May call remove().
+        virtual void on_passed_over() = 0;
         // Called now and then (about each second).
         virtual void on_tick(std::chrono::steady_clock::time_point now) = 0;
         // A quarter of the history has passed since the last call.
@@ -144,6 +147,7 @@ private:
     std::vector<std::shared_ptr<Watcher>> everyone() const;
     void erase(Group& group);
     void age_by(const std::vector<statemachine::Ptr<statemachine::Change>>& changes);
+    void hand_out(HistoryId history, std::size_t batch_bytes, statemachine::Revision through);
     void match(const statemachine::Event& event);
     void note(const std::vector<Group*>& groups, const statemachine::Event& event);
     void note(const PrefixIndex& index, std::string_view name, const statemachine::Event& event);
@@ -160,7 +164,9 @@ private:
     PrefixIndex by_lock_{};
     std::vector<Group*> of_members_{};
     std::vector<Group*> touched_{};  // Groups with events of the present batch.
-    std::set<Group*> emptied_{};     // To be erased when the batch is handed out.
+    std::size_t notes_ = 0;          // Likewise.
+    std::set<const std::vector<Group*>*> passed_over_{};  // Entries of the indexes.
+    std::set<Group*> emptied_{};  // To be erased when the batch is handed out.
     statemachine::Revision position_{};
     bool stopped_{};
 };

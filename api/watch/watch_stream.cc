@@ -160,15 +160,30 @@ protected:
         piece_.is_last = false;
     }
 
+    void on_passed_over() override {
+        if (gone() || !piece_.is_last) return;
+        const bool was_live = has_caught_up();
+        if (was_live) piece_.through = hub().position();
+        forget_kept();
+        piece_.is_last = false;
+        if (was_live) catch_up();
+    }
+
     // Sends what comes next, when nothing is on its way.
     virtual void go_on() {
         if (gone() || reading_ || is_leaving() || has_caught_up()) return;
-        const std::size_t weight = piece_.weight_from(next_);
-        if (weight > 0 && !std::exchange(has_turn_, false)) return await_turn(weight);
+        const std::size_t turn = std::exchange(turn_, 0);
+        const std::size_t search = piece_.weight_from(next_, filter());
+        if (search > 0 && turn == 0) return await_turn(search);
         // Whole revisions, for a piece may be the last one sent.
         std::string text;
-        while (next_ < piece_.changes.size() && text.size() < replay_bytes) {
-            text += Matched(select(filter(), {piece_.changes[next_++]}), history_id()).text();
+        for (; next_ < piece_.changes.size() && text.size() < replay_bytes; ++next_) {
+            const Matched matched(select(filter(), {piece_.changes[next_]}), history_id());
+            const std::size_t bytes = bytes_of(matched.events());
+            if (bytes > replay_bytes && !text.empty()) break;
+            if (bytes > replay_bytes && budget().is_overdrawn()) return cut();
+            if (bytes > std::max(turn, replay_bytes)) return await_turn(bytes);
+            text += matched.text();
         }
         // Of a piece that shows nothing no drain follows.
         const bool shows = !text.empty();
@@ -197,12 +212,13 @@ private:
     std::size_t room() const { return call()->services.options.stream_bytes_max / 2; }
     bool is_leaving() const { return leaving_bytes_ > room(); }
 
-    // One revision may have thousands of events, and thousands of streams may resume over it.
+    // One revision may have thousands of events or megabytes, and thousands of streams may resume
+    // over it.
     void await_turn(std::size_t weight) {
         reading_ = true;
-        call()->services.mailbox.in_turn(weight, [self = shared_from_this(), this] {
+        call()->services.mailbox.in_turn(weight, [self = shared_from_this(), this, weight] {
             reading_ = false;
-            has_turn_ = true;
+            turn_ = weight;
             catch_up();
         });
     }
@@ -256,9 +272,9 @@ private:
 
     HistoryPiece piece_;
     bool owes_bookmark_;
-    std::size_t next_{};  // In the changes of piece_.
-    bool reading_{};      // Or waiting for its turn.
-    bool has_turn_{};
+    std::size_t next_{};           // In the changes of piece_.
+    bool reading_{};               // Or waiting for its turn.
+    std::size_t turn_{};           // The weight that it has waited for.
     std::size_t leaving_bytes_{};  // Sent since the client had taken everything.
     // What came behind piece_.through, the last piece there was.
     std::vector<std::shared_ptr<const std::string>> kept_{};
@@ -286,6 +302,9 @@ private:
         }
         if (changed_.bytes() > changes_max()) cut();
     }
+
+    // What has changed of a snapshot cannot be had from the history.
+    void on_passed_over() override { closes_at_ ? HistoryStream::on_passed_over() : cut(); }
 
     void go_on() override {
         if (is_closed_) return HistoryStream::go_on();
@@ -403,12 +422,14 @@ HistoryPiece HistoryPiece::read(const Machine& state, Revision after, std::size_
     return piece;
 }
 
-std::size_t HistoryPiece::weight_from(std::size_t first) const {
+std::size_t HistoryPiece::weight_from(std::size_t first, const WatchFilter& filter) const {
     constexpr std::size_t few_events = 256;
     std::size_t events = 0;
     for (std::size_t at = first; at < changes.size(); ++at)
         events = std::max(events, changes[at]->events.size());
-    return events <= few_events ? 0 : events * item_bytes;
+    // Large revisions are mostly of keys, and who watches none compares no names there.
+    const std::size_t each = filter.keys.empty() && filter.prefixes.empty() ? 1 : 16;
+    return events <= few_events ? 0 : events * each;
 }
 
 void begin_stream(NewStream stream, HistoryPiece piece) {

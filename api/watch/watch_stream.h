@@ -19,9 +19,9 @@ struct HistoryPiece {
     bool is_last{};                    // There was no more when it was read.
     bool compacted{};                  // Where it was to begin is not kept any more.
 
-    // What a look at the largest revision from `first` on costs, as Mailbox::in_turn counts. 0: so
-    // little that it needs no turn.
-    std::size_t weight_from(std::size_t first) const;
+    // What a search of the largest revision from `first` on costs, as Mailbox::in_turn counts. 0:
+    // so little that it needs no turn.
+    std::size_t weight_from(std::size_t first, const WatchFilter& filter) const;
 
     // A stream keeps its piece alive for as long as its client takes to read it.
     static constexpr std::size_t bytes_for_a_stream = 512U << 10U;

@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <string>
 
 #include "api/watch/watch_stream.h"
@@ -68,6 +69,59 @@ TEST(HistoryPiece, WithALargeRevisionWaitsForItsTurnAndMissesNothingMeanwhile) {
     EXPECT_THAT(stream->stream, ::testing::ContainsRegex("id: 301.*later.*id: 302"));
     EXPECT_EQ(poll->json()["events"][0]["key"], "later");
 }
+
+TEST(HistoryPiece, WithALargeValueWaitsForItsTurn) {
+    Desk desk;
+    desk.gateway.put("k", std::string(100'000, 'v'));
+
+    const auto stream = desk.send(Method::get, "/v1/watch?key=k&since=0");
+    ASSERT_TRUE(desk.take_one());
+    EXPECT_TRUE(stream->streaming);
+    EXPECT_EQ(stream->stream, "");
+    desk.take_mail();
+
+    EXPECT_THAT(stream->stream, HasSubstr("id: 1."));
+}
+
+// The parameter: how many filters there are. Few pass the bound of text, many that of notes.
+class PassedOver : public ::testing::TestWithParam<int> {};
+
+TEST_P(PassedOver, WatchersGetEachEventOnceFromTheHistory) {
+    constexpr int keys = 1'000;
+    Desk desk;
+    for (int i = 0; i < keys; ++i) desk.gateway.put("a/all/" + std::to_string(i), "v");
+    for (int i = 0; i <= GetParam(); ++i) desk.gateway.put("a/own/" + std::to_string(i), "v");
+    const auto target = [](int i) {
+        return "/v1/watch?prefix=a/all/&key=a/own/" + std::to_string(i);
+    };
+    std::vector<std::shared_ptr<testing::FakeCall>> streams(static_cast<std::size_t>(GetParam()));
+    for (std::size_t i = 0; i < streams.size(); ++i)
+        streams[i] = desk.get(target(static_cast<int>(i)));
+    const auto poll = desk.get(target(GetParam()) + "&wait=10s");
+    const auto small = desk.get("/v1/watch?key=a/all/999");
+    const auto before = desk.gateway.applied();
+    const auto& last = streams.back();
+    last->stream.clear();
+    for (const auto& other : streams) other->takes = other == last;
+
+    desk.gateway.run(statemachine::DeletePrefix{.key = "a"});
+    ASSERT_TRUE(desk.take_one());
+
+    EXPECT_EQ(last->stream, "");
+    EXPECT_THAT(small->stream, HasSubstr("event: delete"));
+    EXPECT_EQ(poll->json()["since"], before);
+    for (const auto& other : streams) {
+        if (other != last && !other->ended) other->events.on_gone();
+    }
+    desk.gateway.put("a/all/later", "v");
+    desk.take_mail();
+    last->events.on_drained();
+    desk.take_mail();
+    EXPECT_EQ(std::ranges::count(last->stream, '{'), keys + 2);
+    EXPECT_THAT(last->stream, ::testing::EndsWith(std::to_string(before + 2) + ".c1a2b3c4\n\n"));
+}
+
+INSTANTIATE_TEST_SUITE_P(Filters, PassedOver, ::testing::Values(50, 1'200));
 
 TEST(QuietWatcher, ThatResumesFarBehindIsToldItsPositionOnceItHasCaughtUp) {
     Desk desk({}, {.history_changes = 10});

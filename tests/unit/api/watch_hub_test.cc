@@ -20,6 +20,7 @@ struct Recorder : WatchHub::Watcher {
         if (then) then();
     }
     void on_tick(std::chrono::steady_clock::time_point) override { ++ticks; }
+    void on_passed_over() override { ADD_FAILURE() << "passed over"; }
     void on_end() override {}
 
     std::vector<Revision> revisions{};

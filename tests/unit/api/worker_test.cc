@@ -22,6 +22,7 @@ struct Noted : WatchHub::Watcher {
         for (const auto* event : matched.events()) seen.push_back(event->revision);
     }
     void on_tick(std::chrono::steady_clock::time_point) override {}
+    void on_passed_over() override { ADD_FAILURE() << "passed over"; }
     void on_end() override {
         ended_at = hub.position();
         hub.remove(this);
