@@ -39,6 +39,7 @@ Subject subject_of(const statemachine::EventBody& body) {
 void WatchFilter::tidy() {
     keep_shortest(prefixes);
     keep_shortest(locks);
+    std::erase_if(keys, [this](const std::string& key) { return any_prefix(prefixes, key); });
     std::sort(keys.begin(), keys.end());
 }
 

@@ -16,7 +16,7 @@ struct WatchFilter {
     std::vector<std::string> locks{};  // Prefixes of lock names.
     bool members{};
 
-    // Sorts the names, and leaves out the prefixes that another one covers.
+    // Sorts the names, and leaves out those that a prefix covers.
     void tidy();
     // Of a filter that is tidy.
     bool matches(const statemachine::EventBody& body) const;

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "api/watch/event_text.h"
 #include "statemachine/history.h"
 
 namespace gavel::api {
@@ -14,63 +13,8 @@ using statemachine::Revision;
 struct WatchHub::Group {
     WatchFilter filter{};
     std::vector<std::shared_ptr<Watcher>> watchers{};
-    std::vector<const Event*> events{};  // Of the present batch.
-    bool is_passed_over{};
+    std::vector<Selections::List> lists{};  // Of the present batch.
 };
-
-namespace {
-
-// Of one batch: how often an event is noted for a filter, and the text beyond twice its own bytes.
-constexpr std::size_t batch_notes_max = 1U << 20U;
-constexpr std::size_t batch_text_bytes = 4U << 20U;
-constexpr std::size_t event_overhead_bytes = 128;
-
-std::size_t event_bytes(const Event& event) {
-    const auto* put = std::get_if<statemachine::KeyPutEvent>(&event.body);
-    return event_overhead_bytes + subject_of(event.body).name.size() +
-           (put != nullptr ? put->value->value.size() : 0);
-}
-
-bool is_within(const std::vector<const Event*>& events, std::size_t bytes) {
-    return events.size() * event_overhead_bytes <= bytes && bytes_of(events) <= bytes;
-}
-
-}  // namespace
-
-std::size_t bytes_of(const std::vector<const Event*>& events) {
-    std::size_t bytes = 0;
-    for (const Event* event : events) bytes += event_bytes(*event);
-    return bytes;
-}
-
-const std::shared_ptr<const std::string>& Matched::text(Budget& budget) const {
-    if (text_ == nullptr && (!budget.is_overdrawn() || bytes_of(events_) <= Budget::small_bytes)) {
-        text_ = budget.hold(text());
-    }
-    return text_;
-}
-
-std::string Matched::text() const {
-    std::string text;
-    for (std::size_t i = 0; i < events_.size(); ++i) {
-        const bool last =
-            i + 1 == events_.size() || events_[i + 1]->revision != events_[i]->revision;
-        text += stream_event(*events_[i], history_, last);
-    }
-    return text;
-}
-
-std::vector<const Event*> select(
-    const WatchFilter& filter,
-    const std::vector<statemachine::Ptr<statemachine::Change>>& changes) {
-    std::vector<const Event*> events;
-    for (const auto& change : changes) {
-        for (const auto& event : change->events) {
-            if (filter.matches(event.body)) events.push_back(&event);
-        }
-    }
-    return events;
-}
 
 WatchHub::WatchHub() = default;
 WatchHub::~WatchHub() = default;
@@ -140,50 +84,49 @@ void WatchHub::remove(const Watcher* watcher) {
     emptied_.insert(&group);
 }
 
-void WatchHub::note(const std::vector<Group*>& groups, const Event& event) {
-    // An entry of one filter costs no more than the event itself.
-    const bool is_too_much = groups.size() > 1 && (notes_ += groups.size()) > batch_notes_max;
-    if (is_too_much && !passed_over_.insert(&groups).second) return;
-    for (Group* group : groups) {
-        group->is_passed_over = group->is_passed_over || is_too_much;
-        // Several entries of one filter may match the same event.
-        if (!group->events.empty() && group->events.back() == &event) continue;
-        if (group->events.empty()) touched_.push_back(group);
-        group->events.push_back(&event);
+// Thousands of filters may share an entry, so the event is noted for the entry and not for each.
+void WatchHub::note(const std::vector<Group*>& groups) {
+    if (groups.empty()) return;
+    const auto [entry, is_new] = list_of_entry_.try_emplace(&groups);
+    if (is_new) {
+        entry->second = selections_.open_list();
+        for (Group* group : groups) {
+            if (group->lists.empty()) touched_.push_back(group);
+            group->lists.push_back(entry->second);
+        }
     }
+    selections_.note_last(entry->second);
 }
 
-void WatchHub::note(const PrefixIndex& index, std::string_view name, const Event& event) {
+void WatchHub::note(const PrefixIndex& index, std::string_view name) {
     for (const auto& [length, count] : index.lengths) {
         if (length > name.size()) return;
         const auto at = index.groups.find(name.substr(0, length));
-        if (at != index.groups.end()) note(at->second, event);
+        if (at != index.groups.end()) note(at->second);
     }
 }
 
 void WatchHub::match(const Event& event) {
+    selections_.add(event);
     const auto [kind, name] = subject_of(event.body);
-    if (kind == Subject::Kind::member) return note(of_members_, event);
-    if (kind == Subject::Kind::lock) return note(by_lock_, name, event);
+    if (kind == Subject::Kind::member) return note(of_members_);
+    if (kind == Subject::Kind::lock) return note(by_lock_, name);
     const auto at = by_key_.find(name);
-    if (at != by_key_.end()) note(at->second, event);
-    note(by_prefix_, name, event);
+    if (at != by_key_.end()) note(at->second);
+    note(by_prefix_, name);
 }
 
 void WatchHub::on_changes(const std::vector<statemachine::Ptr<statemachine::Change>>& changes,
                           HistoryId history) {
     Revision through = position_;
-    std::size_t bytes = 0;
     for (const auto& change : changes) {
-        for (const auto& event : change->events) {
-            match(event);
-            bytes += event_bytes(event);
-        }
+        for (const auto& event : change->events) match(event);
         through = std::max(through, change->revision);
     }
-    hand_out(history, bytes, through);
-    notes_ = 0;
-    passed_over_.clear();
+    hand_out(history, through);
+    selections_ = {};
+    list_of_entry_ =
+        decltype(list_of_entry_)();  // clear() would walk the buckets of the largest batch.
     touched_.clear();
     for (Group* group : std::exchange(emptied_, {})) {
         if (group->watchers.empty()) erase(*group);
@@ -191,26 +134,14 @@ void WatchHub::on_changes(const std::vector<statemachine::Ptr<statemachine::Chan
     age_by(changes);
 }
 
-void WatchHub::hand_out(HistoryId history, std::size_t batch_bytes, Revision through) {
-    constexpr std::size_t little_bytes = 1'024;  // Costs no more than its system call.
-    // Filters that differ mostly find the same events, and share their text.
-    std::map<std::vector<const Event*>, Matched> found;
+// The watchers are copied: they leave while they are told.
+void WatchHub::hand_out(HistoryId history, Revision through) {
     std::vector<std::pair<Group*, const Matched*>> served;
-    std::size_t bytes = 0;
     for (Group* group : touched_) {
-        const auto events = std::exchange(group->events, {});
-        const bool is_whole = !std::exchange(group->is_passed_over, false);
-        auto at = is_whole ? found.find(events) : found.end();
-        const bool has_room = bytes <= 2 * batch_bytes + batch_text_bytes;
-        if (is_whole && at == found.end() && (has_room || is_within(events, little_bytes))) {
-            bytes += bytes_of(events);
-            at = found.try_emplace(events, events, history).first;
-        }
-        if (at != found.end()) {
-            served.emplace_back(group, &at->second);
+        if (const Matched* matched = selections_.unite(std::exchange(group->lists, {}), history)) {
+            served.emplace_back(group, matched);
             continue;
         }
-        // A copy: watchers leave while they are told.
         for (const auto& watcher : std::vector(group->watchers)) watcher->on_passed_over();
     }
     position_ = std::max(position_, through);

@@ -18,44 +18,12 @@
 #include "api/http.h"
 #include "api/places.h"
 #include "api/watch/history_index.h"
+#include "api/watch/selections.h"
 #include "api/watch/start_line.h"
 #include "api/watch/watch_filter.h"
 #include "statemachine/state.h"
 
 namespace gavel::api {
-
-// The events that one batch of changes holds for one filter. Rendered at most once, however many
-// watch it; valid only during the call that hands it over.
-class Matched {
-public:
-    Matched(std::vector<const statemachine::Event*> events, HistoryId history)
-        : events_(std::move(events)), history_(history) {}
-
-    const std::vector<const statemachine::Event*>& events() const { return events_; }
-    // As they go over an event stream; whole revisions.
-    std::string text() const;
-    // The same, one for all who ask. Null: it is large, and the budget is overdrawn.
-    const std::shared_ptr<const std::string>& text(Budget& budget) const;
-    // The answer to long polls, which `make` makes for the first of them: one and the same for all.
-    template <class Make>
-    const Response& answer(Make make) const {
-        if (!answer_) answer_ = make();
-        return *answer_;
-    }
-
-private:
-    std::vector<const statemachine::Event*> events_;
-    HistoryId history_;
-    mutable std::shared_ptr<const std::string> text_{};
-    mutable std::optional<Response> answer_{};
-};
-
-// Those events of `changes`, oldest first, that `filter` wants.
-std::vector<const statemachine::Event*> select(
-    const WatchFilter& filter, const std::vector<statemachine::Ptr<statemachine::Change>>& changes);
-
-// What their text takes, about.
-std::size_t bytes_of(const std::vector<const statemachine::Event*>& events);
 
 // Hands each change, once and in order, to those on its HTTP thread who watch for it.
 //
@@ -147,10 +115,10 @@ private:
     std::vector<std::shared_ptr<Watcher>> everyone() const;
     void erase(Group& group);
     void age_by(const std::vector<statemachine::Ptr<statemachine::Change>>& changes);
-    void hand_out(HistoryId history, std::size_t batch_bytes, statemachine::Revision through);
     void match(const statemachine::Event& event);
-    void note(const std::vector<Group*>& groups, const statemachine::Event& event);
-    void note(const PrefixIndex& index, std::string_view name, const statemachine::Event& event);
+    void note(const std::vector<Group*>& groups);
+    void note(const PrefixIndex& index, std::string_view name);
+    void hand_out(HistoryId history, statemachine::Revision through);
 
     std::map<WatchFilter, std::unique_ptr<Group>> groups_;
     std::unordered_map<const Watcher*, Place> where_{};
@@ -164,8 +132,8 @@ private:
     PrefixIndex by_lock_{};
     std::vector<Group*> of_members_{};
     std::vector<Group*> touched_{};  // Groups with events of the present batch.
-    std::size_t notes_ = 0;          // Likewise.
-    std::set<const std::vector<Group*>*> passed_over_{};  // Entries of the indexes.
+    Selections selections_{};        // Of the present batch.
+    std::unordered_map<const std::vector<Group*>*, Selections::List> list_of_entry_{};
     std::set<Group*> emptied_{};  // To be erased when the batch is handed out.
     statemachine::Revision position_{};
     bool stopped_{};

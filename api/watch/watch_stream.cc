@@ -304,7 +304,7 @@ private:
     }
 
     // What has changed of a snapshot cannot be had from the history.
-    void on_passed_over() override { closes_at_ ? HistoryStream::on_passed_over() : cut(); }
+    void on_passed_over() override { closes_at_ ? HistoryStream::on_passed_over() : on_end(); }
 
     void go_on() override {
         if (is_closed_) return HistoryStream::go_on();

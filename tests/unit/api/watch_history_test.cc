@@ -83,21 +83,34 @@ TEST(HistoryPiece, WithALargeValueWaitsForItsTurn) {
     EXPECT_THAT(stream->stream, HasSubstr("id: 1."));
 }
 
-// The parameter: how many filters there are. Few pass the bound of text, many that of notes.
-class PassedOver : public ::testing::TestWithParam<int> {};
+TEST(WatchBatch, IsHandedAtOnceToAllFiltersThatWantTheSameOfIt) {
+    Desk desk;
+    for (int i = 0; i < 1'000; ++i) desk.gateway.put("a/" + std::to_string(i), "v");
+    std::vector<std::shared_ptr<testing::FakeCall>> streams(1'200);
+    for (std::size_t i = 0; i < streams.size(); ++i) {
+        streams[i] = desk.get("/v1/watch?prefix=a/&key=own/" + std::to_string(i));
+        streams[i]->takes = i + 1 == streams.size();
+    }
 
-TEST_P(PassedOver, WatchersGetEachEventOnceFromTheHistory) {
+    desk.gateway.run(statemachine::DeletePrefix{.key = "a"});
+    ASSERT_TRUE(desk.take_one());
+
+    EXPECT_THAT(streams.back()->stream, HasSubstr("id: 1001."));
+}
+
+TEST(WatchBatch, PassesOverFiltersThatEachWantAnotherLargePartAndTheyReadTheHistory) {
+    constexpr int filters = 50;
     constexpr int keys = 1'000;
     Desk desk;
     for (int i = 0; i < keys; ++i) desk.gateway.put("a/all/" + std::to_string(i), "v");
-    for (int i = 0; i <= GetParam(); ++i) desk.gateway.put("a/own/" + std::to_string(i), "v");
+    for (int i = 0; i <= filters; ++i) desk.gateway.put("a/own/" + std::to_string(i), "v");
     const auto target = [](int i) {
         return "/v1/watch?prefix=a/all/&key=a/own/" + std::to_string(i);
     };
-    std::vector<std::shared_ptr<testing::FakeCall>> streams(static_cast<std::size_t>(GetParam()));
+    std::vector<std::shared_ptr<testing::FakeCall>> streams(filters);
     for (std::size_t i = 0; i < streams.size(); ++i)
         streams[i] = desk.get(target(static_cast<int>(i)));
-    const auto poll = desk.get(target(GetParam()) + "&wait=10s");
+    const auto poll = desk.get(target(filters) + "&wait=10s");
     const auto small = desk.get("/v1/watch?key=a/all/999");
     const auto before = desk.gateway.applied();
     const auto& last = streams.back();
@@ -120,8 +133,6 @@ TEST_P(PassedOver, WatchersGetEachEventOnceFromTheHistory) {
     EXPECT_EQ(std::ranges::count(last->stream, '{'), keys + 2);
     EXPECT_THAT(last->stream, ::testing::EndsWith(std::to_string(before + 2) + ".c1a2b3c4\n\n"));
 }
-
-INSTANTIATE_TEST_SUITE_P(Filters, PassedOver, ::testing::Values(50, 1'200));
 
 TEST(QuietWatcher, ThatResumesFarBehindIsToldItsPositionOnceItHasCaughtUp) {
     Desk desk({}, {.history_changes = 10});
