@@ -13,20 +13,23 @@ using statemachine::Revision;
 struct WatchHub::Group {
     WatchFilter filter{};
     std::vector<std::shared_ptr<Watcher>> watchers{};
+    std::vector<Entry::iterator>
+        seats{};  // For its keys, prefixes, locks and members, in that order.
     std::vector<Selections::List> lists{};  // Of the present batch.
 };
 
 WatchHub::WatchHub() = default;
 WatchHub::~WatchHub() = default;
 
-void WatchHub::PrefixIndex::add(const std::string& prefix, Group* group) {
-    groups[prefix].push_back(group);
+WatchHub::Entry::iterator WatchHub::PrefixIndex::add(const std::string& prefix, Group* group) {
     ++lengths[prefix.size()];
+    Entry& entry = groups[prefix];
+    return entry.insert(entry.end(), group);
 }
 
-void WatchHub::PrefixIndex::remove(const std::string& prefix, Group* group) {
+void WatchHub::PrefixIndex::remove(const std::string& prefix, Entry::iterator seat) {
     const auto at = groups.find(prefix);
-    std::erase(at->second, group);
+    at->second.erase(seat);
     if (at->second.empty()) groups.erase(at);
     const auto length = lengths.find(prefix.size());
     if (--length->second == 0) lengths.erase(length);
@@ -41,25 +44,31 @@ WatchHub::Group& WatchHub::group_of(WatchFilter filter) {
     auto& group = groups_[filter];
     if (group == nullptr) {
         group = std::make_unique<Group>();
-        for (const auto& key : filter.keys) by_key_[key].push_back(group.get());
-        for (const auto& prefix : filter.prefixes) by_prefix_.add(prefix, group.get());
-        for (const auto& prefix : filter.locks) by_lock_.add(prefix, group.get());
-        if (filter.members) of_members_.push_back(group.get());
+        auto& seats = group->seats;
+        const auto sit_in = [&](Entry& entry) {
+            seats.push_back(entry.insert(entry.end(), group.get()));
+        };
+        for (const auto& key : filter.keys) sit_in(by_key_[key]);
+        for (const auto& prefix : filter.prefixes)
+            seats.push_back(by_prefix_.add(prefix, group.get()));
+        for (const auto& prefix : filter.locks) seats.push_back(by_lock_.add(prefix, group.get()));
+        if (filter.members) sit_in(of_members_);
         group->filter = std::move(filter);
     }
     return *group;
 }
 
 void WatchHub::erase(Group& group) {
-    const WatchFilter filter = group.filter;
+    const WatchFilter filter = std::move(group.filter);
+    auto seat = group.seats.begin();
     for (const auto& key : filter.keys) {
         const auto at = by_key_.find(key);
-        std::erase(at->second, &group);
+        at->second.erase(*seat++);
         if (at->second.empty()) by_key_.erase(at);
     }
-    for (const auto& prefix : filter.prefixes) by_prefix_.remove(prefix, &group);
-    for (const auto& prefix : filter.locks) by_lock_.remove(prefix, &group);
-    std::erase(of_members_, &group);
+    for (const auto& prefix : filter.prefixes) by_prefix_.remove(prefix, *seat++);
+    for (const auto& prefix : filter.locks) by_lock_.remove(prefix, *seat++);
+    if (filter.members) of_members_.erase(*seat);
     groups_.erase(filter);
 }
 
@@ -85,7 +94,7 @@ void WatchHub::remove(const Watcher* watcher) {
 }
 
 // Thousands of filters may share an entry, so the event is noted for the entry and not for each.
-void WatchHub::note(const std::vector<Group*>& groups) {
+void WatchHub::note(const Entry& groups) {
     if (groups.empty()) return;
     const auto [entry, is_new] = list_of_entry_.try_emplace(&groups);
     if (is_new) {

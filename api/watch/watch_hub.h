@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <limits>
+#include <list>
 #include <map>
 #include <memory>
 #include <optional>
@@ -89,6 +90,8 @@ public:
 
 private:
     struct Group;
+    // The groups that want one name. Thousands may leave at once, so each knows its seats.
+    using Entry = std::list<Group*>;
     struct Place {
         Group* group{};
         Attention attention{};
@@ -100,15 +103,15 @@ private:
             return std::hash<std::string_view>()(text);
         }
     };
-    using Index = std::unordered_map<std::string, std::vector<Group*>, TextHash, std::equal_to<>>;
+    using Index = std::unordered_map<std::string, Entry, TextHash, std::equal_to<>>;
     // Groups by prefix, with the lengths that occur, so that an event costs one look-up for each
     // length and not one comparison for each prefix.
     struct PrefixIndex {
         Index groups{};
         std::map<std::size_t, std::size_t> lengths{};
 
-        void add(const std::string& prefix, Group* group);
-        void remove(const std::string& prefix, Group* group);
+        Entry::iterator add(const std::string& prefix, Group* group);
+        void remove(const std::string& prefix, Entry::iterator seat);
     };
 
     Group& group_of(WatchFilter filter);
@@ -116,7 +119,7 @@ private:
     void erase(Group& group);
     void age_by(const std::vector<statemachine::Ptr<statemachine::Change>>& changes);
     void match(const statemachine::Event& event);
-    void note(const std::vector<Group*>& groups);
+    void note(const Entry& groups);
     void note(const PrefixIndex& index, std::string_view name);
     void hand_out(HistoryId history, statemachine::Revision through);
 
@@ -130,10 +133,10 @@ private:
     StartLine start_line_{};
     PrefixIndex by_prefix_{};
     PrefixIndex by_lock_{};
-    std::vector<Group*> of_members_{};
+    Entry of_members_{};
     std::vector<Group*> touched_{};  // Groups with events of the present batch.
     Selections selections_{};        // Of the present batch.
-    std::unordered_map<const std::vector<Group*>*, Selections::List> list_of_entry_{};
+    std::unordered_map<const Entry*, Selections::List> list_of_entry_{};
     std::set<Group*> emptied_{};  // To be erased when the batch is handed out.
     statemachine::Revision position_{};
     bool stopped_{};
