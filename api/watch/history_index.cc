@@ -55,11 +55,10 @@ statemachine::Revision HistoryIndex::skip(const statemachine::Machine& state,
     if (after < state.globals().history_floor || after + stretch_events > state.applied())
         return after;
     grow(state);
-    const std::size_t names = filter.keys.size() + filter.prefixes.size() + filter.locks.size();
     std::size_t searches = 0;
     for (const Stretch& stretch : stretches_) {
         if (stretch.through <= after) continue;
-        searches += names;
+        searches += filter.names();
         if (searches > searches_at_once || stretch.concerns(filter)) break;
         after = stretch.through;
     }

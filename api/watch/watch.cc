@@ -229,6 +229,11 @@ std::shared_ptr<void> place_among(Places& places, const CallPtr& call) {
     return place;
 }
 
+Problem too_many_names() {
+    return {ProblemCode::overloaded,
+            "the watches here have as many names as they may; ask for fewer"};
+}
+
 void ask(const CallPtr& call, WatchRequest asked);
 
 // Thousands may wait for the same, and a value may have 1 MiB: they share one answer.
@@ -292,6 +297,7 @@ void search_for_poll(const CallPtr& call, const WatchRequest& asked, const Start
     const Position since = asked.since.value_or(position);
     if (left.count() == 0 && since.revision > start.applied) return answer_nothing_yet(call, since);
     if (left.count() == 0) return call->respond(poll_response(events, position));
+    if (!call->services.hub.has_room_for(asked.filter)) return respond(call, too_many_names());
     auto place = place_among(call->services.waits, call);
     if (place == nullptr) return;
     const auto answer = [since](const CallPtr& back, const Matched* matched) {
@@ -336,6 +342,7 @@ void start_stream(const CallPtr& call, const WatchRequest& asked, const Start& s
         first = stream_event("bookmark", position_data(start.applied), position);
     }
     if (call->services.hub.stopped()) return stopping(call, asked);
+    if (!call->services.hub.has_room_for(asked.filter)) return respond(call, too_many_names());
     NewStream stream{
         .call = call,
         .filter = asked.filter,

@@ -41,6 +41,7 @@ void WatchFilter::tidy() {
     keep_shortest(locks);
     std::erase_if(keys, [this](const std::string& key) { return any_prefix(prefixes, key); });
     std::sort(keys.begin(), keys.end());
+    keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
 }
 
 bool WatchFilter::matches(const statemachine::EventBody& body) const {

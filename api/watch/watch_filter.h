@@ -16,6 +16,7 @@ struct WatchFilter {
     std::vector<std::string> locks{};  // Prefixes of lock names.
     bool members{};
 
+    std::size_t names() const { return prefixes.size() + keys.size() + locks.size(); }
     // Sorts the names, and leaves out those that a prefix covers.
     void tidy();
     // Of a filter that is tidy.

@@ -53,6 +53,7 @@ WatchHub::Group& WatchHub::group_of(WatchFilter filter) {
             seats.push_back(by_prefix_.add(prefix, group.get()));
         for (const auto& prefix : filter.locks) seats.push_back(by_lock_.add(prefix, group.get()));
         if (filter.members) sit_in(of_members_);
+        names_ += filter.names();
         group->filter = std::move(filter);
     }
     return *group;
@@ -60,6 +61,7 @@ WatchHub::Group& WatchHub::group_of(WatchFilter filter) {
 
 void WatchHub::erase(Group& group) {
     const WatchFilter filter = std::move(group.filter);
+    names_ -= filter.names();
     auto seat = group.seats.begin();
     for (const auto& key : filter.keys) {
         const auto at = by_key_.find(key);
@@ -70,6 +72,11 @@ void WatchHub::erase(Group& group) {
     for (const auto& prefix : filter.locks) by_lock_.remove(prefix, *seat++);
     if (filter.members) of_members_.erase(*seat);
     groups_.erase(filter);
+}
+
+bool WatchHub::has_room_for(const WatchFilter& tidy) const {
+    const std::size_t names = tidy.names();
+    return names <= few_names || names_ + names <= names_max || groups_.contains(tidy);
 }
 
 void WatchHub::add(WatchFilter filter, std::shared_ptr<Watcher> watcher, Attention attention) {

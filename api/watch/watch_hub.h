@@ -66,6 +66,10 @@ public:
     // From any thread.
     bool attended() const { return attention_.taken() != 0; }
 
+    // A batch may cost a step for each name of each different filter. A few names always fit.
+    static constexpr std::size_t names_max = 512U << 10U;
+    static constexpr std::size_t few_names = 8;
+    bool has_room_for(const WatchFilter& tidy) const;
     void add(WatchFilter filter, std::shared_ptr<Watcher> watcher, Attention attention);
     // Does nothing when it is not there (any more).
     void remove(const Watcher* watcher);
@@ -125,6 +129,7 @@ private:
 
     std::map<WatchFilter, std::unique_ptr<Group>> groups_;
     std::unordered_map<const Watcher*, Place> where_{};
+    std::size_t names_ = 0;  // Of all groups.
     std::uint64_t aged_bytes_ = 0;
     std::chrono::steady_clock::time_point told_of_age_at_{};
     Places attention_{std::numeric_limits<std::size_t>::max()};

@@ -134,6 +134,26 @@ TEST(WatchBatch, PassesOverFiltersThatEachWantAnotherLargePartAndTheyReadTheHist
     EXPECT_THAT(last->stream, ::testing::EndsWith(std::to_string(before + 2) + ".c1a2b3c4\n\n"));
 }
 
+TEST(WatchNames, AreBoundedForLargeFiltersThatDiffer) {
+    constexpr std::size_t names = 128;
+    Desk desk;
+    std::string shared = "/v1/watch?";
+    for (std::size_t i = 1; i < names; ++i) shared += "key=" + std::to_string(i) + "&";
+    const auto watch = [&](std::size_t own) {
+        return desk.get(shared + "key=o" + std::to_string(own));
+    };
+    const auto first = watch(0);
+    for (std::size_t own = 1; own < WatchHub::names_max / names; ++own)
+        ASSERT_TRUE(watch(own)->streaming);
+
+    EXPECT_EQ(watch(9'999)->code(), "overloaded");
+    EXPECT_EQ(desk.get(shared + "key=other&wait=1s")->code(), "overloaded");
+    EXPECT_TRUE(watch(1)->streaming);
+    EXPECT_TRUE(desk.get("/v1/watch?key=few")->streaming);
+    first->events.on_gone();
+    EXPECT_TRUE(watch(9'999)->streaming);
+}
+
 TEST(QuietWatcher, ThatResumesFarBehindIsToldItsPositionOnceItHasCaughtUp) {
     Desk desk({}, {.history_changes = 10});
     for (int i = 0; i < 30; ++i) desk.gateway.put("loud", "v");
