@@ -342,7 +342,8 @@ void start_stream(const CallPtr& call, const WatchRequest& asked, const Start& s
         first = stream_event("bookmark", position_data(start.applied), position);
     }
     if (call->services.hub.stopped()) return stopping(call, asked);
-    if (!call->services.hub.has_room_for(asked.filter)) return respond(call, too_many_names());
+    if (!call->services.hub.has_room_for(asked.filter))
+        return asked.resumed ? come_again(call) : respond(call, too_many_names());
     NewStream stream{
         .call = call,
         .filter = asked.filter,

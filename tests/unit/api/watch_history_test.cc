@@ -149,7 +149,11 @@ TEST(WatchNames, AreBoundedForLargeFiltersThatDiffer) {
     EXPECT_EQ(watch(9'999)->code(), "overloaded");
     EXPECT_EQ(desk.get(shared + "key=other&wait=1s")->code(), "overloaded");
     EXPECT_TRUE(watch(1)->streaming);
-    EXPECT_TRUE(desk.get("/v1/watch?key=few")->streaming);
+    EXPECT_EQ(desk.get(shared + "key=other", {{"last-event-id", "0.c1a2b3c4"}})->stream,
+              "retry: 1000\n\n");
+    const auto few = desk.get("/v1/watch?key=few");
+    ASSERT_TRUE(few->streaming);
+    few->events.on_gone();  // Its name counts, too.
     first->events.on_gone();
     EXPECT_TRUE(watch(9'999)->streaming);
 }
