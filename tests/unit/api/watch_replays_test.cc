@@ -132,7 +132,12 @@ TEST(WatchReplay, ADeleteAtTheEdgeOfTheHistoryIsNotMissed) {
                 continue;
             }
             auto events = heard(call->stream);
-            std::erase_if(events, [](const Heard& one) { return one.event == "bookmark"; });
+            if (floor > 0 && since < floor + kept / 2) {
+                ASSERT_FALSE(events.empty());
+                EXPECT_EQ(events.back().event, "bookmark") << since << " of " << now;
+                EXPECT_EQ(events.back().revision, now);
+                events.pop_back();
+            }
             ASSERT_THAT(events, SizeIs(now - since)) << since << " of " << now;
             for (std::size_t i = 0; i < events.size(); ++i) {
                 EXPECT_EQ(events[i].revision, since + 1 + i);

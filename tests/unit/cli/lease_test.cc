@@ -20,6 +20,14 @@ Lease ended() {
     return over;
 }
 
+// An earlier keep-alive would end a command that has released its own lock.
+TEST(Lease, WithALongTtlIsKeptAliveNoMoreOften) {
+    Lease long_one = lease;
+    long_one.ttl = std::chrono::hours{1};
+
+    EXPECT_EQ(long_one.keepalive_due(), at(1'200'000));
+}
+
 TEST(Lease, IsKeptAliveThreeTimesWithinItsTtl) { EXPECT_EQ(lease.keepalive_due(), at(3333)); }
 
 TEST(Lease, IsHeldUntilThreeQuartersOfTheTtlHavePassedUnconfirmed) {
