@@ -13,7 +13,7 @@
 #include "daemon/service.h"
 
 // Without a thread of its own, jemalloc keeps what the state's writer freed until the next commit.
-// Huge pages spare the faults of those pages and the walks of large tables; each arena begins some.
+// Huge pages spare page faults. Each arena takes some of them, so the arenas are few.
 extern "C" {
 const char* malloc_conf = "background_thread:true,max_background_threads:1,thp:always,narenas:4";
 }

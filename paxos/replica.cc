@@ -43,8 +43,8 @@ Effects Replica::step(const Input& input) {
 // Steps in what this member said to itself and need not be durable first, tells the acceptor how
 // far everything is chosen, and reports a change of role.
 void Replica::finish(Effects& effects) {
-    std::size_t kept =
-        0;  // A whole window may be filled at once, so the gaps are closed in one pass.
+    // A whole window may be filled at once, so the gaps are closed in one pass.
+    std::size_t kept = 0;
     for (std::size_t at = 0; at < effects.at_once.size(); ++at) {
         if (effects.at_once[at].peer == config_.self) {
             append(effects, on(Received{std::move(effects.at_once[at])}));

@@ -13,8 +13,8 @@ using statemachine::Revision;
 struct WatchHub::Group {
     WatchFilter filter{};
     std::vector<std::shared_ptr<Watcher>> watchers{};
-    std::vector<Entry::iterator>
-        seats{};  // For its keys, prefixes, locks and members, in that order.
+    // The seats are those of its keys, prefixes, locks and members, in that order.
+    std::vector<Entry::iterator> seats{};
     std::vector<Selections::List> lists{};  // Of the present batch.
 };
 
@@ -141,8 +141,8 @@ void WatchHub::on_changes(const std::vector<statemachine::Ptr<statemachine::Chan
     }
     hand_out(history, through);
     selections_ = {};
-    list_of_entry_ =
-        decltype(list_of_entry_)();  // clear() would walk the buckets of the largest batch.
+    // clear() would walk the buckets of the largest batch.
+    list_of_entry_ = decltype(list_of_entry_)();
     touched_.clear();
     for (Group* group : std::exchange(emptied_, {})) {
         if (group->watchers.empty()) erase(*group);
