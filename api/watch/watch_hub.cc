@@ -21,26 +21,9 @@ struct WatchHub::Group {
 WatchHub::WatchHub() = default;
 WatchHub::~WatchHub() = default;
 
-WatchHub::Entry::iterator WatchHub::PrefixIndex::add(const std::string& prefix, Group* group) {
-    ++lengths[prefix.size()];
-    Entry& entry = groups[prefix];
-    return entry.insert(entry.end(), group);
-}
-
-void WatchHub::PrefixIndex::remove(const std::string& prefix, Entry::iterator seat) {
-    const auto at = groups.find(prefix);
-    at->second.erase(seat);
-    if (at->second.empty()) groups.erase(at);
-    const auto length = lengths.find(prefix.size());
-    if (--length->second == 0) lengths.erase(length);
-}
-
 WatchHub::Group& WatchHub::group_of(WatchFilter filter) {
     // Equal wishes make one group, however they were written.
-    for (auto* names : {&filter.prefixes, &filter.keys, &filter.locks}) {
-        std::sort(names->begin(), names->end());
-        names->erase(std::unique(names->begin(), names->end()), names->end());
-    }
+    filter.tidy();
     auto& group = groups_[filter];
     if (group == nullptr) {
         group = std::make_unique<Group>();
@@ -49,9 +32,8 @@ WatchHub::Group& WatchHub::group_of(WatchFilter filter) {
             seats.push_back(entry.insert(entry.end(), group.get()));
         };
         for (const auto& key : filter.keys) sit_in(by_key_[key]);
-        for (const auto& prefix : filter.prefixes)
-            seats.push_back(by_prefix_.add(prefix, group.get()));
-        for (const auto& prefix : filter.locks) seats.push_back(by_lock_.add(prefix, group.get()));
+        for (const auto& prefix : filter.prefixes) sit_in(by_prefix_.at(prefix));
+        for (const auto& prefix : filter.locks) sit_in(by_lock_.at(prefix));
         if (filter.members) sit_in(of_members_);
         names_ += filter.names();
         group->filter = std::move(filter);
@@ -68,8 +50,13 @@ void WatchHub::erase(Group& group) {
         at->second.erase(*seat++);
         if (at->second.empty()) by_key_.erase(at);
     }
-    for (const auto& prefix : filter.prefixes) by_prefix_.remove(prefix, *seat++);
-    for (const auto& prefix : filter.locks) by_lock_.remove(prefix, *seat++);
+    const auto leave = [&seat](PrefixIndex& index, const std::string& prefix) {
+        Entry& entry = index.at(prefix);
+        entry.erase(*seat++);
+        if (entry.empty()) index.forget(prefix);
+    };
+    for (const auto& prefix : filter.prefixes) leave(by_prefix_, prefix);
+    for (const auto& prefix : filter.locks) leave(by_lock_, prefix);
     if (filter.members) of_members_.erase(*seat);
     groups_.erase(filter);
 }
@@ -114,22 +101,15 @@ void WatchHub::note(const Entry& groups) {
     selections_.note_last(entry->second);
 }
 
-void WatchHub::note(const PrefixIndex& index, std::string_view name) {
-    for (const auto& [length, count] : index.lengths) {
-        if (length > name.size()) return;
-        const auto at = index.groups.find(name.substr(0, length));
-        if (at != index.groups.end()) note(at->second);
-    }
-}
-
 void WatchHub::match(const Event& event) {
     selections_.add(event);
     const auto [kind, name] = subject_of(event.body);
     if (kind == Subject::Kind::member) return note(of_members_);
-    if (kind == Subject::Kind::lock) return note(by_lock_, name);
+    const auto note_it = [this](const Entry& groups) { note(groups); };
+    if (kind == Subject::Kind::lock) return by_lock_.visit_prefixes_of(name, note_it);
     const auto at = by_key_.find(name);
     if (at != by_key_.end()) note(at->second);
-    note(by_prefix_, name);
+    by_prefix_.visit_prefixes_of(name, note_it);
 }
 
 void WatchHub::on_changes(const std::vector<statemachine::Ptr<statemachine::Change>>& changes,

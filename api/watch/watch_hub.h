@@ -19,6 +19,7 @@
 #include "api/http.h"
 #include "api/places.h"
 #include "api/watch/history_index.h"
+#include "api/watch/prefix_tree.h"
 #include "api/watch/selections.h"
 #include "api/watch/start_line.h"
 #include "api/watch/watch_filter.h"
@@ -108,15 +109,7 @@ private:
         }
     };
     using Index = std::unordered_map<std::string, Entry, TextHash, std::equal_to<>>;
-    // Groups by prefix, with the lengths that occur, so that an event costs one look-up for each
-    // length and not one comparison for each prefix.
-    struct PrefixIndex {
-        Index groups{};
-        std::map<std::size_t, std::size_t> lengths{};
-
-        Entry::iterator add(const std::string& prefix, Group* group);
-        void remove(const std::string& prefix, Entry::iterator seat);
-    };
+    using PrefixIndex = PrefixTree<Entry>;
 
     Group& group_of(WatchFilter filter);
     std::vector<std::shared_ptr<Watcher>> everyone() const;
@@ -124,7 +117,6 @@ private:
     void age_by(const std::vector<statemachine::Ptr<statemachine::Change>>& changes);
     void match(const statemachine::Event& event);
     void note(const Entry& groups);
-    void note(const PrefixIndex& index, std::string_view name);
     void hand_out(HistoryId history, statemachine::Revision through);
 
     std::map<WatchFilter, std::unique_ptr<Group>> groups_;

@@ -3,6 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <ctime>
+
 #include "base/prng.h"
 
 namespace gavel::api {
@@ -110,6 +112,22 @@ TEST(WatchHub, AgreesWithItsFiltersWhateverComesAndGoes) {
         }
     }
     EXPECT_EQ(hub.size(), watchers.size());
+}
+
+TEST(WatchHub, LetsFiltersThatShareNamesGoAsCheaplyAsTheyCame) {
+    WatchHub hub;
+    std::vector<std::shared_ptr<Recorder>> watchers(100'000);
+    const auto began = std::clock();
+    for (std::size_t at = 0; at < watchers.size(); ++at) {
+        watchers[at] = std::make_shared<Recorder>();
+        hub.add({.prefixes = {"p"}, .keys = {"k", std::to_string(at)}, .locks = {"l"}},
+                watchers[at], hub.attend());
+    }
+    const auto added = std::clock();
+    for (const auto& watcher : watchers) hub.remove(watcher.get());
+
+    EXPECT_EQ(hub.size(), 0U);
+    EXPECT_LT(std::clock() - added, 5 * (added - began));
 }
 
 TEST(WatchHub, TellsOfMembersThoseWhoWatchThem) {
