@@ -8,7 +8,8 @@
 #include "api/resources/key_response.h"
 #include "api/resources/resources.h"
 #include "api/watch/event_text.h"
-#include "api/watch/watch_stream.h"
+#include "api/watch/history_stream.h"
+#include "api/watch/snapshot_stream.h"
 
 namespace gavel::api {
 namespace {

@@ -1,36 +1,15 @@
 #pragma once
 
+#include <chrono>
 #include <memory>
 #include <string>
-#include <vector>
+#include <utility>
 
 #include "api/call.h"
 #include "api/http.h"
 #include "api/watch/watch_hub.h"
-#include "api/watch/watch_snapshot.h"
 
 namespace gavel::api {
-
-// Changes of the past, as the core thread gives them out: some at a time, for many may ask for
-// many.
-struct HistoryPiece {
-    std::vector<statemachine::Ptr<statemachine::Change>> changes{};
-    statemachine::Revision through{};  // All above where it began, up to here.
-    bool is_last{};                    // There was no more when it was read.
-    bool compacted{};                  // Where it was to begin is not kept any more.
-
-    // What a search of the largest revision from `first` on costs, as Mailbox::in_turn counts. 0:
-    // so little that it needs no turn.
-    std::size_t weight_from(std::size_t first, const WatchFilter& filter) const;
-
-    // A stream keeps its piece alive for as long as its client takes to read it.
-    static constexpr std::size_t bytes_for_a_stream = 512U << 10U;
-
-    // It ends with the revision that reaches `bytes`, or the number of events that one look may
-    // take.
-    static HistoryPiece read(const statemachine::Machine& state, statemachine::Revision after,
-                             std::size_t bytes);
-};
 
 // An event stream in the making: what its call, its filter and its places are.
 struct NewStream {
@@ -45,15 +24,57 @@ struct NewStream {
 
 Response stream_head();
 
-// First the history that begins with `piece`, read on as the client takes it, then what comes
-// above. One that takes it more slowly than the history is forgotten is cut.
-void begin_stream(NewStream stream, HistoryPiece piece);
-// First what is there, in pieces likewise, of which `piece` is the first. A bookmark closes it: at
-// its revision all that was sent is what is there, and it goes on with what comes above that.
-void begin_stream(NewStream stream, std::shared_ptr<const Snapshot> snapshot,
-                  const Snapshot::Piece& piece);
-
 // The data of an event that says nothing but where the stream stands.
 std::string position_data(statemachine::Revision revision);
+
+// A stream of events that catches up first, in its own way, and then is sent each batch as it
+// comes. Kept alive by the hub and its call.
+class Stream : public WatchHub::Watcher, public std::enable_shared_from_this<Stream> {
+public:
+    explicit Stream(NewStream& given)
+        : call_(std::move(given.call)),
+          filter_(std::move(given.filter)),
+          place_(std::move(given.place)) {}
+
+    void start(NewStream given);
+    void on_changes(const Matched& matched) override;
+    void on_aged() override;
+    void on_tick(std::chrono::steady_clock::time_point now) override;
+    void on_end() override;
+
+protected:
+    virtual bool has_caught_up() const = 0;
+    virtual void begin() = 0;
+    // Changes that come before it has caught up.
+    virtual void meanwhile(const Matched& matched) = 0;
+    // The client has taken all that it was sent.
+    virtual void on_drained() = 0;
+
+    const CallPtr& call() const { return call_; }
+    const WatchFilter& filter() const { return filter_; }
+    bool gone() const { return gone_; }
+    WatchHub& hub() const { return call_->services.hub; }
+    Budget& budget() const { return call_->services.answers; }
+    HistoryId history_id() const { return call_->services.gateway.history_id(); }
+
+    void note_bookmark(std::chrono::steady_clock::time_point at) { last_bookmark_ = at; }
+    void send(std::string text) { send(std::make_shared<const std::string>(std::move(text))); }
+    void send(std::shared_ptr<const std::string> text);
+
+    // Never skipped: what it got is whole up to its last id, where it may resume.
+    void cut();
+    void finish();
+    void bookmark();
+
+private:
+    void leave();
+
+    CallPtr call_;
+    WatchFilter filter_;
+    std::shared_ptr<void> place_;
+    std::chrono::steady_clock::time_point last_bookmark_{};
+    bool is_quiet_ = true;  // No event came for it since the last on_aged().
+    bool gone_{};
+};
 
 }  // namespace gavel::api

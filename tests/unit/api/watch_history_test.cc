@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <string>
 
-#include "api/watch/watch_stream.h"
+#include "api/watch/history_piece.h"
 #include "tests/unit/api/desk.h"
 
 namespace gavel::api {
