@@ -3,6 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <ctime>
+
 #include "tests/unit/paxos/driven.h"
 
 namespace gavel::paxos {
@@ -286,6 +288,25 @@ TEST(Replica, FillsTheWindowUpToAnEpochThatIsDecided) {
                                    std::pair(Slot{4}, std::vector{m2, m3}),
                                    std::pair(Slot{5}, std::vector{m2})));
     EXPECT_THAT(sent<Accept>(driven.step(Flush{})), IsEmpty());
+}
+
+TEST(Replica, FillsTheLargestWindowAsCheaplyAsManySmallOnes) {
+    const auto cost_of_filling = [](std::uint64_t alpha) {
+        Driven driven{{.alpha = alpha}};
+        const Ballot ballot = driven.lead();
+        driven.execute_by_hand();
+        driven.propose("remove m3");
+        driven.hears(m2, Accepted{ballot, {1}});
+        driven.hold_disk(true);
+        const auto began = std::clock();
+        driven.executes({1}, epoch_of_members(2, {m1, m2}));
+        EXPECT_THAT(sent<Accept>(driven.step(Flush{})), SizeIs(2 * alpha - 1));
+        return std::clock() - began;
+    };
+    std::clock_t small = 0;
+    for (int count = 0; count < 64; ++count) small += cost_of_filling(64);
+
+    EXPECT_LT(std::min(cost_of_filling(4'096), cost_of_filling(4'096)), 10 * small);
 }
 
 TEST(Replica, LeadsUpToItsLastSlotAndHandsOver) {
