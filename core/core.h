@@ -249,8 +249,8 @@ private:
         statemachine::DurationMs wait{};
         std::optional<std::weak_ptr<void>> asker{};
 
-        // It has not left, and nobody waits for it: it must not take a lock minutes later.
-        bool is_given_up() const { return !sent && asker && asker->expired(); }
+        // Nobody waits for it: it must not take a lock minutes later.
+        bool is_given_up() const { return asker && asker->expired(); }
     };
     struct Wait {
         std::uint64_t ticket{};

@@ -139,7 +139,8 @@ void Core::expire_requests() {
     }
     std::erase_if(pending_, [&](const auto& entry) {
         const Pending& pending = entry.second;
-        if (has_time(pending.deadline) && !pending.is_given_up()) return false;
+        const bool is_on_its_way = pending.sent && now_ - pending.last_sent < resend_after_ms;
+        if (has_time(pending.deadline) && (is_on_its_way || !pending.is_given_up())) return false;
         answer(pending.ticket, Failure{pending.sent ? Failure::Kind::outcome_unknown : unled});
         return true;
     });

@@ -12,22 +12,16 @@ namespace {
 // What an acquire asks for.
 struct Asked {
     SessionId session{};  // 0: one was made for it.
-    std::vector<std::string> locks{};
-    std::vector<LockMode> modes{};  // Of each.
+    std::vector<AcquireLocks::Wanted> locks{};
 };
 
 std::optional<Asked> asked_by(const Command& command) {
     if (const auto* one = std::get_if<AcquireLock>(&command)) {
-        return Asked{one->session, {one->name}, {one->mode}};
+        return Asked{one->session, {{.name = one->name, .mode = one->mode, .limit = one->limit}}};
     }
     const auto* several = std::get_if<AcquireLocks>(&command);
     if (several == nullptr) return std::nullopt;
-    Asked asked{several->session};
-    for (const auto& wanted : several->locks) {
-        asked.locks.push_back(wanted.name);
-        asked.modes.push_back(wanted.mode);
-    }
-    return asked;
+    return Asked{several->session, several->locks};
 }
 
 StaleToken no_longer_held(const Machine& state, const std::string& lock) {
@@ -38,14 +32,13 @@ StaleToken no_longer_held(const Machine& state, const std::string& lock) {
 std::optional<Outcome> lost_since(const Machine& state, const Asked& asked, const Outcome& first) {
     if (const auto* granted = std::get_if<LockGranted>(&first)) {
         const SessionId session = asked.session != 0 ? asked.session : granted->session;
-        for (std::size_t i = 0; i < asked.locks.size(); ++i) {
-            const std::string& lock = asked.locks[i];
+        for (const auto& wanted : asked.locks) {
             // A later request of the session may have taken the place of a wait, and got another
-            // mode.
-            const auto holder = state.holder(lock, session);
-            if (!holder || holder->mode != asked.modes[i] ||
-                !state.is_live(lock, granted->token, session))
-                return no_longer_held(state, lock);
+            // mode or limit.
+            const auto holder = state.holder(wanted.name, session);
+            if (!holder || holder->mode != wanted.mode || holder->limit != wanted.limit ||
+                !state.is_live(wanted.name, granted->token, session))
+                return no_longer_held(state, wanted.name);
         }
         if (state.session(session) != nullptr) return std::nullopt;
         // It has ended, and a command is yet to free what it held: nobody has that any more.
@@ -54,7 +47,7 @@ std::optional<Outcome> lost_since(const Machine& state, const Asked& asked, cons
     // It ended while it waited. Whoever has never heard of it cannot be told of it.
     const bool was_made = asked.session == 0;
     if (was_made && std::holds_alternative<SessionNotFound>(first)) {
-        return no_longer_held(state, asked.locks.front());
+        return no_longer_held(state, asked.locks.front().name);
     }
     return std::nullopt;
 }

@@ -179,30 +179,37 @@ TEST(CoreLocks, TellsARepeatThatWhatItsFirstTryWasGrantedIsLost) {
     }
 }
 
-TEST(CoreLocks, TellsNoRepeatOfAnExclusiveWaitThatItHoldsWhatItsSessionShares) {
+TEST(CoreLocks, TellsNoRepeatOfAWaitThatItHoldsWhatItsSessionGotOnOtherTerms) {
     using statemachine::AcquireLock;
     constexpr auto shared = statemachine::LockMode::shared;
-    Cluster cluster(1);
-    const auto leader = cluster.leader();
-    const auto own = cluster.open_session(leader, 60'000);
-    const auto other = cluster.open_session(leader, 60'000);
-    const AcquireLock wait{.name = "l", .session = own, .wait = 5'000};
-    const auto wait_with_key = [&](std::uint64_t ticket) {
-        cluster.core(leader).submit(
-            ticket,
-            {.command = wait, .idempotency = statemachine::IdempotencyKey{"k", 1}, .timeout = 1s});
-        cluster.run_for(100);
-    };
-    cluster.submit(leader, AcquireLock{.name = "l", .session = other, .mode = shared});
-    wait_with_key(7'000);
-    cluster.submit(leader, wait, 100);
-    cluster.submit(leader, statemachine::ReleaseLock{.name = "l", .session = own});
-    ASSERT_TRUE(cluster.outcome<statemachine::LockGranted>(
-        cluster.submit(leader, AcquireLock{.name = "l", .session = own, .mode = shared})));
+    for (AcquireLock wait : {AcquireLock{}, AcquireLock{.mode = shared, .limit = 1}}) {
+        Cluster cluster(1);
+        const auto leader = cluster.leader();
+        const auto own = cluster.open_session(leader, 60'000);
+        const auto other = cluster.open_session(leader, 60'000);
+        wait.name = "l";
+        wait.session = own;
+        wait.wait = 5'000;
+        const auto wait_with_key = [&](std::uint64_t ticket) {
+            cluster.core(leader).submit(ticket,
+                                        {.command = wait,
+                                         .idempotency = statemachine::IdempotencyKey{"k", 1},
+                                         .timeout = 1s});
+            cluster.run_for(100);
+        };
+        cluster.submit(leader, AcquireLock{.name = "l", .session = other});
+        wait_with_key(7'000);
+        cluster.submit(leader, wait, 100);
+        cluster.submit(leader, statemachine::ReleaseLock{.name = "l", .session = own});
+        cluster.submit(leader, statemachine::ReleaseLock{.name = "l", .session = other});
+        ASSERT_TRUE(cluster.outcome<statemachine::LockGranted>(
+            cluster.submit(leader, AcquireLock{.name = "l", .session = own, .mode = shared})));
 
-    wait_with_key(7'001);
+        wait_with_key(7'001);
 
-    EXPECT_TRUE(cluster.outcome<statemachine::StaleToken>(cluster.submitted.at(7'001)));
+        EXPECT_TRUE(cluster.outcome<statemachine::StaleToken>(cluster.submitted.at(7'001)))
+            << "limit " << wait.limit;
+    }
 }
 
 // Its place went over to another request, and with it what became of the wait.
@@ -310,6 +317,29 @@ TEST(CoreLocks, SendsOffNoAcquireWhoseClientLeftWhileThereWasNoLeader) {
     EXPECT_TRUE(std::holds_alternative<api::Failure>(cluster.submitted.at(7'001)));
     EXPECT_TRUE(cluster.outcome<statemachine::LockGranted>(
         cluster.submit(1, statemachine::AcquireLock{.name = "l", .ttl = 60'000})));
+}
+
+TEST(CoreLocks, SendsNoAcquireAgainWhoseClientHasLeft) {
+    Cluster cluster(3);
+    const auto follower = cluster.follower();
+    cluster.run_for(200);
+    cluster.cut_off(cluster.leader());
+    auto asker = std::make_shared<int>();
+    cluster.core(follower).submit(
+        7'001, {.command = statemachine::AcquireLock{.name = "l", .wait = 50'000, .ttl = 60'000},
+                .timeout = 1s,
+                .asker = asker});
+    cluster.settle();
+
+    asker.reset();
+    cluster.run_for(5'000);
+
+    ASSERT_TRUE(cluster.submitted.contains(7'001));
+    const auto* failure = std::get_if<api::Failure>(&cluster.submitted.at(7'001));
+    ASSERT_NE(failure, nullptr);
+    EXPECT_EQ(failure->kind, api::Failure::Kind::outcome_unknown);
+    EXPECT_TRUE(cluster.outcome<statemachine::LockGranted>(
+        cluster.submit(follower, statemachine::AcquireLock{.name = "l", .ttl = 60'000})));
 }
 
 TEST(CoreLocks, EndsAWaitInTimeHoweverManyWereOverBeforeIt) {
