@@ -297,7 +297,10 @@ int run_service(Options options, const ReadOptionsAgain& read_again) {
 
     // Only now: a start that fails says one line, and nothing else.
     log::start(options.log_format.value_or(log::format_for_stderr()), options.log_level);
-    (*node)->start();
+    {
+        const ManagerPatience patience;  // The log behind the state is executed again.
+        (*node)->start();
+    }
     server.start();
     log::info("serving", {{"version", version()},
                           {"listen", to_string(options.listen)},
