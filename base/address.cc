@@ -95,7 +95,8 @@ bool is_loopback(const Address& address) {
 bool is_wildcard(const Address& address) {
     if (const auto ip = ipv4_of(address.host)) return *ip == 0;
     const auto ip = ipv6_of(address.host);
-    return ip && IN6_IS_ADDR_UNSPECIFIED(&*ip);
+    return ip &&
+           (IN6_IS_ADDR_UNSPECIFIED(&*ip) || (IN6_IS_ADDR_V4MAPPED(&*ip) && ip->s6_addr32[3] == 0));
 }
 
 }  // namespace gavel

@@ -22,7 +22,8 @@ TEST(Address, KnowsLoopbackAndWildcardsOfBothFamilies) {
     for (const char* host : {"localhost", "127.9.8.7", "::1"}) EXPECT_TRUE(is_loopback({host, 1}));
     for (const char* host : {"1.0.0.127", "127.example", "::"})
         EXPECT_FALSE(is_loopback({host, 1}));
-    for (const char* host : {"0.0.0.0", "::", "0::0"}) EXPECT_TRUE(is_wildcard({host, 1}));
+    for (const char* host : {"0.0.0.0", "::", "0::0", "::ffff:0.0.0.0"})
+        EXPECT_TRUE(is_wildcard({host, 1}));
     for (const char* host : {"0.0.0.1", "::1", "n0"}) EXPECT_FALSE(is_wildcard({host, 1}));
 }
 
