@@ -119,6 +119,8 @@ private:
         int signalled = 0;
         const int code = wait_for(*child, signals, signalled);
         child->take_terminal_back();
+        // An editor may save and exit with 0 when it is told to end. That is no wish to put.
+        if (signalled == SIGTERM || signalled == SIGHUP) return exit_by_signal(signalled);
         if (code == 0) return exit_success;
         if (signalled != 0) return exit_by_signal(signalled);
         return complain("the editor ended with exit code " + std::to_string(code) +

@@ -159,6 +159,10 @@ private:
             const auto error = wait(deadline, [&](auto handler) {
                 http::async_write_some(*stream_, writer, std::move(handler));
             });
+            // A member refuses a body that is far too large before it has read it, and hangs up.
+            const bool hung_up =
+                error == asio::error::broken_pipe || error == asio::error::connection_reset;
+            if (hung_up && request.body.size() > unsent_bytes_max) return std::nullopt;
             if (error) return fail(error, "sending failed");
             if (request.body.size() > unsent_bytes_max)
                 deadline = Clock::now() + request.time_limit;

@@ -12,6 +12,7 @@
 #include <cstdint>
 #include <memory>
 #include <nlohmann/json.hpp>
+#include <system_error>
 
 #include "cli/api_call.h"
 #include "cli/break_lookout.h"
@@ -49,13 +50,6 @@ std::string session_name() {
     return std::string(host.data()) + ":" + std::to_string(::getpid());
 }
 
-// A stopped terminal (^S) takes no message, nor does a full pipe: whoever writes there all the same
-// is held up, and the command would not be ended in time.
-bool takes_a_message(int descriptor, milliseconds patience = {}) {
-    pollfd sink{.fd = descriptor, .events = POLLOUT, .revents = 0};
-    return ::poll(&sink, 1, static_cast<int>(patience.count())) != 0;
-}
-
 // `gavel lock … | less`: others of our process group may need the terminal, and one that finds
 // itself in the background is stopped, and we with it. Where nothing is stopped by that, as in
 // bash's $(…), the command could not ask for it later.
@@ -80,6 +74,19 @@ public:
     }
 
     int run() {
+        try {
+            return wait_and_run();
+        } catch (const std::system_error& error) {
+            // Both threads start before the command does.
+            if (error.code() != std::errc::resource_unavailable_try_again) throw;
+            complaint_ = "cannot start a thread: the limit on processes or on memory is reached";
+            leave(Farewell::quiet);
+            return exit_error;
+        }
+    }
+
+private:
+    int wait_and_run() {
         // A session that lapsed while it waited (the machine slept) is replaced by a new one.
         for (;;) {
             if (const auto end = open_session()) return finish(*end);
@@ -98,7 +105,6 @@ public:
         }
     }
 
-private:
     // How it ends when there is no session to wait with.
     std::optional<LockWaitEnd> open_session() {
         const auto sent = BootClock::now();
@@ -250,7 +256,7 @@ private:
 
     // What must hold up neither the place in the queue nor the end of the command.
     void mention(const std::string& message, Tone tone = Tone::plain) const {
-        if (takes_a_message(STDERR_FILENO)) context_.say(message, tone);
+        context_.say_within(milliseconds{0}, message, tone);
     }
 
     // For the moment before there is a warden, and in case that is killed, too.
@@ -317,8 +323,7 @@ int run_under_lock(const Context& context, const LockOptions& options) {
     // Standard error may be slow. By then the session has ended, and signals act again.
     std::string complaint;
     const int code = LockRun(context, options, complaint).run();
-    if (!complaint.empty() && takes_a_message(STDERR_FILENO, last_word_patience))
-        context.fail(complaint);
+    if (!complaint.empty()) context.say_within(last_word_patience, complaint, Tone::bad);
     return code;
 }
 

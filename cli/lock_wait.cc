@@ -23,6 +23,7 @@ using EndKind = LockWaitEnd::Kind;
 // repeated before; if we die, the session ends first.
 constexpr milliseconds longest_wait = std::chrono::minutes{10};
 constexpr milliseconds answer_time{3000};
+constexpr milliseconds least_last_wait{1000};
 constexpr milliseconds account_time{1000};  // For what is good to know, and no more.
 constexpr milliseconds first_wait_pause{50};
 constexpr milliseconds longest_wait_pause{1000};
@@ -57,11 +58,14 @@ Call acquire_call(const LockWait& wait, milliseconds how_long) {
     nlohmann::json body{{"session", wait.session}};
     if (wait.shared) body["mode"] = "shared";
     if (wait.limit) body["limit"] = *wait.limit;
+    // A member that falls silent must leave time to hear of the grant from another one.
+    const milliseconds share = std::max(how_long / 2, answer_time);
+    const bool leaves_time = wait.deadline && share + least_last_wait <= how_long;
     return {
         .method = "PUT",
         .target = "/v1/locks/" + percent_encode(wait.lock) + "?wait=" + format_duration(how_long),
         .body = body.dump(),
-        .attempt_limit = std::min(wait.poll, how_long + answer_time)};
+        .attempt_limit = std::min(wait.poll, leaves_time ? share : how_long + answer_time)};
 }
 
 // What an attempt without a grant means; nothing: try again.

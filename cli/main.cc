@@ -2,12 +2,13 @@
 #include <unistd.h>
 
 #include <exception>
-#include <iostream>
+#include <ostream>
 
 #include "base/standard_descriptors.h"
 #include "cli/app.h"
 #include "cli/author.h"
 #include "cli/exit_code.h"
+#include "cli/outlet.h"
 #include "cli/signals.h"
 
 int main(int count, char** arguments) {
@@ -17,8 +18,14 @@ int main(int count, char** arguments) {
         const char* value = ::getenv(name);
         return std::string(value == nullptr ? "" : value);
     };
-    const Surroundings surroundings{.out = std::cout,
-                                    .err = std::cerr,
+    gavel::cli::Outlet for_data(STDOUT_FILENO);
+    gavel::cli::Outlet for_messages(STDERR_FILENO);
+    std::ostream out(&for_data);
+    std::ostream err(&for_messages);
+    err.setf(std::ios::unitbuf);
+    err.tie(&out);
+    const Surroundings surroundings{.out = out,
+                                    .err = err,
                                     .out_is_terminal = ::isatty(STDOUT_FILENO) == 1,
                                     .err_is_terminal = ::isatty(STDERR_FILENO) == 1,
                                     .no_color = !of("NO_COLOR").empty() || of("TERM") == "dumb",
@@ -31,10 +38,11 @@ int main(int count, char** arguments) {
                                     .is_dumb = of("TERM") == "dumb"};
     try {
         const int code = gavel::cli::run_gavel({arguments + 1, arguments + count}, surroundings);
+        out.flush();
         gavel::cli::die_if_interrupted(code);
         return code;
     } catch (const std::exception& error) {
-        std::cerr << "gavel: " << error.what() << std::endl;
+        err << "gavel: " << error.what() << std::endl;
         return gavel::cli::exit_error;
     }
 }

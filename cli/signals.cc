@@ -3,6 +3,9 @@
 #include <sys/signalfd.h>
 #include <unistd.h>
 
+#include <algorithm>
+#include <array>
+
 #include "base/invariant.h"
 #include "cli/exit_code.h"
 #include "cli/key_witness.h"
@@ -15,13 +18,20 @@ namespace {
 enum class Interrupt { none, sent, typed, typed_at_child };
 Interrupt last_interrupt = Interrupt::none;
 
+constexpr std::array ending_signals{SIGINT, SIGTERM, SIGHUP, SIGQUIT};
+thread_local int queues = 0;
+thread_local bool took_an_ending_signal = false;
+
+bool is_nohup(int signal) { return signal == SIGHUP && is_ignored(SIGHUP); }
+
 }  // namespace
 
 SignalQueue::SignalQueue(std::initializer_list<int> signals, Hangup hangup) {
+    ++queues;
     sigemptyset(&signals_);
     for (const int signal : signals) {
         // nohup(1) has it so. A signal that is blocked waits all the same.
-        if (signal == SIGHUP && hangup == Hangup::ends_us && is_ignored(SIGHUP)) continue;
+        if (hangup == Hangup::ends_us && is_nohup(signal)) continue;
         sigaddset(&signals_, signal);
     }
     invariant(pthread_sigmask(SIG_BLOCK, &signals_, &before_) == 0, "signals can be blocked");
@@ -40,6 +50,7 @@ SignalQueue::~SignalQueue() {
     while (take()) {
     }
     ::close(fd_);
+    --queues;
     pthread_sigmask(SIG_SETMASK, &before_, nullptr);
 }
 
@@ -48,7 +59,21 @@ std::optional<int> SignalQueue::take() {
     if (::read(fd_, &info, sizeof info) != sizeof info) return std::nullopt;
     if (info.ssi_signo == SIGINT)
         last_interrupt = info.ssi_code == SI_KERNEL ? Interrupt::typed : Interrupt::sent;
-    return static_cast<int>(info.ssi_signo);
+    const auto signal = static_cast<int>(info.ssi_signo);
+    if (std::ranges::count(ending_signals, signal) > 0 && !is_nohup(signal))
+        took_an_ending_signal = true;
+    return signal;
+}
+
+bool are_signals_held_back() { return queues > 0; }
+
+bool is_told_to_end() {
+    if (took_an_ending_signal) return true;
+    sigset_t waiting;
+    if (queues == 0 || ::sigpending(&waiting) != 0) return false;
+    return std::ranges::any_of(ending_signals, [&waiting](int signal) {
+        return sigismember(&waiting, signal) == 1 && !is_nohup(signal);
+    });
 }
 
 bool is_ignored(int signal) {

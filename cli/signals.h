@@ -33,6 +33,11 @@ private:
     int fd_ = -1;
 };
 
+// Whether this thread has a SignalQueue.
+bool are_signals_held_back();
+// INT, TERM, HUP or QUIT waits in a queue of this thread, or was taken from one.
+bool is_told_to_end();
+
 bool is_ignored(int signal);
 // Ours are blocked, to be polled for: lets one that waits do what it does to anybody.
 void let_in(int signal);

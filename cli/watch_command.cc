@@ -1,12 +1,10 @@
 #include <limits.h>
-#include <poll.h>
 #include <signal.h>
 #include <string.h>
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
-#include <array>
 #include <charconv>
 #include <map>
 #include <memory>
@@ -120,7 +118,8 @@ private:
 
     // What cannot be written, for the disk is full, must not be missing without a word.
     bool is_written() {
-        if (!context_.out) exit_code_ = fail("cannot write to standard output");
+        if (!context_.out)
+            exit_code_ = is_told_to_end() ? interrupted() : fail("cannot write to standard output");
         return !exit_code_;
     }
 
@@ -232,7 +231,6 @@ private:
 
     bool begin_anew(const std::optional<EventId>& id, const nlohmann::json& data) {
         const bool foreign = data.is_object() && text_of(data, "reason") == "other-cluster";
-        if (!wait_for_reader(STDERR_FILENO)) return false;
         context_.say(foreign
                          ? "changes are missing here: this is another cluster, or one made anew"
                          : "changes are missing here: they are older than what the servers keep");
@@ -324,27 +322,7 @@ private:
         }
     }
 
-    // In pieces that a pipe which takes anything takes whole: none of them is waited for.
-    void print(std::string line) {
-        line += '\n';
-        std::string_view rest = line;
-        while (!rest.empty() && wait_for_reader(STDOUT_FILENO)) {
-            const auto piece = rest.substr(0, PIPE_BUF);
-            context_.out.write(piece.data(), static_cast<std::streamsize>(piece.size())).flush();
-            rest.remove_prefix(piece.size());
-        }
-    }
-
-    // Whoever reads what is shown may have stopped reading. False: a signal came meanwhile.
-    bool wait_for_reader(int descriptor) {
-        std::array<pollfd, 2> sources{{{.fd = descriptor, .events = POLLOUT, .revents = 0},
-                                       {.fd = signals_.fd(), .events = POLLIN, .revents = 0}}};
-        while (::poll(sources.data(), sources.size(), -1) < 0) {
-        }
-        if (sources[0].revents != 0) return true;
-        exit_code_ = interrupted();
-        return false;
-    }
+    void print(const std::string& line) { context_.out << line << std::endl; }
 
     // The event as one line of JSON.
     static std::string line_of(const std::string& type, nlohmann::json data) {
@@ -394,7 +372,8 @@ private:
     }
 
     int fail(const auto& why) {
-        return wait_for_reader(STDERR_FILENO) ? context_.fail(why) : *exit_code_;
+        const int code = context_.fail(why);
+        return !context_.err && is_told_to_end() ? interrupted() : code;
     }
 
     int interrupted() { return exit_by_signal(signals_.take().value_or(SIGTERM)); }

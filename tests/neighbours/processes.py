@@ -4,7 +4,6 @@ import signal
 import socket
 import subprocess
 import sys
-from contextlib import suppress
 
 from asking import await_that
 from desk import Desk, lives
@@ -119,20 +118,6 @@ def test_an_interrupt_that_a_program_sends_is_an_exit_code(run: Run) -> None:
         assert holder.wait(20) == 130
 
 
-def test_a_last_message_that_nobody_reads_holds_neither_the_lock_nor_the_end(run: Run) -> None:
-    with Desk(run) as desk:
-        reader, full = os.pipe2(os.O_NONBLOCK)
-        desk.callback(os.close, reader)
-        desk.callback(os.close, full)
-        with suppress(BlockingIOError):
-            while os.write(full, bytes(4096)):
-                pass
-        os.set_blocking(full, True)
-        holder = desk.start('gavel', 'lock', 'a', '--', './missing', stderr=full)
-        await_that('it is released', lambda: desk.ask('GET', '/v1/locks/a').json().get('last_release'), 9)
-        assert holder.wait(20) == 127
-
-
 def test_a_put_without_any_value_says_that_it_empties_the_key(run: Run) -> None:
     with Desk(run) as desk:
         code, said = desk.run('gavel', 'put', 'k')
@@ -147,3 +132,33 @@ def test_the_playground_ignores_the_options_of_a_real_member(run: Run) -> None:
         assert playground.stdout and b'ENDPOINT' in playground.stdout.readline()
         playground.terminate()
         playground.wait(30)
+
+
+def test_a_lock_is_given_back_when_no_thread_can_be_started(run: Run) -> None:
+    with Desk(run) as desk:
+        # The stack of each thread takes 1 GB of addresses: the first or the second finds no room.
+        for kilobytes in 800_000, 1_700_000:
+            code, said = desk.run('sh', '-c', f'ulimit -s 1000000; ulimit -v {kilobytes}; '
+                                  'exec gavel lock a --ttl=1h -- touch ran')
+            assert code == 125 and b'cannot start a thread' in said, said
+            assert not (desk.folder / 'ran').exists() and not desk.is_held('a')
+            assert desk.ask('GET', '/v1/sessions').json()['sessions'] == []
+
+
+def test_the_user_is_told_when_no_member_says_whether_the_lock_was_broken(run: Run) -> None:
+    with Desk(run) as desk:
+        code, said = desk.run('gavel', 'lock', 'a', '--ttl=1h', '--',
+                              'sh', '-c', f'kill -STOP {desk.member.pid}; exit 7')
+        assert code == 7 and b'cannot tell whether a was broken' in said, said
+
+
+def test_an_edit_that_is_told_to_end_puts_nothing_though_its_editor_saves(run: Run) -> None:
+    with Desk(run) as desk:
+        (desk.folder / 'save').write_text(
+            """trap 'echo half >"$1"; exit 0' TERM HUP; echo $$ >editor; while :; do sleep 0.1; done""")
+        for number in signal.SIGTERM, signal.SIGHUP:
+            edit = desk.start('EDITOR=exec sh save', f'TMPDIR={desk.folder}', 'gavel', 'edit', 'k')
+            desk.pid_in('editor')
+            edit.send_signal(number)
+            assert b'is kept in' in edit.communicate(timeout=20)[0] and edit.returncode != 0
+            assert desk.ask('GET', '/v1/config/k').status == 404

@@ -55,6 +55,26 @@ def test_a_transfer_that_stalls_goes_on_at_the_next_endpoint(run: Run) -> None:
         assert reader.communicate(timeout=60)[0] == MEBIBYTE and reader.returncode == 0
 
 
+def test_a_waiter_with_a_timeout_hears_of_its_grant_though_its_member_fell_silent(run: Run) -> None:
+    with Desk(run) as desk:
+        line = desk.enter_context(Throttle(desk.port, 1 << 30))
+        assert desk.ask('PUT', '/v1/locks/a?ttl=1h').ok
+        endpoints = (f'--endpoint=127.0.0.1:{port}' for port in (line.port, desk.port))
+        waiter = desk.start('gavel', *endpoints, 'lock', 'a', '--ttl=1h', '--timeout=10s',
+                            '--', 'sh', '-c', 'exit 7')
+        await_that('it queues', lambda: desk.ask('GET', '/v1/locks/a').json()['queue_length'] == 1)
+        line.bytes_per_second = 0
+        assert desk.run('gavel', 'locks', 'break', 'a', '--reason=test')[0] == 0
+        assert waiter.wait(40) == 7
+
+
+def test_a_value_that_is_far_too_large_is_refused_as_such(run: Run) -> None:
+    with Desk(run) as desk:
+        (desk.folder / 'value').write_bytes(15 * MEBIBYTE)
+        code, said = desk.run('gavel', 'put', 'k', '--file=value')
+        assert code == 125 and b'body-too-large' in said, said
+
+
 def test_another_web_server_does_not_pass_for_a_member(run: Run) -> None:
     with Desk(run) as desk:
         endpoint = serve(desk)

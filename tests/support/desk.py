@@ -27,7 +27,8 @@ class Desk(ExitStack):
         self.port, peer_port = free_ports(2)
         self.environment = {'PATH': f'{run.programs}:{os.environ["PATH"]}', 'HOME': str(self.folder),
                             'GAVEL_ENDPOINTS': f'127.0.0.1:{self.port}', 'TERM': 'xterm', 'LANG': 'C.UTF-8'}
-        self.start('gaveld', f'--listen=127.0.0.1:{self.port}', f'--peer-listen=127.0.0.1:{peer_port}')
+        self.member = self.start('gaveld', f'--listen=127.0.0.1:{self.port}',
+                                 f'--peer-listen=127.0.0.1:{peer_port}')
         await_that('the member serves', lambda: self.ask('GET', '/readyz').ok)
 
     def ask(self, method: str, target: str, body: bytes = b'') -> Answer:

@@ -13,13 +13,14 @@
 #include <filesystem>
 #include <fstream>
 #include <functional>
-#include <iostream>
 #include <iterator>
 #include <optional>
+#include <ostream>
 #include <sstream>
 #include <thread>
 
 #include "cli/exit_code.h"
+#include "cli/outlet.h"
 #include "tests/unit/cli/fake_server.h"
 #include "tests/unit/cli/full_pipe.h"
 #include "tests/unit/cli/run.h"
@@ -564,10 +565,12 @@ TEST_F(Lock, EndsTheCommandInTimeThoughNobodyReadsItsMessages) {
     int code = 0;
     {
         const test::FullPipe full(STDERR_FILENO);
+        Outlet outlet(STDERR_FILENO);
+        std::ostream err(&outlet);
         std::ostringstream out;
         code = run_gavel({"lock", "deploy", "--ttl", "1s", "--", "sh", "-c",
                           "trap '' TERM; while :; do sleep 0.02; done"},
-                         {.out = out, .err = std::cerr, .endpoints = member.endpoint().url()});
+                         {.out = out, .err = err, .endpoints = member.endpoint().url()});
     }
 
     EXPECT_EQ(code, exit_lock_lost);
@@ -584,9 +587,11 @@ TEST_F(Lock, WaitsInTheQueueThoughNobodyReadsItsMessages) {
     int code = exit_error;
     {
         const test::FullPipe full(STDERR_FILENO);
+        Outlet outlet(STDERR_FILENO);
+        std::ostream err(&outlet);
         std::ostringstream out;
         code = run_gavel({"lock", "deploy", "--", "true"},
-                         {.out = out, .err = std::cerr, .endpoints = member.endpoint().url()});
+                         {.out = out, .err = err, .endpoints = member.endpoint().url()});
     }
 
     EXPECT_EQ(code, exit_success);

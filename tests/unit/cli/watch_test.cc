@@ -5,11 +5,12 @@
 #include <chrono>
 #include <filesystem>
 #include <fstream>
-#include <iostream>
 #include <iterator>
+#include <ostream>
 #include <thread>
 
 #include "cli/exit_code.h"
+#include "cli/outlet.h"
 #include "cli/signals.h"
 #include "tests/unit/cli/fake_server.h"
 #include "tests/unit/cli/full_pipe.h"
@@ -396,6 +397,8 @@ TEST_F(Watch, EndsWithASignalThoughNobodyReadsItsOutput) {
     int code = 0;
     {
         const test::FullPipe full(STDOUT_FILENO);
+        Outlet outlet(STDOUT_FILENO);
+        std::ostream out(&outlet);
         // No thread of ours but the tool's is to be hit by it.
         const SignalQueue blocked{SIGTERM};
         std::thread impatient([] {
@@ -403,7 +406,7 @@ TEST_F(Watch, EndsWithASignalThoughNobodyReadsItsOutput) {
             ::kill(::getpid(), SIGTERM);
         });
         code = run_gavel({"watch", ""},
-                         {.out = std::cout, .err = err, .endpoints = server.endpoint().url()});
+                         {.out = out, .err = err, .endpoints = server.endpoint().url()});
         impatient.join();
     }
 

@@ -1,0 +1,135 @@
+#include "cli/outlet.h"
+
+#include <poll.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <csignal>
+#include <ctime>
+#include <ostream>
+
+#include "cli/signals.h"
+
+namespace gavel::cli {
+
+namespace {
+
+using std::chrono::milliseconds;
+
+constexpr std::size_t unwritten_bytes_max = 64U << 10U;
+constexpr milliseconds longest_write{20};
+constexpr milliseconds time_for_last_words{500};
+
+// While it lives that signal interrupts a call of this thread, and does nothing else.
+class Harmless {
+public:
+    explicit Harmless(int signal) : signal_(signal) {
+        struct sigaction nothing {};
+        nothing.sa_handler = [](int) {};
+        ::sigaction(signal, &nothing, &action_before_);
+        sigset_t one;
+        sigemptyset(&one);
+        sigaddset(&one, signal);
+        ::pthread_sigmask(SIG_UNBLOCK, &one, &mask_before_);
+    }
+    ~Harmless() {
+        ::pthread_sigmask(SIG_SETMASK, &mask_before_, nullptr);
+        ::sigaction(signal_, &action_before_, nullptr);
+    }
+    Harmless(const Harmless&) = delete;
+    Harmless& operator=(const Harmless&) = delete;
+
+private:
+    int signal_;
+    struct sigaction action_before_ {};
+    sigset_t mask_before_{};
+};
+
+// Takes what was written off the text. False: the descriptor has failed.
+bool write_some(int descriptor, std::string_view& text) {
+    const auto count = ::write(descriptor, text.data(), text.size());
+    if (count < 0) return errno == EINTR || errno == EAGAIN;
+    text.remove_prefix(static_cast<std::size_t>(count));
+    return true;
+}
+
+// A terminal says that it has room when it has a few bytes, and others may fill a pipe first.
+// O_NONBLOCK would apply to all who share the descriptor, so a timer ends the write.
+bool write_briefly(int descriptor, std::string_view& text) {
+    const Harmless alarm(SIGURG);
+    sigevent event{};
+    event.sigev_notify = SIGEV_THREAD_ID;
+    event.sigev_signo = SIGURG;
+    event._sigev_un._tid = ::gettid();
+    timer_t timer{};
+    if (::timer_create(CLOCK_MONOTONIC, &event, &timer) != 0) return write_some(descriptor, text);
+    const timespec period{.tv_sec = 0, .tv_nsec = std::chrono::nanoseconds(longest_write).count()};
+    const itimerspec again_and_again{.it_interval = period, .it_value = period};
+    ::timer_settime(timer, 0, &again_and_again, nullptr);
+    const bool works = write_some(descriptor, text);
+    ::timer_delete(timer);
+    return works;
+}
+
+// Or has failed, which the write then tells.
+bool has_room(int descriptor, milliseconds patience) {
+    pollfd sink{.fd = descriptor, .events = POLLOUT, .revents = 0};
+    return ::poll(&sink, 1, static_cast<int>(patience.count())) > 0;
+}
+
+}  // namespace
+
+Outlet::Outlet(int descriptor) : descriptor_(descriptor), is_terminal_(::isatty(descriptor) == 1) {}
+
+void Outlet::write_within(std::string_view text, milliseconds patience) const {
+    const Harmless no_reader(SIGPIPE);
+    const auto deadline = Clock::now() + patience;
+    for (milliseconds left = patience; !text.empty() && left >= milliseconds{0};
+         left = std::chrono::floor<milliseconds>(deadline - Clock::now())) {
+        if (has_room(descriptor_, left) && !write_briefly(descriptor_, text)) return;
+    }
+}
+
+std::streamsize Outlet::xsputn(const char* text, std::streamsize count) {
+    const std::string_view added(text, static_cast<std::size_t>(count));
+    unwritten_ += added;
+    const bool is_due = unwritten_.size() >= unwritten_bytes_max ||
+                        (is_terminal_ && added.find('\n') != std::string_view::npos);
+    return is_due && sync() != 0 ? 0 : count;
+}
+
+Outlet::int_type Outlet::overflow(int_type character) {
+    if (character == traits_type::eof()) return traits_type::not_eof(character);
+    const char one = traits_type::to_char_type(character);
+    return xsputn(&one, 1) == 1 ? character : traits_type::eof();
+}
+
+int Outlet::sync() {
+    const bool is_written = write_all(unwritten_);
+    unwritten_.clear();
+    return is_written ? 0 : -1;
+}
+
+bool Outlet::write_all(std::string_view text) {
+    constexpr milliseconds between_looks{100};
+    const auto write = are_signals_held_back() || is_told_to_end() ? write_briefly : write_some;
+    while (!text.empty()) {
+        if (!write(descriptor_, text)) return false;
+        if (text.empty()) break;
+        has_room(descriptor_, between_looks);
+        if (!is_told_to_end()) continue;
+        if (!last_moment_) last_moment_ = Clock::now() + time_for_last_words;
+        if (Clock::now() >= *last_moment_) return false;
+    }
+    return true;
+}
+
+void write_within(std::ostream& stream, std::string_view text, milliseconds patience) {
+    if (const auto* outlet = dynamic_cast<const Outlet*>(stream.rdbuf())) {
+        outlet->write_within(text, patience);
+    } else {
+        stream << text << std::flush;
+    }
+}
+
+}  // namespace gavel::cli
