@@ -202,8 +202,9 @@ int run_gavel(const std::vector<std::string>& arguments, const Surroundings& sur
     const int code = action(context);
     // Output that never arrived (a full disk) is not a success.
     context.out.flush();
-    if (context.out || code != exit_success) return code;
-    return context.fail("cannot write to standard output");
+    if (context.out || code >= exit_error) return code;
+    const int failed = context.fail("cannot write to standard output");
+    return code == exit_success ? failed : code;
 }
 
 }  // namespace gavel::cli

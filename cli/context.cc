@@ -3,26 +3,16 @@
 #include <ostream>
 
 #include "cli/exit_code.h"
-#include "cli/outlet.h"
 #include "cli/text.h"
 
 namespace gavel::cli {
 
-namespace {
-
-std::string message_line(const std::string& message, Tone tone, bool color) {
-    return painted("gavel:", tone, color) + ' ' + printable(message) + '\n';
-}
-
-}  // namespace
-
 void Context::say(const std::string& message, Tone tone) const {
-    err << message_line(message, tone, err_color) << std::flush;
+    err << line_for(message, tone) << std::flush;
 }
 
-void Context::say_within(std::chrono::milliseconds patience, const std::string& message,
-                         Tone tone) const {
-    write_within(err, message_line(message, tone, err_color), patience);
+std::string Context::line_for(const std::string& message, Tone tone) const {
+    return painted("gavel:", tone, err_color) + ' ' + printable(message) + '\n';
 }
 
 int Context::fail(const Failure& failure) const { return fail(describe(failure)); }

@@ -1,6 +1,5 @@
 #pragma once
 
-#include <chrono>
 #include <iosfwd>
 #include <string>
 #include <vector>
@@ -33,9 +32,7 @@ struct Context {
 
     // One line on stderr.
     void say(const std::string& message, Tone tone = Tone::plain) const;
-    // Likewise, but what standard error has not taken in that time is left out.
-    void say_within(std::chrono::milliseconds patience, const std::string& message,
-                    Tone tone) const;
+    std::string line_for(const std::string& message, Tone tone) const;
     // Says why and gives the exit code for it.
     int fail(const Failure& failure) const;
     int fail(const std::string& complaint) const;

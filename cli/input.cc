@@ -1,6 +1,7 @@
 #include "cli/input.h"
 
 #include <fcntl.h>
+#include <poll.h>
 #include <unistd.h>
 
 #include <array>
@@ -19,6 +20,11 @@ std::optional<std::string> read_all(int descriptor) {
         const auto count = ::read(descriptor, piece.data(), piece.size());
         if (count == 0) return all;
         if (count < 0 && errno == EINTR) continue;
+        if (count < 0 && errno == EAGAIN) {
+            pollfd source{.fd = descriptor, .events = POLLIN, .revents = 0};
+            ::poll(&source, 1, -1);
+            continue;
+        }
         if (count < 0) return std::nullopt;
         all.append(piece.data(), static_cast<std::size_t>(count));
         if (all.size() > input_bytes_max) {

@@ -37,7 +37,6 @@ using Clock = std::chrono::steady_clock;
 // For calls that only tidy up: what they do not manage, the end of the TTL does.
 constexpr milliseconds tidy_patience{2000};
 constexpr milliseconds tidy_attempt_limit{1000};
-constexpr milliseconds last_word_patience{2000};
 // However little time is left: a member that is there can answer within it.
 constexpr milliseconds least_attempt_limit{1000};
 // As long as any call is repeated.
@@ -65,9 +64,11 @@ bool others_may_need_the_terminal() {
 
 class LockRun {
 public:
-    LockRun(const Context& context, const LockOptions& options, std::string& complaint)
+    LockRun(const Context& context, const LockOptions& options, Messages& messages,
+            std::string& complaint)
         : context_(context),
           options_(options),
+          messages_(messages),
           complaint_(complaint),
           client_(context.endpoints, waiting_signals_.fd()) {
         if (options.timeout) deadline_ = Clock::now() + *options.timeout;
@@ -98,9 +99,9 @@ private:
                                .no_wait = options_.no_wait,
                                .shared = options_.shared,
                                .limit = options_.limit},
-                              [this](const std::string& held) { mention(held); });
+                              [this](const std::string& held) { messages_.say(held); });
             if (end.kind != LockWaitEnd::Kind::session_ended) return finish(end);
-            mention("session " + session_ + " ended while waiting; queueing again");
+            messages_.say("session " + session_ + " ended while waiting; queueing again");
             keeper_.reset();
         }
     }
@@ -251,12 +252,7 @@ private:
                           .within_another = !context_.held_lock.empty(),
                           .within_a_watch = ::getenv("GAVEL_EVENT") != nullptr,
                           .shares_terminal = share_terminal},
-                         [this](const std::string& message, Tone tone) { mention(message, tone); });
-    }
-
-    // What must hold up neither the place in the queue nor the end of the command.
-    void mention(const std::string& message, Tone tone = Tone::plain) const {
-        context_.say_within(milliseconds{0}, message, tone);
+                         messages_);
     }
 
     // For the moment before there is a warden, and in case that is killed, too.
@@ -292,8 +288,8 @@ private:
         const auto ended = client.call(end);
         const bool done = ended || ended.error().status == 404 || released;
         if (!done && farewell == Farewell::told) {
-            mention("could not end session " + session_ +
-                    " (it lapses by itself): " + describe(ended.error()));
+            messages_.say("could not end session " + session_ +
+                          " (it lapses by itself): " + describe(ended.error()));
         }
         if (released || !lookout_) return false;
         // A refusal may also follow a release by the command itself, a first try whose answer was
@@ -302,12 +298,14 @@ private:
             done ? lookout_->look(client, {.each = tidy_attempt_limit, .all = tidy_patience})
                  : BreakLookout::Sight::none;
         if (sight == BreakLookout::Sight::none && !was_over)
-            mention("cannot tell whether " + options_.name + " was broken: no member told in time");
+            messages_.say("cannot tell whether " + options_.name +
+                          " was broken: no member told in time");
         return sight == BreakLookout::Sight::a_break;
     }
 
     const Context& context_;
     const LockOptions& options_;
+    Messages& messages_;
     std::string& complaint_;
     SignalQueue waiting_signals_{SIGINT, SIGTERM, SIGHUP, SIGQUIT};
     Client client_;
@@ -322,8 +320,10 @@ private:
 int run_under_lock(const Context& context, const LockOptions& options) {
     // Standard error may be slow. By then the session has ended, and signals act again.
     std::string complaint;
-    const int code = LockRun(context, options, complaint).run();
-    if (!complaint.empty()) context.say_within(last_word_patience, complaint, Tone::bad);
+    Messages messages(context);
+    const int code = LockRun(context, options, messages, complaint).run();
+    if (!complaint.empty()) messages.say(complaint, Tone::bad);
+    messages.finish();
     return code;
 }
 

@@ -23,7 +23,8 @@ using EndKind = LockWaitEnd::Kind;
 // repeated before; if we die, the session ends first.
 constexpr milliseconds longest_wait = std::chrono::minutes{10};
 constexpr milliseconds answer_time{3000};
-constexpr milliseconds least_last_wait{1000};
+constexpr milliseconds least_last_wait{2000};
+constexpr milliseconds sign_of_life_time{500};
 constexpr milliseconds account_time{1000};  // For what is good to know, and no more.
 constexpr milliseconds first_wait_pause{50};
 constexpr milliseconds longest_wait_pause{1000};
@@ -68,6 +69,17 @@ Call acquire_call(const LockWait& wait, milliseconds how_long) {
         .attempt_limit = std::min(wait.poll, leaves_time ? share : how_long + answer_time)};
 }
 
+// A wait looks the same at a member that is silent. So it goes to one that answers, if there is
+// one.
+void turn_to_a_living_member(Client& client, const LockWait& wait) {
+    const Call ask{.target = "/v1/sessions/" + percent_encode(wait.session),
+                   .attempt_limit = sign_of_life_time};
+    for (std::size_t left = client.endpoints().size() - 1; left > 0; --left) {
+        const auto answer = client.attempt(ask);
+        if (answer || !answer.error().retryable) return;
+    }
+}
+
 // What an attempt without a grant means; nothing: try again.
 std::optional<LockWaitEnd> judge(const LockWait& wait, const Failure& failure) {
     if (failure.code == "interrupted") return LockWaitEnd{.kind = EndKind::interrupted};
@@ -96,6 +108,9 @@ LockWaitEnd wait_for_lock(Client& client, const LockWait& wait,
         if (answer) return read_grant(*answer);
         const Failure& failure = answer.error();
         if (const auto end = judge(wait, failure)) return *end;
+
+        const bool may_go_on = !wait.deadline || Clock::now() + answer_time / 2 < *wait.deadline;
+        if (failure.code == "timed-out" && may_go_on) turn_to_a_living_member(client, wait);
 
         const bool held = failure.code == "lock-held";
         if (held && !told) on_held(held_sentence(wait, failure));

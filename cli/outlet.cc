@@ -3,6 +3,7 @@
 #include <poll.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <csignal>
 #include <ctime>
@@ -71,23 +72,25 @@ bool write_briefly(int descriptor, std::string_view& text) {
     return works;
 }
 
-// Or has failed, which the write then tells.
-bool has_room(int descriptor, milliseconds patience) {
+// Of a descriptor with O_NONBLOCK a write does not wait by itself.
+void await_room(int descriptor, milliseconds patience) {
     pollfd sink{.fd = descriptor, .events = POLLOUT, .revents = 0};
-    return ::poll(&sink, 1, static_cast<int>(patience.count())) > 0;
+    ::poll(&sink, 1, static_cast<int>(patience.count()));
 }
 
 }  // namespace
 
 Outlet::Outlet(int descriptor) : descriptor_(descriptor), is_terminal_(::isatty(descriptor) == 1) {}
 
-void Outlet::write_within(std::string_view text, milliseconds patience) const {
+std::size_t Outlet::write_within(std::string_view text, milliseconds patience) const {
     const Harmless no_reader(SIGPIPE);
     const auto deadline = Clock::now() + patience;
-    for (milliseconds left = patience; !text.empty() && left >= milliseconds{0};
-         left = std::chrono::floor<milliseconds>(deadline - Clock::now())) {
-        if (has_room(descriptor_, left) && !write_briefly(descriptor_, text)) return;
+    for (std::string_view rest = text; write_briefly(descriptor_, rest) && !rest.empty();) {
+        const auto left = std::chrono::ceil<milliseconds>(deadline - Clock::now());
+        if (left <= milliseconds{0}) return text.size() - rest.size();
+        await_room(descriptor_, std::min(left, longest_write));
     }
+    return text.size();
 }
 
 std::streamsize Outlet::xsputn(const char* text, std::streamsize count) {
@@ -111,12 +114,11 @@ int Outlet::sync() {
 }
 
 bool Outlet::write_all(std::string_view text) {
-    constexpr milliseconds between_looks{100};
     const auto write = are_signals_held_back() || is_told_to_end() ? write_briefly : write_some;
     while (!text.empty()) {
         if (!write(descriptor_, text)) return false;
         if (text.empty()) break;
-        has_room(descriptor_, between_looks);
+        await_room(descriptor_, longest_write);
         if (!is_told_to_end()) continue;
         if (!last_moment_) last_moment_ = Clock::now() + time_for_last_words;
         if (Clock::now() >= *last_moment_) return false;
@@ -124,12 +126,12 @@ bool Outlet::write_all(std::string_view text) {
     return true;
 }
 
-void write_within(std::ostream& stream, std::string_view text, milliseconds patience) {
-    if (const auto* outlet = dynamic_cast<const Outlet*>(stream.rdbuf())) {
-        outlet->write_within(text, patience);
-    } else {
-        stream << text << std::flush;
-    }
+std::size_t write_within(std::ostream& stream, std::string_view text, milliseconds patience) {
+    if (text.empty()) return 0;
+    if (const auto* outlet = dynamic_cast<const Outlet*>(stream.rdbuf()))
+        return outlet->write_within(text, patience);
+    stream << text << std::flush;
+    return text.size();
 }
 
 }  // namespace gavel::cli

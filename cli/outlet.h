@@ -1,6 +1,7 @@
 #pragma once
 
 #include <chrono>
+#include <cstddef>
 #include <iosfwd>
 #include <optional>
 #include <streambuf>
@@ -16,8 +17,9 @@ class Outlet : public std::streambuf {
 public:
     explicit Outlet(int descriptor);
 
-    // What the descriptor has not taken by then is left out. A reader that has gone ends nothing.
-    void write_within(std::string_view text, std::chrono::milliseconds patience) const;
+    // Waits that long and a moment more. Gives the bytes that are done with: all of them if the
+    // descriptor has failed. A reader that has gone ends nothing.
+    std::size_t write_within(std::string_view text, std::chrono::milliseconds patience) const;
 
 protected:
     std::streamsize xsputn(const char* text, std::streamsize count) override;
@@ -36,6 +38,7 @@ private:
 };
 
 // As Outlet::write_within, if the stream has an outlet. Any other takes all at once.
-void write_within(std::ostream& stream, std::string_view text, std::chrono::milliseconds patience);
+std::size_t write_within(std::ostream& stream, std::string_view text,
+                         std::chrono::milliseconds patience);
 
 }  // namespace gavel::cli

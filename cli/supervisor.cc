@@ -67,7 +67,7 @@ bool may_take_terminal() { return !is_ignored(SIGINT) || ::isatty(STDIN_FILENO) 
 class Supervisor {
 public:
     Supervisor(Child& child, SignalQueue& signals, const SessionKeeper& keeper,
-               const Tenure& tenure, const std::function<void(const std::string&, Tone)>& say)
+               const Tenure& tenure, Messages& messages)
         : child_(child),
           signals_(signals),
           keeper_(keeper),
@@ -75,14 +75,14 @@ public:
           within_another_(tenure.within_another),
           is_run_by_gavel_(tenure.within_another || tenure.within_a_watch),
           shares_terminal_(tenure.shares_terminal),
-          say_(say),
+          messages_(messages),
           jeopardy_(tenure.lock, tenure.session, tenure.on_lost),
           warden_(child.pid(), keeper.lease(), task_of_warden(tenure)) {}
 
     int run() {
         if (on_lost_ != OnLost::none && !warden_.stands()) {
-            say_("no process is left to watch the command: it goes on if gavel is killed",
-                 Tone::warning);
+            messages_.say("no process is left to watch the command: it goes on if gavel is killed",
+                          Tone::warning);
         }
         for (;;) {
             pass_signals_on();
@@ -118,7 +118,7 @@ private:
         if (stage_ == LossStage::lost && (!killed_at_ || told_of_survivors_)) return false;
         if (stage_ == LossStage::held && now >= *ended_at_ + ending_time &&
             !std::exchange(told_of_others_, true)) {
-            say_(
+            messages_.say(
                 "the command has ended; the lock is kept for what it left running in process "
                 "group " +
                     std::to_string(child_.pid()),
@@ -150,9 +150,9 @@ private:
             wake_up_ = std::min(wake_up_, *killed_at_ + ending_time);
         } else if (!child_.poll() || child_.has_left_others()) {
             told_of_survivors_ = true;
-            say_("cannot kill process group " + std::to_string(child_.pid()) +
-                     ": it goes on without the lock",
-                 Tone::bad);
+            messages_.say("cannot kill process group " + std::to_string(child_.pid()) +
+                              ": it goes on without the lock",
+                          Tone::bad);
         }
     }
 
@@ -201,7 +201,7 @@ private:
         next_look_ = wake_up_ = decision.next_look;
         if (stage_ != LossStage::held) return;
         if (const auto news = jeopardy_.look(lease, keeper_.trouble(), now)) {
-            say_(*news, jeopardy_.lasts() ? Tone::warning : Tone::good);
+            messages_.say(*news, jeopardy_.lasts() ? Tone::warning : Tone::good);
         }
         wake_up_ = std::min(next_look_, jeopardy_.next_look(lease));
     }
@@ -211,11 +211,11 @@ private:
         if (lease.ended) why = "the session has ended";
         if (lease.broken) why = "somebody broke it";
         if (decision.signal == SIGTERM) {
-            say_("lock lost: " + why + "; sending TERM to the command", Tone::bad);
+            messages_.say("lock lost: " + why + "; sending TERM to the command", Tone::bad);
         } else if (decision.signal == SIGKILL) {
-            say_("lock lost: " + why + "; killing the command", Tone::bad);
+            messages_.say("lock lost: " + why + "; killing the command", Tone::bad);
         } else {
-            say_("lock lost: " + why + "; the command goes on without it", Tone::bad);
+            messages_.say("lock lost: " + why + "; the command goes on without it", Tone::bad);
         }
     }
 
@@ -238,6 +238,9 @@ private:
     }
 
     void wait() {
+        constexpr std::chrono::milliseconds between_tries{50};
+        messages_.try_again();
+        if (messages_.are_owed()) wake_up_ = std::min(wake_up_, BootClock::now() + between_tries);
         timer_.set(wake_up_);
         std::array<pollfd, 3> sources{{{.fd = signals_.fd(), .events = POLLIN, .revents = 0},
                                        {.fd = timer_.fd(), .events = POLLIN, .revents = 0},
@@ -278,7 +281,7 @@ private:
     const bool within_another_;
     const bool is_run_by_gavel_;
     const bool shares_terminal_;
-    const std::function<void(const std::string&, Tone)>& say_;
+    Messages& messages_;
     BootTimer timer_{};
     Jeopardy jeopardy_;
     Warden warden_;
@@ -297,8 +300,8 @@ private:
 }  // namespace
 
 int supervise(Child& child, SignalQueue& signals, const SessionKeeper& keeper, const Tenure& tenure,
-              const std::function<void(const std::string&, Tone)>& say) {
-    const int code = Supervisor(child, signals, keeper, tenure, say).run();
+              Messages& messages) {
+    const int code = Supervisor(child, signals, keeper, tenure, messages).run();
     child.take_terminal_back();
     return code;
 }
@@ -310,7 +313,7 @@ int wait_for(Child& child, SignalQueue& signals, int& signalled) {
             if (*signal == SIGCONT) {
                 child.resume();
             } else {
-                signalled = *signal;
+                if (signalled != SIGTERM && signalled != SIGHUP) signalled = *signal;
                 child.signal(*signal);
             }
         }

@@ -1,15 +1,14 @@
 #pragma once
 
-#include <functional>
 #include <iosfwd>
 #include <string>
 
 #include "cli/child.h"
 #include "cli/jeopardy.h"
 #include "cli/lease.h"
+#include "cli/messages.h"
 #include "cli/session_keeper.h"
 #include "cli/signals.h"
-#include "cli/tone.h"
 
 namespace gavel::cli {
 
@@ -27,10 +26,11 @@ struct Tenure {
 // and tells when it is in jeopardy, and hands the terminal to and fro. Returns once the child's
 // whole group has ended: the child's exit code, or 122 if the lock was lost.
 int supervise(Child& child, SignalQueue& signals, const SessionKeeper& keeper, const Tenure& tenure,
-              const std::function<void(const std::string&, Tone)>& say);
+              Messages& messages);
 
 // The same without a lock: returns the child's exit code; `signalled` becomes the signal that was
-// passed on to it last. A child that wants the terminal needs SIGCONT among the signals.
+// passed on to it last, but TERM and HUP stay. A child that wants the terminal needs SIGCONT among
+// the signals.
 int wait_for(Child& child, SignalQueue& signals, int& signalled);
 
 }  // namespace gavel::cli

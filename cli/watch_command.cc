@@ -118,7 +118,7 @@ private:
 
     // What cannot be written, for the disk is full, must not be missing without a word.
     bool is_written() {
-        if (!context_.out)
+        if (!context_.out && !exit_code_)
             exit_code_ = is_told_to_end() ? interrupted() : fail("cannot write to standard output");
         return !exit_code_;
     }
@@ -177,7 +177,7 @@ private:
 
     bool tell(const std::string& type, std::uint64_t revision, const nlohmann::json& data) {
         show(type, revision, data);
-        if (exit_code_) return false;
+        if (!is_written()) return false;
         if (!context_.command.empty() && !run_command(type, revision, data)) return false;
         if (options_.count && ++shown_ == *options_.count) exit_code_ = exit_success;
         return !exit_code_;

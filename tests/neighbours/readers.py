@@ -3,6 +3,7 @@ import os
 import select
 import signal
 import subprocess
+import time
 from contextlib import suppress
 
 from asking import await_that
@@ -83,3 +84,38 @@ def test_a_lock_goes_on_when_the_reader_of_its_messages_has_gone(run: Run) -> No
         await_that('it queues', lambda: waiters(desk, 'a') == 1, 9)
         assert desk.run('gavel', 'locks', 'break', 'a', '--reason=test')[0] == 0
         assert waiter.wait(20) == 7
+
+
+def test_the_loss_is_told_though_the_command_writes_faster_than_it_is_read(run: Run) -> None:
+    with Desk(run) as desk:
+        for way in 'term', 'none':
+            holder = desk.start('gavel', 'lock', 'a', '--ttl=2s', f'--on-lost={way}', '--', 'yes')
+            assert holder.stdout and holder.stdout.peek()
+            assert desk.run('gavel', 'locks', 'break', 'a', '--reason=test')[0] == 0
+            deadline, said = time.monotonic() + 20, b''
+            while b'lock lost' not in said:
+                piece = os.read(holder.stdout.fileno(), 4096)
+                assert piece and time.monotonic() < deadline, way
+                said = said[-20:] + piece
+                time.sleep(0.002)  # The pace of this reader.
+            holder.stdout.close()
+            assert holder.wait(20) == 122
+
+
+def test_output_that_is_lost_is_told_whatever_the_exit_code(run: Run) -> None:
+    with Desk(run) as desk:
+        (desk.folder / 'asked').write_text('{"if":[{"key":"k","exists":true}],"else":[{"get":{"key":"k"}}]}')
+        code, said = desk.run('sh', '-c', 'gavel txn asked >/dev/full')
+        assert code == 1 and b'cannot write' in said, said
+
+
+def test_a_value_is_awaited_on_an_input_that_does_not_block(run: Run) -> None:
+    with Desk(run) as desk:
+        source, sink = os.pipe2(os.O_NONBLOCK)
+        desk.callback(os.close, source)
+        os.write(sink, b'first ')
+        writer = desk.start('gavel', 'put', 'k', stdin=source)
+        await_that('the first part is read', lambda: not select.select([source], [], [], 0)[0])
+        os.write(sink, b'second')
+        os.close(sink)
+        assert writer.wait(20) == 0 and desk.ask('GET', '/v1/config/k').body == b'first second'

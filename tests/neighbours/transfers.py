@@ -68,6 +68,18 @@ def test_a_waiter_with_a_timeout_hears_of_its_grant_though_its_member_fell_silen
         assert waiter.wait(40) == 7
 
 
+def test_a_waiter_with_a_timeout_does_not_go_on_at_a_silent_member(run: Run) -> None:
+    with Desk(run) as desk, socket.create_server(('127.0.0.1', 0)) as silent:
+        assert desk.ask('PUT', '/v1/locks/a?ttl=1h').ok
+        endpoints = (f'--endpoint=127.0.0.1:{port}' for port in (desk.port, silent.getsockname()[1]))
+        waiter = desk.start('gavel', *endpoints, 'lock', 'a', '--ttl=1h', '--timeout=7s',
+                            '--', 'sh', '-c', 'exit 7')
+        silent.settimeout(20)
+        desk.enter_context(silent.accept()[0])
+        assert desk.run('gavel', 'locks', 'break', 'a', '--reason=test')[0] == 0
+        assert waiter.wait(40) == 7
+
+
 def test_a_value_that_is_far_too_large_is_refused_as_such(run: Run) -> None:
     with Desk(run) as desk:
         (desk.folder / 'value').write_bytes(15 * MEBIBYTE)
