@@ -57,6 +57,12 @@ std::optional<ConfigError> check(const RecoverOptions& options) {
 
 Result<RecoverOptions, ConfigError> parse_recover_options(std::span<const std::string> arguments) {
     RecoverOptions options;
+    // CLI11 takes a leading zero for octal, which would make a padded token smaller.
+    const auto as_decimal = [](std::string text) {
+        while (text.size() > 1 && text[0] == '0' && text[1] >= '0' && text[1] <= '9')
+            text.erase(0, 1);
+        return text;
+    };
     Texts texts;
     CLI::App app(
         "gaveld recover: what surviving data directories know when a majority is lost for good, "
@@ -86,6 +92,7 @@ Result<RecoverOptions, ConfigError> parse_recover_options(std::span<const std::s
                    "begin above this revision, too: one that the new cluster, or another one made "
                    "from the same directories, is known to have given out")
         ->type_name("REVISION")
+        ->transform(as_decimal)
         ->check(CLI::Range(std::uint64_t{0}, revision_max));
     app.add_flag("--fill-gaps", options.fill_gaps,
                  "execute accepted commands also behind slots of which nothing is known");

@@ -805,6 +805,13 @@ TEST_F(RecoverCommand, MakesTheClusterThoughNobodyReadsTheReport) {
     EXPECT_TRUE(fs::exists(fresh / "state"));
 }
 
+TEST(RecoverOptionsTest, TakeAPaddedRevisionAsDecimal) {
+    const std::vector<std::string> arguments{"--data-dir", "a", "--above", "00100"};
+    const auto parsed = parse_recover_options(arguments);
+    ASSERT_TRUE(parsed);
+    EXPECT_EQ(parsed->above, 100U);
+}
+
 TEST(RecoverOptionsTest, AreRefusedInOneLine) {
     const auto error_of = [](const std::vector<std::string>& arguments) {
         const auto parsed = parse_recover_options(arguments);
