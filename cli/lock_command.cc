@@ -298,8 +298,9 @@ private:
             done ? lookout_->look(client, {.each = tidy_attempt_limit, .all = tidy_patience})
                  : BreakLookout::Sight::none;
         if (sight == BreakLookout::Sight::none && !was_over)
-            messages_.say("cannot tell whether " + options_.name +
-                          " was broken: no member told in time");
+            messages_.say(
+                "cannot tell whether " + options_.name + " was broken: no member told in time",
+                Tone::bad);
         return sight == BreakLookout::Sight::a_break;
     }
 

@@ -23,7 +23,6 @@ using EndKind = LockWaitEnd::Kind;
 // repeated before; if we die, the session ends first.
 constexpr milliseconds longest_wait = std::chrono::minutes{10};
 constexpr milliseconds answer_time{3000};
-constexpr milliseconds least_last_wait{2000};
 constexpr milliseconds sign_of_life_time{500};
 constexpr milliseconds account_time{1000};  // For what is good to know, and no more.
 constexpr milliseconds first_wait_pause{50};
@@ -55,13 +54,18 @@ LockWaitEnd read_grant(const HttpResponse& answer) {
                         .request_id = std::string(answer.header("x-request-id"))}};
 }
 
-Call acquire_call(const LockWait& wait, milliseconds how_long) {
+// To find a member that answers, and to ask it.
+milliseconds time_to_turn(const Client& client) {
+    return sign_of_life_time * static_cast<std::int64_t>(client.endpoints().size() + 1);
+}
+
+Call acquire_call(const LockWait& wait, milliseconds how_long, milliseconds turning) {
     nlohmann::json body{{"session", wait.session}};
     if (wait.shared) body["mode"] = "shared";
     if (wait.limit) body["limit"] = *wait.limit;
     // A member that falls silent must leave time to hear of the grant from another one.
     const milliseconds share = std::max(how_long / 2, answer_time);
-    const bool leaves_time = wait.deadline && share + least_last_wait <= how_long;
+    const bool leaves_time = wait.deadline && share + turning <= how_long;
     return {
         .method = "PUT",
         .target = "/v1/locks/" + percent_encode(wait.lock) + "?wait=" + format_duration(how_long),
@@ -69,12 +73,12 @@ Call acquire_call(const LockWait& wait, milliseconds how_long) {
         .attempt_limit = std::min(wait.poll, leaves_time ? share : how_long + answer_time)};
 }
 
-// A wait looks the same at a member that is silent. So it goes to one that answers, if there is
-// one.
+// A wait looks the same at a member that is silent, so it goes to one that answers. A whole round
+// ends where it began: members that are only slow still get their turn.
 void turn_to_a_living_member(Client& client, const LockWait& wait) {
     const Call ask{.target = "/v1/sessions/" + percent_encode(wait.session),
                    .attempt_limit = sign_of_life_time};
-    for (std::size_t left = client.endpoints().size() - 1; left > 0; --left) {
+    for (std::size_t left = client.endpoints().size(); left > 0; --left) {
         const auto answer = client.attempt(ask);
         if (answer || !answer.error().retryable) return;
     }
@@ -103,13 +107,15 @@ LockWaitEnd wait_for_lock(Client& client, const LockWait& wait,
     bool told = false;
     bool to_deadline = false;
     for (;;) {
-        const Call call = acquire_call(wait, how_long);
+        const Call call = acquire_call(wait, how_long, time_to_turn(client));
         const auto answer = wait.no_wait ? client.call(call) : client.attempt(call);
         if (answer) return read_grant(*answer);
         const Failure& failure = answer.error();
         if (const auto end = judge(wait, failure)) return *end;
 
-        const bool may_go_on = !wait.deadline || Clock::now() + answer_time / 2 < *wait.deadline;
+        const bool may_go_on =
+            !wait.deadline ||
+            Clock::now() + time_to_turn(client) - sign_of_life_time < *wait.deadline;
         if (failure.code == "timed-out" && may_go_on) turn_to_a_living_member(client, wait);
 
         const bool held = failure.code == "lock-held";

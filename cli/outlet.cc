@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <climits>
 #include <csignal>
 #include <ctime>
 #include <ostream>
@@ -47,11 +48,17 @@ private:
 };
 
 // Takes what was written off the text. False: the descriptor has failed.
-bool write_some(int descriptor, std::string_view& text) {
-    const auto count = ::write(descriptor, text.data(), text.size());
+bool write_some(int descriptor, std::string_view& text, std::size_t most) {
+    const auto count = ::write(descriptor, text.data(), std::min(text.size(), most));
     if (count < 0) return errno == EINTR || errno == EAGAIN;
     text.remove_prefix(static_cast<std::size_t>(count));
     return true;
+}
+
+// Of a descriptor with O_NONBLOCK a write does not wait by itself.
+bool await_room(int descriptor, milliseconds patience) {
+    pollfd sink{.fd = descriptor, .events = POLLOUT, .revents = 0};
+    return ::poll(&sink, 1, static_cast<int>(patience.count())) > 0;
 }
 
 // A terminal says that it has room when it has a few bytes, and others may fill a pipe first.
@@ -63,19 +70,14 @@ bool write_briefly(int descriptor, std::string_view& text) {
     event.sigev_signo = SIGURG;
     event._sigev_un._tid = ::gettid();
     timer_t timer{};
-    if (::timer_create(CLOCK_MONOTONIC, &event, &timer) != 0) return write_some(descriptor, text);
+    if (::timer_create(CLOCK_MONOTONIC, &event, &timer) != 0)
+        return !await_room(descriptor, longest_write) || write_some(descriptor, text, PIPE_BUF);
     const timespec period{.tv_sec = 0, .tv_nsec = std::chrono::nanoseconds(longest_write).count()};
     const itimerspec again_and_again{.it_interval = period, .it_value = period};
     ::timer_settime(timer, 0, &again_and_again, nullptr);
-    const bool works = write_some(descriptor, text);
+    const bool works = write_some(descriptor, text, text.size());
     ::timer_delete(timer);
     return works;
-}
-
-// Of a descriptor with O_NONBLOCK a write does not wait by itself.
-void await_room(int descriptor, milliseconds patience) {
-    pollfd sink{.fd = descriptor, .events = POLLOUT, .revents = 0};
-    ::poll(&sink, 1, static_cast<int>(patience.count()));
 }
 
 }  // namespace
@@ -114,9 +116,11 @@ int Outlet::sync() {
 }
 
 bool Outlet::write_all(std::string_view text) {
-    const auto write = are_signals_held_back() || is_told_to_end() ? write_briefly : write_some;
+    const bool may_block = !are_signals_held_back() && !is_told_to_end();
     while (!text.empty()) {
-        if (!write(descriptor_, text)) return false;
+        if (!(may_block ? write_some(descriptor_, text, text.size())
+                        : write_briefly(descriptor_, text)))
+            return false;
         if (text.empty()) break;
         await_room(descriptor_, longest_write);
         if (!is_told_to_end()) continue;

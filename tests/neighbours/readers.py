@@ -90,7 +90,7 @@ def test_the_loss_is_told_though_the_command_writes_faster_than_it_is_read(run: 
     with Desk(run) as desk:
         for way in 'term', 'none':
             holder = desk.start('gavel', 'lock', 'a', '--ttl=2s', f'--on-lost={way}', '--', 'yes')
-            assert holder.stdout and holder.stdout.peek()
+            assert holder.stdout and os.read(holder.stdout.fileno(), 1)
             assert desk.run('gavel', 'locks', 'break', 'a', '--reason=test')[0] == 0
             deadline, said = time.monotonic() + 20, b''
             while b'lock lost' not in said:

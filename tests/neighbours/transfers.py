@@ -55,11 +55,11 @@ def test_a_transfer_that_stalls_goes_on_at_the_next_endpoint(run: Run) -> None:
         assert reader.communicate(timeout=60)[0] == MEBIBYTE and reader.returncode == 0
 
 
-def test_a_waiter_with_a_timeout_hears_of_its_grant_though_its_member_fell_silent(run: Run) -> None:
+def test_a_waiter_hears_of_its_grant_from_a_slow_member_when_its_own_fell_silent(run: Run) -> None:
     with Desk(run) as desk:
-        line = desk.enter_context(Throttle(desk.port, 1 << 30))
+        line, slow = (desk.enter_context(Throttle(desk.port, rate)) for rate in (1 << 30, 600))
         assert desk.ask('PUT', '/v1/locks/a?ttl=1h').ok
-        endpoints = (f'--endpoint=127.0.0.1:{port}' for port in (line.port, desk.port))
+        endpoints = (f'--endpoint=127.0.0.1:{port}' for port in (line.port, slow.port))
         waiter = desk.start('gavel', *endpoints, 'lock', 'a', '--ttl=1h', '--timeout=10s',
                             '--', 'sh', '-c', 'exit 7')
         await_that('it queues', lambda: desk.ask('GET', '/v1/locks/a').json()['queue_length'] == 1)
