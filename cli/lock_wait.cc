@@ -23,7 +23,6 @@ using EndKind = LockWaitEnd::Kind;
 // repeated before; if we die, the session ends first.
 constexpr milliseconds longest_wait = std::chrono::minutes{10};
 constexpr milliseconds answer_time{3000};
-constexpr milliseconds sign_of_life_time{500};
 constexpr milliseconds account_time{1000};  // For what is good to know, and no more.
 constexpr milliseconds first_wait_pause{50};
 constexpr milliseconds longest_wait_pause{1000};
@@ -54,34 +53,55 @@ LockWaitEnd read_grant(const HttpResponse& answer) {
                         .request_id = std::string(answer.header("x-request-id"))}};
 }
 
-// To find a member that answers, and to ask it.
-milliseconds time_to_turn(const Client& client) {
-    return sign_of_life_time * static_cast<std::int64_t>(client.endpoints().size() + 1);
-}
+// A wait looks the same at a member that is silent. So a waiter asks for a sign of life before it
+// waits at the next one, once it knows how long an answer takes.
+class Scout {
+public:
+    Scout(Client& client, const LockWait& wait) : client_(client), wait_(wait) {}
 
-Call acquire_call(const LockWait& wait, milliseconds how_long, milliseconds turning) {
+    // A new connection takes a round trip more.
+    void note_answer(Clock::duration took) {
+        constexpr milliseconds least{500};
+        patience_ = std::max(3 * std::chrono::ceil<milliseconds>(took), least);
+    }
+
+    // For a whole round, and for the request after it.
+    bool has_time_in(milliseconds time) const { return patience_ && round() + *patience_ <= time; }
+
+    // A whole round ends where it began: members that have become slow still get their turn.
+    void turn_to_a_living_member() {
+        if (!patience_ || (wait_.deadline && Clock::now() + round() >= *wait_.deadline)) return;
+        const Call ask{.target = "/v1/sessions/" + percent_encode(wait_.session),
+                       .attempt_limit = *patience_};
+        for (std::size_t left = client_.endpoints().size(); left > 0; --left) {
+            const auto answer = client_.attempt(ask);
+            if (answer || !answer.error().retryable) return;
+        }
+    }
+
+private:
+    milliseconds round() const {
+        return patience_.value_or(milliseconds{0}) *
+               static_cast<std::int64_t>(client_.endpoints().size());
+    }
+
+    Client& client_;
+    const LockWait& wait_;
+    std::optional<milliseconds> patience_{};
+};
+
+Call acquire_call(const LockWait& wait, milliseconds how_long, const Scout& scout) {
     nlohmann::json body{{"session", wait.session}};
     if (wait.shared) body["mode"] = "shared";
     if (wait.limit) body["limit"] = *wait.limit;
     // A member that falls silent must leave time to hear of the grant from another one.
     const milliseconds share = std::max(how_long / 2, answer_time);
-    const bool leaves_time = wait.deadline && share + turning <= how_long;
+    const bool leaves_time = wait.deadline && scout.has_time_in(how_long - share);
     return {
         .method = "PUT",
         .target = "/v1/locks/" + percent_encode(wait.lock) + "?wait=" + format_duration(how_long),
         .body = body.dump(),
         .attempt_limit = std::min(wait.poll, leaves_time ? share : how_long + answer_time)};
-}
-
-// A wait looks the same at a member that is silent, so it goes to one that answers. A whole round
-// ends where it began: members that are only slow still get their turn.
-void turn_to_a_living_member(Client& client, const LockWait& wait) {
-    const Call ask{.target = "/v1/sessions/" + percent_encode(wait.session),
-                   .attempt_limit = sign_of_life_time};
-    for (std::size_t left = client.endpoints().size(); left > 0; --left) {
-        const auto answer = client.attempt(ask);
-        if (answer || !answer.error().retryable) return;
-    }
 }
 
 // What an attempt without a grant means; nothing: try again.
@@ -106,19 +126,18 @@ LockWaitEnd wait_for_lock(Client& client, const LockWait& wait,
     milliseconds pause = first_wait_pause;
     bool told = false;
     bool to_deadline = false;
+    Scout scout(client, wait);
     for (;;) {
-        const Call call = acquire_call(wait, how_long, time_to_turn(client));
+        const Call call = acquire_call(wait, how_long, scout);
+        const auto sent = Clock::now();
         const auto answer = wait.no_wait ? client.call(call) : client.attempt(call);
         if (answer) return read_grant(*answer);
         const Failure& failure = answer.error();
         if (const auto end = judge(wait, failure)) return *end;
 
-        const bool may_go_on =
-            !wait.deadline ||
-            Clock::now() + time_to_turn(client) - sign_of_life_time < *wait.deadline;
-        if (failure.code == "timed-out" && may_go_on) turn_to_a_living_member(client, wait);
-
+        if (failure.code == "timed-out") scout.turn_to_a_living_member();
         const bool held = failure.code == "lock-held";
+        if (held && how_long.count() == 0) scout.note_answer(Clock::now() - sent);
         if (held && !told) on_held(held_sentence(wait, failure));
         told = told || held;
         // The wait is over where the lock is kept, perhaps a moment before it is over by our clock.

@@ -80,6 +80,15 @@ def test_a_waiter_with_a_timeout_does_not_go_on_at_a_silent_member(run: Run) -> 
         assert waiter.wait(40) == 7
 
 
+def test_a_waiter_with_a_timeout_does_not_leave_a_slow_member_for_a_silent_one(run: Run) -> None:
+    with Desk(run) as desk, socket.create_server(('127.0.0.1', 0)) as silent:
+        slow = desk.enter_context(Throttle(desk.port, 1_000))
+        assert desk.ask('PUT', '/v1/locks/a?ttl=8s').ok
+        endpoints = (f'--endpoint=127.0.0.1:{port}' for port in (slow.port, silent.getsockname()[1]))
+        code, said = desk.run('gavel', *endpoints, 'lock', 'a', '--ttl=1h', '--timeout=10s', '--', 'true')
+        assert code == 0, said
+
+
 def test_a_value_that_is_far_too_large_is_refused_as_such(run: Run) -> None:
     with Desk(run) as desk:
         (desk.folder / 'value').write_bytes(15 * MEBIBYTE)
