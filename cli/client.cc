@@ -150,6 +150,10 @@ void Client::use_next_endpoint() {
     present_ = (present_ + 1) % endpoints_.size();
 }
 
+void Client::use_previous_endpoint() {
+    present_ = (present_ + endpoints_.size() - 1) % endpoints_.size();
+}
+
 bool Client::pause(milliseconds duration) const {
     pollfd interrupt{.fd = interrupt_fd_, .events = POLLIN, .revents = 0};
     return ::poll(&interrupt, 1, static_cast<int>(duration.count())) <= 0;

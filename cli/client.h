@@ -52,6 +52,7 @@ public:
 
     // Leaves the present endpoint, whatever it answered.
     void use_next_endpoint();
+    void use_previous_endpoint();
 
     // Waits, but no longer than until the interrupt. False when that came.
     bool pause(std::chrono::milliseconds duration) const;

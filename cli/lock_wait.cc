@@ -54,7 +54,7 @@ LockWaitEnd read_grant(const HttpResponse& answer) {
 }
 
 // A wait looks the same at a member that is silent. So a waiter asks for a sign of life before it
-// waits at the next one, once it knows how long an answer takes.
+// waits again, once it knows how long an answer takes.
 class Scout {
 public:
     Scout(Client& client, const LockWait& wait) : client_(client), wait_(wait) {}
@@ -68,18 +68,28 @@ public:
     // For a whole round, and for the request after it.
     bool has_time_in(milliseconds time) const { return patience_ && round() + *patience_ <= time; }
 
-    // A whole round ends where it began: members that have become slow still get their turn.
-    void turn_to_a_living_member() {
-        if (!patience_ || (wait_.deadline && Clock::now() + round() >= *wait_.deadline)) return;
-        const Call ask{.target = "/v1/sessions/" + percent_encode(wait_.session),
-                       .attempt_limit = *patience_};
-        for (std::size_t left = client_.endpoints().size(); left > 0; --left) {
-            const auto answer = client_.attempt(ask);
-            if (answer || !answer.error().retryable) return;
+    // Behind a request that was cut at half time its member is asked first: it may well be healthy.
+    void turn_to_a_living_member(bool from_the_last) {
+        if (!patience_) return;
+        if (from_the_last) client_.use_previous_endpoint();
+        // A round without an answer ends where it began. The members may have become slow.
+        for (const int times : {1, 2, 4, 8}) {
+            if (wait_.deadline && Clock::now() + times * round() >= *wait_.deadline) return;
+            if (finds_one(times * *patience_)) return;
         }
     }
 
 private:
+    bool finds_one(milliseconds patience) {
+        const Call ask{.target = "/v1/sessions/" + percent_encode(wait_.session),
+                       .attempt_limit = patience};
+        for (std::size_t left = client_.endpoints().size(); left > 0; --left) {
+            const auto answer = client_.attempt(ask);
+            if (answer || !answer.error().retryable) return true;
+        }
+        return false;
+    }
+
     milliseconds round() const {
         return patience_.value_or(milliseconds{0}) *
                static_cast<std::int64_t>(client_.endpoints().size());
@@ -135,7 +145,8 @@ LockWaitEnd wait_for_lock(Client& client, const LockWait& wait,
         const Failure& failure = answer.error();
         if (const auto end = judge(wait, failure)) return *end;
 
-        if (failure.code == "timed-out") scout.turn_to_a_living_member();
+        if (failure.code == "timed-out")
+            scout.turn_to_a_living_member(call.attempt_limit < std::min(how_long, wait.poll));
         const bool held = failure.code == "lock-held";
         if (held && how_long.count() == 0) scout.note_answer(Clock::now() - sent);
         if (held && !told) on_held(held_sentence(wait, failure));

@@ -60,7 +60,7 @@ def test_a_waiter_hears_of_its_grant_from_a_slow_member_when_its_own_fell_silent
         line, slow = (desk.enter_context(Throttle(desk.port, rate)) for rate in (1 << 30, 600))
         assert desk.ask('PUT', '/v1/locks/a?ttl=1h').ok
         endpoints = (f'--endpoint=127.0.0.1:{port}' for port in (line.port, slow.port))
-        waiter = desk.start('gavel', *endpoints, 'lock', 'a', '--ttl=1h', '--timeout=10s',
+        waiter = desk.start('gavel', *endpoints, 'lock', 'a', '--ttl=1h', '--timeout=20s',
                             '--', 'sh', '-c', 'exit 7')
         await_that('it queues', lambda: desk.ask('GET', '/v1/locks/a').json()['queue_length'] == 1)
         line.bytes_per_second = 0
@@ -68,16 +68,13 @@ def test_a_waiter_hears_of_its_grant_from_a_slow_member_when_its_own_fell_silent
         assert waiter.wait(40) == 7
 
 
-def test_a_waiter_with_a_timeout_does_not_go_on_at_a_silent_member(run: Run) -> None:
-    with Desk(run) as desk, socket.create_server(('127.0.0.1', 0)) as silent:
-        assert desk.ask('PUT', '/v1/locks/a?ttl=1h').ok
-        endpoints = (f'--endpoint=127.0.0.1:{port}' for port in (desk.port, silent.getsockname()[1]))
-        waiter = desk.start('gavel', *endpoints, 'lock', 'a', '--ttl=1h', '--timeout=7s',
-                            '--', 'sh', '-c', 'exit 7')
-        silent.settimeout(20)
-        desk.enter_context(silent.accept()[0])
-        assert desk.run('gavel', 'locks', 'break', 'a', '--reason=test')[0] == 0
-        assert waiter.wait(40) == 7
+def test_a_waiter_with_a_timeout_stays_with_a_member_that_answers(run: Run) -> None:
+    with Desk(run) as desk:
+        other = desk.enter_context(Throttle(desk.port, 1 << 30))
+        assert desk.ask('PUT', '/v1/locks/a?ttl=5s').ok
+        endpoints = (f'--endpoint=127.0.0.1:{port}' for port in (desk.port, other.port))
+        code, said = desk.run('gavel', *endpoints, 'lock', 'a', '--ttl=1h', '--timeout=8s', '--', 'true')
+        assert code == 0 and other.passed_bytes == 0, said
 
 
 def test_a_waiter_with_a_timeout_does_not_leave_a_slow_member_for_a_silent_one(run: Run) -> None:
