@@ -66,6 +66,7 @@ struct Turn {
     std::vector<statemachine::Ptr<statemachine::Change>> changes{};
     bool schemas_changed{};
     bool has_more{};  // Chosen commands wait to be executed: the next turn is due at once.
+    bool long_command_follows = false;  // It waits for the next turn.
     // What operators did to locks by force while this member led, for the diary.
     std::vector<statemachine::Event> forced{};
     std::vector<Answer> answers{};

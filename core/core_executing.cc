@@ -50,7 +50,11 @@ bool Core::execute(const paxos::Chosen& chosen, bool may_wait) {
         // and not one after the other.
         const bool is_long = weight >= config_.limits.turn_weight && sluice_.is_heavy(weight) &&
                              chosen.value.command.size() < weight / 2;
-        if (is_long && may_wait && chosen.slot > announced_) return false;
+        if (is_long && may_wait && chosen.slot > announced_) {
+            turn_.long_command_follows = true;
+            return false;
+        }
+        if (is_long) turn_.long_command_follows = false;
         if (leader_started_) note_lock_delays(entry->command);
         if (entry->request.member != 0 && !sluice_.is_heavy(weight)) sluice_.on_light(now_);
         auto applied = machine_.apply(slot, *entry);

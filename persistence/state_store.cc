@@ -207,7 +207,8 @@ std::uint64_t StateStore::map_bytes() const { return impl_->map_bytes - impl_->b
 
 RoomWait& StateStore::room_wait() const { return impl_->room_wait; }
 
-void StateStore::commit(std::span<const Row> rows, const Globals& globals) {
+void StateStore::commit(std::span<const Row> rows, const Globals& globals,
+                        const std::function<void()>& between) {
     try {
         impl_->room_wait.run([&] {
             // The last run may have ended right after replace() had written. open() cannot see to
@@ -215,7 +216,12 @@ void StateStore::commit(std::span<const Row> rows, const Globals& globals) {
             // room needs the pages that the last one gave free, too.
             if (!std::exchange(impl_->has_committed, false)) impl_->pass_a_commit();
             Transaction transaction(impl_->environment, Transaction::Kind::write);
-            impl_->write(transaction, rows);
+            constexpr std::size_t rows_at_once = 512;
+            for (std::size_t at = 0; at < rows.size(); at += rows_at_once) {
+                impl_->write(transaction,
+                             rows.subspan(at, std::min(rows_at_once, rows.size() - at)));
+                between();
+            }
             impl_->meta.put(transaction, globals_key, proto::encode(globals));
             transaction.commit();
             impl_->has_committed = true;

@@ -65,8 +65,11 @@ public:
     RoomWait& room_wait() const;
 
     // One durable transaction: every row and the globals (with the applied slot), or nothing.
-    // `rows` hold each key at most once, sorted by key.
-    void commit(std::span<const statemachine::Row> rows, const statemachine::Globals& globals);
+    // `rows` hold each key at most once, sorted by key. `between` is called after some rows, again
+    // and again.
+    void commit(
+        std::span<const statemachine::Row> rows, const statemachine::Globals& globals,
+        const std::function<void()>& between = [] {});
 
     // Calls `row` for each row, in key order; gives the globals, or none for a fresh store. Every
     // record is verified; an error names the first that is corrupt.

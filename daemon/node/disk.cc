@@ -51,8 +51,6 @@ private:
     std::unique_ptr<persistence::StateReader> reader_;
 };
 
-bool by_key(const statemachine::Row& a, const statemachine::Row& b) { return a.key < b.key; }
-
 }  // namespace
 
 Disk::Disk(persistence::LogStore log, persistence::StateStore state,
@@ -194,8 +192,12 @@ void Disk::start_state() {
     auto batch = std::make_shared<core::StateBatch>(std::move(*held_state_));
     held_state_.reset();
     state_writer_.start([this, batch] {
-        std::sort(batch->rows.begin(), batch->rows.end(), by_key);
-        state_.commit(batch->rows, batch->globals);
+        std::sort(batch->rows.begin(), batch->rows.end(),
+                  [this](const auto& one, const auto& other) {
+                      right_of_way_.give_way();
+                      return one.key < other.key;
+                  });
+        state_.commit(batch->rows, batch->globals, [this] { right_of_way_.give_way(); });
         post_([this, applied = batch->globals.applied] {
             state_busy_ = false;
             room_.state_bytes = state_.bytes_used();

@@ -10,6 +10,7 @@
 
 #include "core/core.h"
 #include "core/snapshot_source.h"
+#include "daemon/node/right_of_way.h"
 #include "daemon/node/room.h"
 #include "daemon/node/writer.h"
 #include "persistence/log_store.h"
@@ -46,6 +47,7 @@ public:
     // As of the last look at the volume, which runs aside.
     const Room& room() const { return room_; }
     void look_at_volume(std::uint64_t unwritten_bytes);
+    RightOfWay& right_of_way() { return right_of_way_; }
     // A writer has found the volume full, and tries again until it is not.
     bool waits_for_room() const {
         return log_.room_wait().is_waiting() || state_.room_wait().is_waiting();
@@ -118,6 +120,7 @@ private:
     persistence::LogStore log_;
     persistence::StateStore state_;
     Post post_;
+    RightOfWay right_of_way_;  // Of the core, before the writer of the state.
     persistence::Volume volume_;
     Room room_;
     bool looking_ = false;

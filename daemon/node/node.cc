@@ -112,6 +112,7 @@ void Node::Impl::turn() {
     if (!core_) return;
     tell_room();
     core::Turn turn = core_->end_turn();
+    disk_.right_of_way().claim(turn.long_command_follows);
     if (turn.diverged) end_diverged(*turn.diverged);
     if (!turn.undecodable.empty()) end_undecodable(turn.undecodable);
     if (turn.retired) retire("a majority of the members has what it had");

@@ -151,9 +151,11 @@ TEST(CoreTurn, EndsBeforeALongCommandSoThatTheOthersHearOfItFirst) {
     core.submit(21, {.command = statemachine::DeletePrefix{.key = "a"}, .timeout = 1s});
     for (auto& own : core.end_turn().once_durable) core.receive({1}, std::move(own.message));
 
-    EXPECT_TRUE(core.end_turn().has_more);
+    const Turn before = core.end_turn();
+    EXPECT_TRUE(before.has_more && before.long_command_follows);
     EXPECT_EQ(core.machine().key_count(), 20U);
-    EXPECT_FALSE(core.end_turn().has_more);
+    const Turn after = core.end_turn();
+    EXPECT_FALSE(after.has_more || after.long_command_follows);
     EXPECT_EQ(core.machine().key_count(), 0U);
 }
 
