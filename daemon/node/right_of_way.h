@@ -9,8 +9,8 @@
 namespace gavel::daemon {
 
 // Lets the core have the processors while it executes a long command, and as long again for what
-// has queued up meanwhile. Every client waits for that, and none for the writer of the state. The
-// writer still works at least half of the time.
+// has queued up meanwhile. Every client waits for the core. The writer of the state still works at
+// least half of the time, because backups and removals wait for it.
 class RightOfWay {
 public:
     using Clock = std::chrono::steady_clock;
