@@ -44,6 +44,17 @@ TEST(ClusterSchema, IsKeptThroughEveryMemberAndOverARestart) {
 // other: whatever is there in the end fits the one that governed at its revision.
 TEST(ClusterSchema, ThatChangesWhileValuesAreWrittenLetsNoneSlipIn) {
     RunningCluster cluster(3);
+    auto operating = cluster.client(0);
+    std::map<std::uint64_t, std::string> demanded;  // From that revision on.
+    const auto demand = [&](const std::string& type) {
+        const auto set =
+            operating.call("PUT", "/v1/schemas/app/?force=true", R"({"type":")" + type + R"("})");
+        ASSERT_EQ(set.status, 200) << set.body;
+        demanded[set.json().at("revision")] = type;
+    };
+    // Before the writers begin, so that a schema governs every value that is counted.
+    ASSERT_NO_FATAL_FAILURE(demand("string"));
+
     std::atomic<bool> done{false};
     std::atomic<int> put{0}, refused{0};
     std::vector<std::thread> writers;
@@ -59,14 +70,8 @@ TEST(ClusterSchema, ThatChangesWhileValuesAreWrittenLetsNoneSlipIn) {
             }
         });
     }
-    auto operating = cluster.client(0);
-    std::map<std::uint64_t, std::string> demanded;  // From that revision on.
-    for (int i = 0; i < 2'000 && (i < 60 || put <= 50 || refused <= 50); ++i) {
-        const std::string type = i % 2 == 0 ? "integer" : "string";
-        const auto set =
-            operating.call("PUT", "/v1/schemas/app/?force=true", R"({"type":")" + type + R"("})");
-        ASSERT_EQ(set.status, 200) << set.body;
-        demanded[set.json().at("revision")] = type;
+    for (int i = 0; i < 2'000 && !HasFailure() && (i < 60 || put <= 50 || refused <= 50); ++i) {
+        demand(i % 2 == 0 ? "integer" : "string");
     }
     done = true;
     for (auto& writer : writers) writer.join();
@@ -80,7 +85,7 @@ TEST(ClusterSchema, ThatChangesWhileValuesAreWrittenLetsNoneSlipIn) {
             operating.call("GET", "/v1/config?prefix=app/&limit=1000" + cursor).json();
         for (const auto& item : page.at("items")) {
             const auto next = demanded.upper_bound(item.at("revision"));
-            if (next == demanded.begin()) continue;  // Before there was any.
+            ASSERT_NE(next, demanded.begin()) << item.dump();
             const bool integer = std::prev(next)->second == "integer";
             EXPECT_EQ(item.at("value").is_number_integer(), integer) << item.dump();
             ++looked_at;
@@ -89,7 +94,7 @@ TEST(ClusterSchema, ThatChangesWhileValuesAreWrittenLetsNoneSlipIn) {
                      ? "&cursor=" + page.at("next_cursor").get<std::string>()
                      : "";
     } while (!cursor.empty());
-    EXPECT_GT(looked_at, 50);
+    EXPECT_GE(looked_at, put);
 }
 
 }  // namespace
