@@ -33,12 +33,15 @@ void Sluice::on_done(std::uint64_t ticket, paxos::Tick now) {
     }
 }
 
-// Beside light commands each heavy one is followed by a rest as long as it took: the slowest member
-// and the disks catch up meanwhile.
+// Beside light commands each heavy one is followed by a rest three times as long as it took. Its
+// answer needs only the journals of a majority. The slowest member, the log's tables and the states
+// give the disks as much again and more, and catch up meanwhile.
 void Sluice::tick(paxos::Tick now) {
-    constexpr std::uint64_t rest_ms_max = 200;
+    constexpr std::uint64_t rest_factor = 3;
+    constexpr std::uint64_t rest_ms_max = 600;
     for (const Passage& passage : std::exchange(done_, {})) {
-        resting_.emplace(now + std::min(now - passage.since, rest_ms_max), passage.weight);
+        const std::uint64_t rest = std::min(rest_factor * (now - passage.since), rest_ms_max);
+        resting_.emplace(now + rest, passage.weight);
     }
     for (; !resting_.empty() && resting_.begin()->first <= now; resting_.erase(resting_.begin())) {
         weight_ -= resting_.begin()->second;

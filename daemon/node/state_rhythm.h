@@ -18,7 +18,7 @@ public:
     // the syncs of the log wait behind all that a commit gives the disk.
     static constexpr std::size_t rows_in_bulk = 64U << 10U;
     static constexpr std::size_t rows_per_command = 8;
-    static constexpr std::uint64_t weight_in_bulk = 24U << 20U;
+    static constexpr std::uint64_t weight_in_bulk = 6U << 20U;
     static constexpr std::uint64_t weight_per_command = 4U << 10U;
     static constexpr std::chrono::seconds quiet{1};
     static constexpr std::chrono::seconds brisk{2};

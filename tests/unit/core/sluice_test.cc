@@ -39,7 +39,7 @@ TEST_F(SluiceTest, BoundsWhatIsUnderWayByItsWeight) {
     EXPECT_THAT(let_go(), ElementsAre(3));
 }
 
-TEST_F(SluiceTest, RestsAsLongAsACommandTookBesideLightOnes) {
+TEST_F(SluiceTest, RestsThreeTimesAsLongAsACommandTookBesideLightOnes) {
     sluice.on_light(now);
     hold(1, 200);
     hold(2, 200);
@@ -47,7 +47,24 @@ TEST_F(SluiceTest, RestsAsLongAsACommandTookBesideLightOnes) {
 
     sluice.on_done(1, now);
     pass(30);
-    pass(29);
+    pass(89);
+    EXPECT_THAT(let_go(), IsEmpty());
+    pass(1);
+    EXPECT_THAT(let_go(), ElementsAre(2));
+}
+
+// A command may have taken long for want of a leader.
+TEST_F(SluiceTest, RestsNoLongerThan600Milliseconds) {
+    sluice.on_light(now);
+    hold(1, 200);
+    hold(2, 200);
+    EXPECT_THAT(let_go(), ElementsAre(1));
+
+    pass(900);
+    sluice.on_light(now);
+    sluice.on_done(1, now);
+    pass(1);
+    pass(599);
     EXPECT_THAT(let_go(), IsEmpty());
     pass(1);
     EXPECT_THAT(let_go(), ElementsAre(2));

@@ -71,8 +71,8 @@ TEST(StateRhythm, GathersLessOfLargeValuesAndEachMemberAnotherAmount) {
         return StateRhythm(member, {}).is_due({.to = commands, .weight = mib << 20U}, {});
     };
 
-    EXPECT_TRUE(is_due(1, 25, 25));
-    EXPECT_FALSE(is_due(2, 25, 25));
+    EXPECT_TRUE(is_due(1, 7, 7));
+    EXPECT_FALSE(is_due(2, 7, 7));
     EXPECT_FALSE(is_due(1, 20'000, 40));
 }
 
