@@ -4,6 +4,19 @@
 #include <utility>
 
 namespace gavel::core {
+namespace {
+
+constexpr std::uint64_t company_ms = 1'000;
+constexpr std::uint64_t ms_per_light = 100;  // More than ten a second are many.
+constexpr std::uint64_t rest_ms_max = 200;
+constexpr std::uint64_t rests_beside_many = 3;
+
+}  // namespace
+
+void Sluice::on_light(paxos::Tick now) {
+    has_company_until_ = now + company_ms;
+    light_until_ = std::min(std::max(light_until_, now) + ms_per_light, now + 2 * company_ms);
+}
 
 Sluice::Refused Sluice::hold(std::uint64_t weight, Held held) {
     waiting_.push(weight, std::move(held));
@@ -14,8 +27,10 @@ Sluice::Refused Sluice::hold(std::uint64_t weight, Held held) {
 
 std::optional<Sluice::Held> Sluice::let_go(paxos::Tick now) {
     const std::uint64_t room = limits_.under_way * (now < has_company_until_ ? 1 : 4);
-    if (waiting_.empty() || (weight_ > 0 && weight_ + waiting_.first().weight > room))
-        return std::nullopt;
+    if (waiting_.empty()) return std::nullopt;
+    // One that fills the room must not wait for an empty one: a trickle of others never leaves
+    // that.
+    if (weight_ > room / 4 && weight_ + waiting_.first().weight > room) return std::nullopt;
     auto [weight, held] = waiting_.take_first();
     weight_ += weight;
     under_way_[held.ticket] = {weight, now};
@@ -33,15 +48,13 @@ void Sluice::on_done(std::uint64_t ticket, paxos::Tick now) {
     }
 }
 
-// Beside light commands each heavy one is followed by a rest three times as long as it took. Its
-// answer needs only the journals of a majority. The slowest member, the log's tables and the states
-// give the disks as much again and more, and catch up meanwhile.
+// Beside light commands each heavy one is followed by a rest as long as it took. Its answer needs
+// only the journals of a majority: the slowest member, the log's tables and the states catch up
+// meanwhile. Many light commands would meet every stall of a disk, so the disks get more time then.
 void Sluice::tick(paxos::Tick now) {
-    constexpr std::uint64_t rest_factor = 3;
-    constexpr std::uint64_t rest_ms_max = 600;
+    const std::uint64_t rests = light_until_ > now + company_ms ? rests_beside_many : 1;
     for (const Passage& passage : std::exchange(done_, {})) {
-        const std::uint64_t rest = std::min(rest_factor * (now - passage.since), rest_ms_max);
-        resting_.emplace(now + rest, passage.weight);
+        resting_.emplace(now + rests * std::min(now - passage.since, rest_ms_max), passage.weight);
     }
     for (; !resting_.empty() && resting_.begin()->first <= now; resting_.erase(resting_.begin())) {
         weight_ -= resting_.begin()->second;

@@ -42,7 +42,7 @@ public:
 
     bool is_heavy(std::uint64_t weight) const { return weight >= limits_.heavy; }
     // A light command was executed, of whichever member.
-    void on_light(paxos::Tick now) { has_company_until_ = now + 1'000; }
+    void on_light(paxos::Tick now);
 
     // Where too much waits, the newest of the weight that has most are refused.
     Refused hold(std::uint64_t weight, Held held);
@@ -67,6 +67,7 @@ private:
     std::multimap<paxos::Tick, std::uint64_t> resting_;  // Weights that count until then.
     std::uint64_t weight_ = 0;                           // Of these three.
     paxos::Tick has_company_until_{};
+    paxos::Tick light_until_{};  // Runs ahead of the clock while many light commands come.
 };
 
 }  // namespace gavel::core

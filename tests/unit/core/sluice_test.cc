@@ -25,6 +25,24 @@ protected:
         return tickets;
     }
     void pass(std::uint64_t ms) { sluice.tick(now = now + ms); }
+    void come_light(std::uint64_t per_second, std::uint64_t ms) {
+        for (const Tick end = now + ms; now < end; pass(1'000 / per_second)) sluice.on_light(now);
+        sluice.on_light(now);
+    }
+    // How long the next has to wait behind a command that took so long.
+    std::uint64_t rest_after(std::uint64_t ms) {
+        hold(1, 200);
+        hold(2, 200);
+        EXPECT_THAT(let_go(), ElementsAre(1)) << "one goes, however heavy";
+        sluice.on_done(1, now);
+        pass(ms);
+        const Tick done = now;
+        while (let_go().empty()) pass(1);
+        const std::uint64_t rest = now - done;
+        sluice.on_done(2, now);
+        pass(0);
+        return rest;
+    }
 
     Tick now{1'000};
     Sluice sluice{{.heavy = 10, .under_way = 100, .waiting = 1'000}};
@@ -39,35 +57,36 @@ TEST_F(SluiceTest, BoundsWhatIsUnderWayByItsWeight) {
     EXPECT_THAT(let_go(), ElementsAre(3));
 }
 
-TEST_F(SluiceTest, RestsThreeTimesAsLongAsACommandTookBesideLightOnes) {
-    sluice.on_light(now);
-    hold(1, 200);
-    hold(2, 200);
-    EXPECT_THAT(let_go(), ElementsAre(1)) << "one goes, however heavy";
+TEST_F(SluiceTest, RestsAsLongAsACommandTookBesideAFewLightOnes) {
+    come_light(10, 5'000);
 
-    sluice.on_done(1, now);
-    pass(30);
-    pass(89);
-    EXPECT_THAT(let_go(), IsEmpty());
-    pass(1);
-    EXPECT_THAT(let_go(), ElementsAre(2));
+    EXPECT_EQ(rest_after(30), 30U);
+}
+
+TEST_F(SluiceTest, RestsThreeTimesAsLongWhileManyLightOnesCome) {
+    come_light(50, 5'000);
+    EXPECT_EQ(rest_after(30), 90U);
+
+    come_light(2, 1'500);
+    EXPECT_EQ(rest_after(30), 30U);
 }
 
 // A command may have taken long for want of a leader.
-TEST_F(SluiceTest, RestsNoLongerThan600Milliseconds) {
+TEST_F(SluiceTest, BoundsARest) {
+    come_light(50, 5'000);
+
+    EXPECT_EQ(rest_after(300), 600U);
+}
+
+TEST_F(SluiceTest, LetsOneThatFillsTheRoomGoBesideATrickleOfOthers) {
     sluice.on_light(now);
-    hold(1, 200);
-    hold(2, 200);
+    hold(1, 10);
     EXPECT_THAT(let_go(), ElementsAre(1));
 
-    pass(900);
-    sluice.on_light(now);
-    sluice.on_done(1, now);
-    pass(1);
-    pass(599);
-    EXPECT_THAT(let_go(), IsEmpty());
-    pass(1);
+    hold(2, 100);
     EXPECT_THAT(let_go(), ElementsAre(2));
+    hold(3, 100);
+    EXPECT_THAT(let_go(), IsEmpty());
 }
 
 TEST_F(SluiceTest, RefusesTheHeaviestAtOnceWhenTooMuchWaits) {
