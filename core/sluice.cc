@@ -33,7 +33,8 @@ std::optional<Sluice::Held> Sluice::let_go(paxos::Tick now) {
     if (weight_ > room / 4 && weight_ + waiting_.first().weight > room) return std::nullopt;
     auto [weight, held] = waiting_.take_first();
     weight_ += weight;
-    under_way_[held.ticket] = {weight, now};
+    under_way_[held.ticket] = {weight, now,
+                               static_cast<std::uint64_t>(held.submission.timeout.count()) / 4};
     held.submission.timeout -= held.waited(now);
     return std::move(held);
 }
@@ -54,7 +55,8 @@ void Sluice::on_done(std::uint64_t ticket, paxos::Tick now) {
 void Sluice::tick(paxos::Tick now) {
     const std::uint64_t rests = light_until_ > now + company_ms ? rests_beside_many : 1;
     for (const Passage& passage : std::exchange(done_, {})) {
-        resting_.emplace(now + rests * std::min(now - passage.since, rest_ms_max), passage.weight);
+        const std::uint64_t rest = rests * std::min(now - passage.since, rest_ms_max);
+        resting_.emplace(now + std::min(rest, passage.rest_max), passage.weight);
     }
     for (; !resting_.empty() && resting_.begin()->first <= now; resting_.erase(resting_.begin())) {
         weight_ -= resting_.begin()->second;

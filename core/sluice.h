@@ -58,6 +58,7 @@ private:
     struct Passage {
         std::uint64_t weight{};
         paxos::Tick since{};
+        std::uint64_t rest_max{};  // Its client's next command must not be refused for the rest.
     };
 
     Limits limits_;

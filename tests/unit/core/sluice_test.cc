@@ -17,7 +17,7 @@ using testing::IsEmpty;
 class SluiceTest : public testing::Test {
 protected:
     Sluice::Refused hold(std::uint64_t ticket, std::uint64_t weight) {
-        return sluice.hold(weight, {ticket, {.timeout = 10s}, now});
+        return sluice.hold(weight, {ticket, {.timeout = timeout}, now});
     }
     std::vector<std::uint64_t> let_go() {
         std::vector<std::uint64_t> tickets;
@@ -44,6 +44,7 @@ protected:
         return rest;
     }
 
+    std::chrono::milliseconds timeout = 10s;
     Tick now{1'000};
     Sluice sluice{{.heavy = 10, .under_way = 100, .waiting = 1'000}};
 };
@@ -76,6 +77,13 @@ TEST_F(SluiceTest, BoundsARest) {
     come_light(50, 5'000);
 
     EXPECT_EQ(rest_after(300), 600U);
+}
+
+TEST_F(SluiceTest, EndsARestBeforeTheNextCommandWouldBeRefused) {
+    timeout = 1s;
+    come_light(50, 5'000);
+
+    EXPECT_EQ(rest_after(300), 250U);
 }
 
 TEST_F(SluiceTest, LetsOneThatFillsTheRoomGoBesideATrickleOfOthers) {
