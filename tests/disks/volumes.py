@@ -129,12 +129,14 @@ def test_the_reserve_holds_what_a_delete_writes(run: Run) -> None:
 
 
 def test_the_reserve_holds_what_is_not_written_yet(run: Run) -> None:
-    # Larger values would be written sooner, and so would a state whose slots pass a round number.
+    # Large values alone would be written sooner, and so would a state whose slots pass a round number.
     with Cluster(run, 1, options=['--first-revision=1'], volume_mib=16_384) as cluster:
         member, = cluster.members
         cluster.start()
         for number in range(9_900):
             cluster.write(f'grown/{number}', 5_000)
+            if number % 2 == 0:
+                cluster.write('busy')
         state = member.volume / 'data/state/data.mdb'
 
         def has_reserved() -> bool:
