@@ -28,8 +28,8 @@ Sluice::Refused Sluice::hold(std::uint64_t weight, Held held) {
 std::optional<Sluice::Held> Sluice::let_go(paxos::Tick now) {
     const std::uint64_t room = limits_.under_way * (now < has_company_until_ ? 1 : 4);
     if (waiting_.empty()) return std::nullopt;
-    // One that fills the room must not wait for an empty one: a trickle of others never leaves
-    // that.
+    // A trickle of commands keeps the room from ever being empty. So a command of any weight goes
+    // while three quarters are free.
     if (weight_ > room / 4 && weight_ + waiting_.first().weight > room) return std::nullopt;
     auto [weight, held] = waiting_.take_first();
     weight_ += weight;

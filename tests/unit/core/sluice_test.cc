@@ -37,7 +37,7 @@ protected:
         sluice.on_done(1, now);
         pass(ms);
         const Tick done = now;
-        while (let_go().empty()) pass(1);
+        while (let_go().empty() && now - done < 10'000) pass(1);
         const std::uint64_t rest = now - done;
         sluice.on_done(2, now);
         pass(0);
