@@ -52,9 +52,13 @@ AddressBook::AddressBook(const persistence::Identity& self, GivenAddresses given
         own.reached = given_.listen;
     const auto contacts = core::parse_contacts(self.contacts);
     if (!contacts) return;
-    for (const auto& [member, address] : *contacts) contacts_[member.number] = address;
-    // They may be removed before its first state.
-    if (kept.empty()) followed_ = contacts_;
+    for (const auto& [member, address] : *contacts) {
+        contacts_[member.number] = address;
+        // It may be removed before the first state comes, in this run or a later one. Its note,
+        // though empty, says until then that it is to be called on.
+        if (kept.empty()) notes_.try_emplace(member.number);
+        if (notes_.contains(member.number)) followed_[member.number] = address;
+    }
 }
 
 // Lists stay in the options long after a move, so only what has changed since the last start

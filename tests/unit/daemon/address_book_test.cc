@@ -104,5 +104,23 @@ TEST_F(AddressBookTest, CallsOnNoFounderThatLeftBeforeThisMemberJoined) {
     EXPECT_TRUE(book.to_call_on(globals).empty());
 }
 
+TEST_F(AddressBookTest, CallsOnWhoLeftBeforeItsFirstStateThoughItWasRestarted) {
+    self = {.name = "n3", .member = 3, .peer_address = "c:1", .contacts = "1=a:1,2=b:1"};
+    book = AddressBook(self, {.listen = on("c")}, "");
+    book.follow(globals, 1);
+    restart({.listen = on("c")});
+
+    globals.epochs[0].members.back() = {3, "n3", "c:1"};
+    globals.removed.push_back({.id = 2});
+    globals.next_member = 4;
+    book.follow(globals, 2);
+    EXPECT_THAT(book.to_call_on(globals), testing::ElementsAre(testing::Pair(2, on("b"))));
+
+    book.on_aware(2);
+    restart({.listen = on("c")});
+    book.follow(globals, 3);
+    EXPECT_TRUE(book.to_call_on(globals).empty());
+}
+
 }  // namespace
 }  // namespace gavel::daemon
