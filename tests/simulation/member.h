@@ -85,6 +85,7 @@ public:
     void end();
 
     Whereabouts& whereabouts() { return whereabouts_; }
+    const Whereabouts& whereabouts() const { return whereabouts_; }
 
     // As daemon/node/node_peers.cc does it. Only while it runs.
     proto::Hello hello() const;

@@ -65,8 +65,17 @@ void Watcher::on_attached(Member& member, const core::Core& core, const Again& a
         for (const auto& change : *changes) take(*change);
     });
     if (anew_) read_on(member, attachment, again);
-    // Now and then it moves on without need.
-    world_.schedule().after(prng_.between(200, 5'000) * millisecond, again);
+    move_on_later(attachment, again);
+}
+
+// Now and then it moves on without need. Once all is healed it reads a snapshot to its end first:
+// that of many keys takes longer than it ever stays.
+void Watcher::move_on_later(std::uint64_t attachment, const Again& again) {
+    world_.schedule().after(prng_.between(200, 5'000) * millisecond, [this, attachment, again] {
+        if (attachment != attachment_) return;
+        if (anew_ && world_.is_healed()) return move_on_later(attachment, again);
+        again();
+    });
 }
 
 void Watcher::catch_up(Member& member, const Machine& machine) {

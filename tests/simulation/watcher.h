@@ -33,6 +33,7 @@ private:
     using Again = std::function<void()>;
 
     void on_attached(Member& member, const core::Core& core, const Again& again);
+    void move_on_later(std::uint64_t attachment, const Again& again);
     void catch_up(Member& member, const statemachine::Machine& machine);
     void read_on(Member& member, std::uint64_t attachment, const Again& again);
     void take_piece(const statemachine::Machine& machine);

@@ -18,17 +18,26 @@ Whereabouts::Whereabouts(persistence::Identity identity)
 void Whereabouts::move_alone(const Address& to, bool advertises) {
     // A new listener is enough for one that has run at the old one.
     const bool has_run_there = has_kept(identity_.member, place());
+    has_moved_ = true;
     given_.listen = to;
     given_.advertise = advertises || !has_run_there ? std::optional(to) : std::nullopt;
 }
 
 void Whereabouts::move_with_others(const Address& to, std::map<std::string, Address> everybody) {
+    has_moved_ = true;
     given_ = {.listen = to, .by_name = std::move(everybody)};
 }
 
 bool Whereabouts::has_kept(Number member, const Address& at) const {
     const auto found = kept_seen_.find(member);
     return found != kept_seen_.end() && found->second == at;
+}
+
+bool Whereabouts::has_moved_unseen_by(const Whereabouts& other) const {
+    if (!has_moved_) return false;
+    const auto seen = other.seen_.find(identity_.member);
+    return seen == other.seen_.end() ? !other.has_kept(identity_.member, place())
+                                     : seen->second != place();
 }
 
 void Whereabouts::start() {

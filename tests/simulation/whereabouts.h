@@ -31,6 +31,8 @@ public:
     void drop_list() { given_.by_name.clear(); }
     // What the pages let an operator rely on, counted without the book.
     bool has_kept(Number member, const Address& at) const;
+    // It has moved, and `other` has not met it in its present place.
+    bool has_moved_unseen_by(const Whereabouts& other) const;
 
     void start();
     void stop() { book_.reset(); }
@@ -42,6 +44,7 @@ public:
 private:
     persistence::Identity identity_;
     daemon::GivenAddresses given_;
+    bool has_moved_ = false;
     std::string kept_;                     // On its disk.
     std::map<Number, Address> kept_seen_;  // What that ought to say, of itself too.
     std::optional<daemon::AddressBook> book_;

@@ -381,16 +381,6 @@ bool World::is_member(const Member& member) const {
     return !core::is_gone(observer_.machine().globals(), member.id().number);
 }
 
-// One whose peers of old have all ended is told by nobody, or by strangers.
-bool World::may_find_out(const Member& removed) const {
-    if (!removed.is_up()) return true;
-    const auto everyone = removed.core().replica().membership().everyone();
-    return std::ranges::any_of(members_, [&](const auto& other) {
-        return is_member(*other) && std::ranges::binary_search(everyone, other->id()) &&
-               removed.would_believe(other->id());
-    });
-}
-
 // ---- Directories are lost and set back ----------------------------------------------------------
 
 void World::copy_a_directory() {

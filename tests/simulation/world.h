@@ -102,6 +102,7 @@ private:
     void demand_progress();
     void demand_replacement();
     void demand_service(Member& member);
+    bool agrees(const Member& member) const;
     bool all_agree() const;
     bool may_find_out(const Member& removed) const;
     Time patience() const;

@@ -104,29 +104,56 @@ void World::demand_service(Member& member) {
     expect(*executed || !is_member(member), "healed, every member serves");
 }
 
-bool World::all_agree() const {
-    const std::uint64_t chosen = observer_.chosen_prefix();
-    return std::all_of(members_.begin(), members_.end(), [&](const auto& member) {
-        if (!is_member(*member)) return member->has_ended() || !may_find_out(*member);
-        if (!member->is_up()) return false;  // It installs a snapshot.
-        const auto& machine = member->core().machine();
-        return machine.applied() == chosen && machine.hash() == observer_.hash_at(chosen);
+// One whose peers of old have all ended is told by nobody, or by strangers. It is called on at the
+// last address that they know, so it has to find them itself if it has moved since.
+bool World::may_find_out(const Member& removed) const {
+    if (!removed.is_up()) return true;
+    const auto everyone = removed.core().replica().membership().everyone();
+    const Whereabouts& own = removed.whereabouts();
+    return std::ranges::any_of(members_, [&](const auto& other) {
+        const bool meet = !own.has_moved_unseen_by(other->whereabouts()) ||
+                          own.dials(other->whereabouts().place(), removed.globals());
+        return meet && is_member(*other) && std::ranges::binary_search(everyone, other->id()) &&
+               removed.would_believe(other->id());
     });
+}
+
+bool World::agrees(const Member& member) const {
+    if (!is_member(member)) return member.has_ended() || !may_find_out(member);
+    if (!member.is_up()) return false;  // It installs a snapshot.
+    const std::uint64_t chosen = observer_.chosen_prefix();
+    const auto& machine = member.core().machine();
+    return machine.applied() == chosen && machine.hash() == observer_.hash_at(chosen);
+}
+
+bool World::all_agree() const {
+    return std::ranges::all_of(members_, [this](const auto& member) { return agrees(*member); });
 }
 
 void World::demand_agreement() {
     const Time deadline = schedule_.now() + patience() + 4 * settings_.session_ttl_ms * millisecond;
-    // Sessions that nobody keeps alive lapse, and the last change of members comes to govern; then
-    // nothing changes any more.
+    // Sessions that nobody keeps alive lapse, newcomers get their votes, and the last change of
+    // members comes to govern; then nothing changes any more.
     const auto& state = observer_.machine();
-    const auto settled = [&state] {
+    const auto waits_for_a_vote = [&state] {
+        return std::ranges::any_of(state.globals().epochs.back().members, [](const auto& member) {
+            return member.role == statemachine::Role::learner && member.wants_vote;
+        });
+    };
+    const auto settled = [&] {
         return state.sessions().empty() && state.ending_sessions().empty() &&
-               state.globals().epochs.size() == 1;
+               state.globals().epochs.size() == 1 && !waits_for_a_vote();
     };
     while (schedule_.now() < deadline && (!all_agree() || !settled())) {
         run_until(schedule_.now() + 100 * millisecond);
     }
-    expect(all_agree(), "healed, all members agree");
+    for (const auto& member : members_) {
+        if (agrees(*member)) continue;
+        trace_.line(schedule_.now(), member->id().number, "does not agree");
+        throw Failure(is_member(*member) ? "healed, all members agree"
+                                         : "healed, a member that was removed ends");
+    }
+    expect(!waits_for_a_vote(), "healed, a newcomer that is to vote does");
     expect(state.sessions().empty(), "healed, sessions lapse that nobody keeps");
     expect(state.ending_sessions().empty(), "healed, what ended sessions held is free");
     expect(state.globals().epochs.size() == 1, "healed, a change of members comes to govern");
