@@ -215,8 +215,8 @@ public:
     }
 
     // The log may be cut up to here, when so many entries are to be kept behind the durable state:
-    // more of them for members that were heard from lately, and for those who `fetched` a snapshot
-    // of that slot and have not said that they have it on the disk, but not without end. Whoever
+    // some more for members that were heard from lately. Those who `fetched` a snapshot of that
+    // slot are kept all that follows it, while they install it and while they catch up. Whoever
     // needs what was cut fetches a snapshot.
     paxos::Slot cut_point(std::uint64_t keep,
                           const std::map<paxos::MemberId, paxos::Slot>& fetched) const;

@@ -87,19 +87,25 @@ Slot Core::cut_point(std::uint64_t keep, const std::map<MemberId, Slot>& fetched
     const auto behind = [this](std::uint64_t slots) {
         return durable_applied_ > slots ? durable_applied_ - slots : 0;
     };
-    Revision cut = behind(keep);
-    for (const auto& [member, slot] : fetched) {
-        if (durable_at(member) < slot.number) cut = std::min(cut, slot.number);
-    }
-    for (const MemberId member : replica_.membership().everyone()) {
-        if (member == config_.self) continue;
+    const auto was_heard_lately = [this](MemberId member) {
         const auto report = reports_.find(member);
-        const Tick heard_at = report == reports_.end() ? started_at_ : report->second.at;
-        if (now_ - heard_at > wait_for_ms) continue;
-        cut = std::min(cut, durable_at(member));
-    }
+        return now_ - (report == reports_.end() ? started_at_ : report->second.at) <= wait_for_ms;
+    };
     const bool bounded = keep <= durable_applied_ / wait_for_factor;
-    return {std::max(cut, bounded ? behind(wait_for_factor * keep) : 0)};
+    const Revision bound = bounded ? behind(wait_for_factor * keep) : 0;
+    Revision cut = behind(keep);
+    for (const MemberId member : replica_.membership().everyone()) {
+        if (member == config_.self || !was_heard_lately(member)) continue;
+        cut = std::min(cut, std::max(durable_at(member), bound));
+    }
+    // No number of entries bounds this: a fetch that outlasted it would begin anew, for ever.
+    for (const auto& [member, slot] : fetched) {
+        const Revision has = durable_at(member);
+        if (has < slot.number || was_heard_lately(member)) {
+            cut = std::min(cut, std::max(has, slot.number));
+        }
+    }
+    return {cut};
 }
 
 }  // namespace gavel::core

@@ -199,13 +199,28 @@ TEST(CoreBounds, TheLogIsKeptForWhoeverInstallsASnapshotUntilItSaysThatItHasIt) 
     EXPECT_EQ(member.core.cut_point(20, {{other, {60}}}), Slot{80});
 }
 
-TEST(CoreBounds, TheLogIsKeptForNobodyWithoutEnd) {
+// Else it would need another snapshot, which takes as long.
+TEST(CoreBounds, TheLogIsKeptBehindASnapshotHoweverMuchIsWrittenMeanwhile) {
+    Driven member({}, {{.id = 1}, {.id = 2}});
+    member.core.on_state_durable(1'000);
+
+    member.core.receive(other, proto::MemberReport{});
+    EXPECT_EQ(member.core.cut_point(20, {{other, {50}}}), Slot{50}) << "it fetches";
+    member.core.receive(other, proto::MemberReport{.applied = 50, .durable = 50});
+    EXPECT_EQ(member.core.cut_point(20, {{other, {50}}}), Slot{50}) << "it has installed";
+    member.core.receive(other, proto::MemberReport{.applied = 400, .durable = 300});
+    EXPECT_EQ(member.core.cut_point(20, {{other, {50}}}), Slot{300}) << "it catches up";
+    member.tick(10'001);
+    EXPECT_EQ(member.core.cut_point(20, {{other, {50}}}), Slot{980}) << "it is away";
+}
+
+TEST(CoreBounds, TheLogIsNotKeptWithoutEndForAMemberThatLags) {
     Driven member({}, {{.id = 1}, {.id = 2}});
     member.core.on_state_durable(1'000);
     member.core.receive(other, proto::MemberReport{.applied = 90, .durable = 40});
 
-    EXPECT_EQ(member.core.cut_point(20, {{self, {50}}}), Slot{1'000 - 8 * 20});
-    EXPECT_EQ(member.core.cut_point(0, {{self, {50}}}), Slot{1'000});
+    EXPECT_EQ(member.core.cut_point(20, {}), Slot{1'000 - 8 * 20});
+    EXPECT_EQ(member.core.cut_point(0, {}), Slot{1'000});
     EXPECT_EQ(member.core.cut_point(~0ULL, {}), Slot{0});
 }
 
