@@ -130,7 +130,7 @@ Turn Core::end_turn() {
     }
     serve_ready_reads();
     answer_hand_overs();
-    drop_a_snapshot_of_no_use();
+    hand_out_a_snapshot();
     turn_.retired = is_dismissed(config_.self.number);
     turn_.undecodable = undecodable_;
     turn_.has_more = !chosen_.empty();

@@ -403,7 +403,7 @@ private:
     void fetch_rather_than_learn();
     bool learns_later() const;
     void go_on_fetching();
-    void drop_a_snapshot_of_no_use();
+    void hand_out_a_snapshot();
     statemachine::Revision durable_at(paxos::MemberId member) const;
     void check_for_divergence();
     std::vector<std::string> alarms() const;

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "core/core.h"
+#include "core/roster.h"
 
 namespace gavel::core {
 namespace {
@@ -34,7 +35,6 @@ void Core::on(MemberId from, proto::SnapshotChunk chunk) {
     const std::uint64_t before = sink_.bytes();
     ask_for_snapshot(sink_.on_chunk(from, std::move(chunk), replica_.chosen_prefix(), now_));
     if (learns_later_until_ && sink_.bytes() > before) learns_later_until_ = now_ + headway_ms;
-    if (auto whole = sink_.take()) turn_.snapshot = std::move(whole);
 }
 
 // A newcomer. What it was met by may well be there and, unlike the leader, has time.
@@ -66,15 +66,15 @@ void Core::go_on_fetching() {
     ask_for_snapshot(sink_.tick(others, replica_.chosen_prefix(), now_));
 }
 
-void Core::drop_a_snapshot_of_no_use() {
-    if (turn_.snapshot && turn_.snapshot->applied() <= replica_.chosen_prefix().number) {
-        turn_.snapshot.reset();
-    }
+// Not before the turn ends: the sink would ask for a newer one meanwhile, and the source would then
+// keep its log for that one alone.
+void Core::hand_out_a_snapshot() {
+    auto whole = sink_.take();
+    if (!whole || whole->applied() <= replica_.chosen_prefix().number) return;
     // The state of another founding may stand at a later slot, and holds nothing of this one.
     const auto founded_at = machine_.globals().founded_at;
-    if (turn_.snapshot && founded_at != 0 && turn_.snapshot->globals().founded_at != founded_at) {
-        turn_.snapshot.reset();
-    }
+    if (founded_at != 0 && whole->globals().founded_at != founded_at) return;
+    turn_.snapshot = std::move(whole);
 }
 
 // As far as is known: 0 of one that was not heard from.
@@ -100,6 +100,7 @@ Slot Core::cut_point(std::uint64_t keep, const std::map<MemberId, Slot>& fetched
     }
     // No number of entries bounds this: a fetch that outlasted it would begin anew, for ever.
     for (const auto& [member, slot] : fetched) {
+        if (is_gone(machine_.globals(), member.number)) continue;
         const Revision has = durable_at(member);
         if (has < slot.number || was_heard_lately(member)) {
             cut = std::min(cut, std::max(has, slot.number));

@@ -33,8 +33,8 @@ std::optional<SnapshotSink::Question> SnapshotSink::want(MemberId from, Slot pre
 }
 
 SnapshotSink::Question SnapshotSink::ask(Tick now) {
-    due_ = now + patience_ms;
-    ++asks_;
+    due_ = now + waits_ms_;
+    if (asks_++ == 0) first_asked_at_ = now;
     return {*source_, {applied_ != 0 ? applied_ : wanted_at_.number, last_}};
 }
 
@@ -95,6 +95,7 @@ std::optional<SnapshotSink::Question> SnapshotSink::on_chunk(MemberId from,
         return std::nullopt;
     }
     asks_ = 0;
+    waits_ms_ = std::clamp(2 * (now - first_asked_at_), patience_ms, patience_ms_max);
     if (chunk.globals.empty()) return ask(now);
     complete_ = std::move(loading_);
     end();
@@ -143,6 +144,7 @@ void SnapshotSink::turn_away(Tick until) {
 void SnapshotSink::forget() {
     source_.reset();
     asks_ = 0;
+    waits_ms_ = patience_ms;
     applied_ = 0;
     last_ = {};
     loading_.reset();

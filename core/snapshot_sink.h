@@ -21,6 +21,9 @@ namespace gavel::core {
 class SnapshotSink {
 public:
     static constexpr std::uint64_t patience_ms = 1'000;
+    // Each question that is asked again puts the piece on the line once more. So after a slow piece
+    // it waits twice as long as that took, but less than a source waits for a question.
+    static constexpr std::uint64_t patience_ms_max = 4'000;
     static constexpr unsigned asks_max = 4;  // In a row, to one that does not answer.
     // After what was refused: twice as long each time.
     static constexpr std::uint64_t refused_ms_min = 1'000;
@@ -74,8 +77,10 @@ private:
     std::optional<paxos::MemberId> told_by_;
     paxos::MemberId last_in_turn_{};
     paxos::Slot wanted_at_{};
-    paxos::Tick due_{};         // When to ask again, or another one.
-    unsigned asks_ = 0;         // Since the last answer.
+    paxos::Tick due_{};  // When to ask again, or another one.
+    unsigned asks_ = 0;  // Since the last answer.
+    paxos::Tick first_asked_at_{};
+    std::uint64_t waits_ms_ = patience_ms;
     bool turned_away_ = false;  // Its answers are of no use: the next one is asked when it is time.
     std::optional<paxos::MemberId> refused_from_;
     std::uint64_t refused_wait_ms_ = refused_ms_min;

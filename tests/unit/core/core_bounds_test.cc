@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/core.h"
+#include "core/snapshot_source.h"
 #include "proto/codec.h"
 
 namespace gavel::core {
@@ -164,6 +165,28 @@ TEST(CoreBounds, ARefusedSnapshotRaisesAnAlarm) {
                                   "its hash says"));
 }
 
+// The source would keep its log for the newer one, and cut what follows the one that is installed.
+TEST(CoreBounds, NoOtherSnapshotIsAskedForOnceOneIsWhole) {
+    const std::vector<statemachine::Member> members{{.id = 1}, {.id = 2}};
+    statemachine::Machine theirs({}, 1, members);
+    theirs.apply(1, {});
+    proto::SnapshotChunk chunk{.applied = 1};
+    complete(chunk, theirs.globals());
+    const paxos::Message cut = paxos::LearnAnswer{.from = {1}, .oldest = {2}, .chosen_prefix = {2}};
+    Driven member({}, members);
+    member.core.receive(other, cut);
+    member.end_turn();
+
+    member.core.receive(other, chunk);
+    member.core.receive(other, cut);
+
+    const Turn turn = member.core.end_turn();
+    EXPECT_NE(turn.snapshot, nullptr);
+    EXPECT_TRUE(std::ranges::none_of(turn.at_once, [](const Outgoing& each) {
+        return std::holds_alternative<proto::SnapshotAsk>(each.message);
+    }));
+}
+
 TEST(CoreBounds, TheLogIsKeptForMembersThatWereHeardFromLately) {
     Driven member({}, {{.id = 1}, {.id = 2}});
     member.core.on_state_durable(100);
@@ -212,6 +235,14 @@ TEST(CoreBounds, TheLogIsKeptBehindASnapshotHoweverMuchIsWrittenMeanwhile) {
     EXPECT_EQ(member.core.cut_point(20, {{other, {50}}}), Slot{300}) << "it catches up";
     member.tick(10'001);
     EXPECT_EQ(member.core.cut_point(20, {{other, {50}}}), Slot{980}) << "it is away";
+}
+
+TEST(CoreBounds, TheLogIsNotKeptBehindTheSnapshotOfAMemberThatWasRemoved) {
+    Driven member({}, {{.id = 1}, {.id = 3}});
+    member.core.on_state_durable(1'000);
+    member.tick(10'001);
+
+    EXPECT_EQ(member.core.cut_point(20, {{other, {50}}}), Slot{980});
 }
 
 TEST(CoreBounds, TheLogIsNotKeptWithoutEndForAMemberThatLags) {

@@ -404,6 +404,26 @@ TEST(SnapshotSink, AsksAgainForWhatWasLostAndTakesAnAnswerOnce) {
     EXPECT_EQ(at.fetch(question)->hash(), machine_at(20).hash());
 }
 
+// Answers follow each other on the line, also those to a question that was asked again.
+TEST(SnapshotSink, FetchesOverALineThatNeedsSecondsForAPiece) {
+    for (const std::uint64_t piece_ms : {1'100U, 1'700U, 3'000U, 3'800U}) {
+        Fetching at;
+        std::deque<proto::SnapshotChunk> line{at.answer(at.sink.want(m2, at.prefix, at.now))};
+        const auto ask = [&](const Fetching::Question& question) {
+            if (question) line.push_back(at.answer(question));
+        };
+        while (at.sink.source() == m2) {
+            for (std::uint64_t ms = 0; ms < piece_ms; ms += 10) ask(at.pass(10));
+            ASSERT_FALSE(line.empty());
+            ask(at.take_in(m2, line.front()));
+            line.pop_front();
+        }
+
+        EXPECT_NE(at.sink.take(), nullptr) << piece_ms;
+        EXPECT_EQ(at.sink.reached().begun_anew, 0U) << piece_ms;
+    }
+}
+
 TEST(SnapshotSink, BeginsAnewWhenTheSnapshotIsGone) {
     Fetching at;
     auto question = at.sink.want(m2, at.prefix, at.now);
