@@ -33,11 +33,16 @@ bool Whereabouts::has_kept(Number member, const Address& at) const {
     return found != kept_seen_.end() && found->second == at;
 }
 
-bool Whereabouts::has_moved_unseen_by(const Whereabouts& other) const {
-    if (!has_moved_) return false;
-    const auto seen = other.seen_.find(identity_.member);
-    return seen == other.seen_.end() ? !other.has_kept(identity_.member, place())
-                                     : seen->second != place();
+bool Whereabouts::has_seen_the_place_of(const Whereabouts& other) const {
+    if (!other.has_moved_) return true;
+    const auto seen = seen_.find(other.identity_.member);
+    return seen == seen_.end() ? has_kept(other.identity_.member, other.place())
+                               : seen->second == other.place();
+}
+
+bool Whereabouts::was_given_the_place_of(const Whereabouts& other) const {
+    const auto given = given_.by_name.find(other.name());
+    return given != given_.by_name.end() && given->second == other.place();
 }
 
 void Whereabouts::start() {

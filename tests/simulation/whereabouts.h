@@ -31,8 +31,10 @@ public:
     void drop_list() { given_.by_name.clear(); }
     // What the pages let an operator rely on, counted without the book.
     bool has_kept(Number member, const Address& at) const;
-    // It has moved, and `other` has not met it in its present place.
-    bool has_moved_unseen_by(const Whereabouts& other) const;
+    // The other has never moved, or this one has met it in its present place. Without the book,
+    // too.
+    bool has_seen_the_place_of(const Whereabouts& other) const;
+    bool was_given_the_place_of(const Whereabouts& other) const;
 
     void start();
     void stop() { book_.reset(); }

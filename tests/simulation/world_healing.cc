@@ -111,8 +111,9 @@ bool World::may_find_out(const Member& removed) const {
     const auto everyone = removed.core().replica().membership().everyone();
     const Whereabouts& own = removed.whereabouts();
     return std::ranges::any_of(members_, [&](const auto& other) {
-        const bool meet = !own.has_moved_unseen_by(other->whereabouts()) ||
-                          own.dials(other->whereabouts().place(), removed.globals());
+        const Whereabouts& theirs = other->whereabouts();
+        const bool meet = theirs.has_seen_the_place_of(own) || own.has_seen_the_place_of(theirs) ||
+                          own.was_given_the_place_of(theirs);
         return meet && is_member(*other) && std::ranges::binary_search(everyone, other->id()) &&
                removed.would_believe(other->id());
     });
