@@ -1,3 +1,8 @@
+set(seconds_for_a_test 120)
+if(CMAKE_CXX_FLAGS MATCHES "-fsanitize")
+  set(seconds_for_a_test 600)
+endif()
+
 find_package(GTest 1.12 REQUIRED)
 include(GoogleTest)
 
@@ -15,7 +20,8 @@ function(gavel_test_binary name glob)
   if(${json} IN_LIST ARGN)
     gavel_precompile(${name} <nlohmann/json.hpp>)
   endif()
-  gtest_discover_tests(${name} DISCOVERY_TIMEOUT 30 PROPERTIES TIMEOUT 120 ${given_PROPERTIES})
+  gtest_discover_tests(${name} DISCOVERY_TIMEOUT 30 PROPERTIES TIMEOUT ${seconds_for_a_test}
+    ${given_PROPERTIES})
 endfunction()
 
 set(json nlohmann_json::nlohmann_json)
@@ -58,8 +64,11 @@ add_test(NAME pages-metrics
 add_test(NAME structure COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/structure/check)
 add_test(NAME structure-forgetting
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/structure/forgetting ${CMAKE_CXX_COMPILER} ${CMAKE_BINARY_DIR})
-add_test(NAME lint COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/lint/run ${CMAKE_BINARY_DIR})
-set_tests_properties(lint PROPERTIES TIMEOUT 2400 COST 300)
+# Sanitizers change nothing that a linter sees.
+if(NOT CMAKE_CXX_FLAGS MATCHES "-fsanitize")
+  add_test(NAME lint COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/lint/run ${CMAKE_BINARY_DIR})
+  set_tests_properties(lint PROPERTIES TIMEOUT 2400 COST 300)
+endif()
 # It has a build of its own, so other presets would only repeat it.
 if(CMAKE_BUILD_TYPE STREQUAL Release)
   add_test(NAME fuzz COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/fuzz/run --quick)

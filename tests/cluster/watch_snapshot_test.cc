@@ -1,6 +1,7 @@
 #include <gmock/gmock.h>
 
 #include <atomic>
+#include <cstdlib>
 #include <set>
 #include <string>
 #include <thread>
@@ -65,12 +66,14 @@ TEST_F(ClusterWatchSnapshot, IsShownByTheCommandLine) {
          "watch", "snap/", "--snapshot", "--exec", "/bin/sh", "-c",
          "cat >/dev/null; echo \"$GAVEL_SNAPSHOT $GAVEL_KEY\""},
         output);
+    // Under a sanitizer the command line needs a second for each value.
+    const auto limit = std::getenv("GAVEL_SANITIZED") != nullptr ? 150s : 30s;
     // Behind the snapshot it goes on.
     EXPECT_TRUE(eventually(
         [&] {
             return contents(output.string() + ".out").find("false snap/0") != std::string::npos;
         },
-        30s));
+        limit));
     const std::string shown = contents(output.string() + ".out");
     for (std::size_t i = 0; i < keys_; ++i) {
         EXPECT_THAT(shown, testing::HasSubstr("true snap/" + std::to_string(i) + "\n"));
