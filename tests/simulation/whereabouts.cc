@@ -45,11 +45,19 @@ bool Whereabouts::was_given_the_place_of(const Whereabouts& other) const {
     return given != given_.by_name.end() && given->second == other.place();
 }
 
+bool Whereabouts::has_the_place_of_removed(const Whereabouts& other) const {
+    const Number member = other.identity_.member;
+    return has_seen_the_place_of(other) &&
+           (seen_.contains(member) || kept_seen_.contains(member) || looked_at_.contains(member) ||
+            seen_leaving_.contains(member));
+}
+
 void Whereabouts::start() {
     if (book_) return;  // It begins anew from a snapshot.
     book_.emplace(identity_, given_, kept_);
     expect(book_->own() == place(), "a member that was moved as the pages say knows its address");
     seen_ = {{identity_.member, place()}};
+    looked_at_.clear();
 }
 
 void Whereabouts::on_hello(Number member, const Address& from) {
@@ -64,6 +72,11 @@ void Whereabouts::tend(const statemachine::Globals& globals, statemachine::TimeM
     book_->follow(globals, now);
     kept_ = book_->text();
     for (const auto& [member, address] : seen_) kept_seen_[member] = address;
+    if (identity_.member >= globals.next_member) return;
+    for (const auto& entry : core::addresses_of(globals)) looked_at_.insert(entry.first.number);
+    for (const Number member : looked_at_) {
+        if (core::is_gone(globals, member)) seen_leaving_.insert(member);
+    }
 }
 
 bool Whereabouts::dials(const Address& address, const statemachine::Globals& globals) const {

@@ -2,6 +2,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "base/address.h"
@@ -35,6 +36,9 @@ public:
     // too.
     bool has_seen_the_place_of(const Whereabouts& other) const;
     bool was_given_the_place_of(const Whereabouts& other) const;
+    // The state forgets the address of a removed member. Who never met it has that only by having
+    // looked at its members while it was one, and again before a crash.
+    bool has_the_place_of_removed(const Whereabouts& other) const;
 
     void start();
     void stop() { book_.reset(); }
@@ -51,6 +55,8 @@ private:
     std::map<Number, Address> kept_seen_;  // What that ought to say, of itself too.
     std::optional<daemon::AddressBook> book_;
     std::map<Number, Address> seen_;  // In this run.
+    std::set<Number> looked_at_;      // Members, in this run.
+    std::set<Number> seen_leaving_;   // Of those, in any run.
 };
 
 }  // namespace gavel::simulation

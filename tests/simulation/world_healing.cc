@@ -112,8 +112,8 @@ bool World::may_find_out(const Member& removed) const {
     const Whereabouts& own = removed.whereabouts();
     return std::ranges::any_of(members_, [&](const auto& other) {
         const Whereabouts& theirs = other->whereabouts();
-        const bool meet = theirs.has_seen_the_place_of(own) || own.has_seen_the_place_of(theirs) ||
-                          own.was_given_the_place_of(theirs);
+        const bool meet = theirs.has_the_place_of_removed(own) ||
+                          own.has_seen_the_place_of(theirs) || own.was_given_the_place_of(theirs);
         return meet && is_member(*other) && std::ranges::binary_search(everyone, other->id()) &&
                removed.would_believe(other->id());
     });
