@@ -175,7 +175,14 @@ void Node::Impl::turn() {
 void Node::Impl::note_schemas(const statemachine::Machine& machine) {
     auto all = machine.schemas();
     using All = const std::vector<statemachine::Ptr<statemachine::Schema>>;
-    schemas_ = all.empty() ? nullptr : std::make_shared<All>(std::move(all));
+    api::Gateway::Schemas fresh = all.empty() ? nullptr : std::make_shared<All>(std::move(all));
+    const std::lock_guard lock(schemas_mutex_);
+    schemas_.swap(fresh);  // The old ones are freed outside the lock.
+}
+
+api::Gateway::Schemas Node::Impl::schemas() const {
+    const std::lock_guard lock(schemas_mutex_);
+    return schemas_;
 }
 
 // It is the same for ever once it is there.

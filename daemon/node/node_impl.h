@@ -10,6 +10,7 @@
 #include <future>
 #include <map>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <set>
 #include <string>
@@ -61,7 +62,7 @@ public:
     void subscribe(std::weak_ptr<Clients::Sink> sink) { clients_.subscribe(std::move(sink)); }
 
     // From any thread.
-    api::Gateway::Schemas schemas() const { return schemas_.load(); }
+    api::Gateway::Schemas schemas() const;
     std::uint64_t applied() const { return applied_.load(std::memory_order_relaxed); }
     std::uint16_t leader() const { return leader_.load(std::memory_order_relaxed); }
     api::HistoryId history_id() const { return history_id_.load(std::memory_order_relaxed); }
@@ -223,7 +224,9 @@ private:
     Clock::time_point full_until_{};  // After a Hello that found no room; its sender dials again.
     Clock::time_point noted_at_ = Clock::now();
 
-    std::atomic<api::Gateway::Schemas> schemas_{};
+    // No atomic shared_ptr: in libstdc++ 12 its load() is not ordered before the next store.
+    mutable std::mutex schemas_mutex_;
+    api::Gateway::Schemas schemas_;
     std::atomic<std::uint64_t> applied_{0};
     std::atomic<std::uint16_t> leader_{0};
     std::atomic<api::HistoryId> history_id_{0};
