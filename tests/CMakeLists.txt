@@ -1,6 +1,10 @@
 set(seconds_for_a_test 120)
 if(CMAKE_CXX_FLAGS MATCHES "-fsanitize")
-  set(seconds_for_a_test 600)
+  set(seconds_for_a_test 2400)
+  set(reports ${CMAKE_CURRENT_SOURCE_DIR}/sanitizers/reports)
+  file(WRITE ${CMAKE_BINARY_DIR}/CTestCustom.cmake
+    "set(CTEST_CUSTOM_PRE_TEST \"${reports} clear ${CMAKE_BINARY_DIR}/reports\")\n"
+    "set(CTEST_CUSTOM_POST_TEST \"${reports} check ${CMAKE_BINARY_DIR}/reports\")\n")
 endif()
 
 find_package(GTest 1.12 REQUIRED)

@@ -11,8 +11,14 @@
 
 namespace gavel::test {
 
+std::vector<std::string> for_large_values(std::vector<std::string> options) {
+    if (slowdown == 1) return options;
+    options.insert(options.end(), {"--election-timeout=8s", "--request-timeout=60s"});
+    return options;
+}
+
 bool eventually(const std::function<bool()>& condition, std::chrono::milliseconds patience) {
-    const auto deadline = std::chrono::steady_clock::now() + patience;
+    const auto deadline = std::chrono::steady_clock::now() + slowdown * patience;
     while (!condition()) {
         if (std::chrono::steady_clock::now() >= deadline) return false;
         ::poll(nullptr, 0, 20);

@@ -15,8 +15,20 @@ namespace gavel::test {
 
 using namespace std::chrono_literals;
 
+// How many times longer the tests wait in this build.
+#ifdef __SANITIZE_THREAD__
+inline constexpr int slowdown = 4;
+#else
+inline constexpr int slowdown = 1;
+#endif
+inline constexpr std::chrono::milliseconds usual_time_limit = slowdown * 15s;
+
 // True once `condition` is, within the time; it is asked again and again.
 bool eventually(const std::function<bool()>& condition, std::chrono::milliseconds patience = 15s);
+
+// The options of members that get megabytes. Under the thread sanitizer one megabyte holds a member
+// up for most of an election timeout, so there they get longer timeouts. Else `options` is all.
+std::vector<std::string> for_large_values(std::vector<std::string> options = {});
 
 struct Answer {
     int status = 0;  // 0: no answer.
@@ -34,7 +46,7 @@ public:
 
     Answer call(const std::string& method, const std::string& target, const std::string& body = "",
                 std::vector<std::pair<std::string, std::string>> headers = {},
-                std::chrono::milliseconds time_limit = 15s);
+                std::chrono::milliseconds time_limit = usual_time_limit);
     // Hands on each server-sent event's text until `on_event` returns false or the stream ends.
     void watch(const std::string& target, std::vector<std::pair<std::string, std::string>> headers,
                const std::function<bool(const std::map<std::string, std::string>&)>& on_event,

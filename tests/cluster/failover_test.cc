@@ -104,7 +104,7 @@ TEST(Failover, KeepsEverythingOverARestartOfAllMembers) {
 // Values of a megabyte leave the leader's memory at once, and nothing else is written that would
 // make its log tell sooner what of it is chosen.
 TEST(Failover, CatchesUpOnAQuietCluster) {
-    RunningCluster cluster;
+    RunningCluster cluster(3, for_large_values());
     const std::size_t leader = cluster.leader();
     const std::size_t late = (leader + 1) % 3;
     cluster.kill(late);

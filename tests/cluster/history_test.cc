@@ -69,7 +69,7 @@ protected:
         EXPECT_EQ(client.call("GET", list_target()).json(), list_);
     }
 
-    RunningCluster cluster_{3, {"--log-map-size=64MiB"}};
+    RunningCluster cluster_{3, for_large_values({"--log-map-size=64MiB"})};
     std::map<std::uint64_t, std::string> was_{};  // What app/a was, by revision.
     std::uint64_t last_ = 0;
     json history_{};

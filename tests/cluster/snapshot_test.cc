@@ -135,13 +135,14 @@ TEST(ClusterSnapshot, BringsBackAMemberWhoseMissingEntriesAreGone) {
 // any more, on a stream that stayed open (etcd #8411). Nothing but an event or an end is waited for
 // here.
 TEST(ClusterSnapshot, IsNoSilenceOnAStreamThatIsOpen) {
-    RunningCluster cluster(3, {"--log-retention=1000", "--peer-queue=8MiB"});
+    RunningCluster cluster(3, for_large_values({"--log-retention=1000", "--peer-queue=8MiB"}));
     const std::size_t leader = cluster.leader();
     const std::size_t away = (leader + 1) % 3;
     auto writer = cluster.client(leader);
     const Answer start = writer.call("PUT", "/v1/config/app/start", "0");
     ASSERT_EQ(start.status, 201);
-    Watcher watcher(cluster, away, std::to_string(start.json().value("revision", 0UL)), 40s);
+    Watcher watcher(cluster, away, std::to_string(start.json().value("revision", 0UL)),
+                    slowdown * 40s);
     ASSERT_TRUE(writer.call("PUT", "/v1/config/app/a", "before").ok());
     ASSERT_TRUE(eventually([&] { return watcher.seen().size() == 1; }));
 
@@ -216,7 +217,7 @@ TEST(ClusterLog, DoesNotOutrunTheStateUntilItsMapIsFull) {
 // It cannot cut what it accepts meanwhile, and a full log would end it, and every later start.
 TEST(ClusterSnapshot, ThatComesSlowlyLeavesRoomInTheLog) {
     constexpr std::size_t away = 2;
-    Cluster cluster(3, {"--log-map-size=64MiB"});
+    Cluster cluster(3, for_large_values({"--log-map-size=64MiB"}));
     const int behind_the_line = free_port();
     SlowLine line(cluster.peer_port(away), behind_the_line);
     cluster.set_peer_port(away, behind_the_line);
@@ -298,7 +299,7 @@ protected:
         EXPECT_TRUE(client.call("PUT", "/v1/config/start", "1").ok());
     }
 
-    RunningCluster cluster_{3, {"--log-map-size=64MiB"}};
+    RunningCluster cluster_{3, for_large_values({"--log-map-size=64MiB"})};
     std::size_t leader_ = 0;
     std::size_t away_ = 0;
     std::optional<persistence::lmdb::Environment> state_{};

@@ -36,7 +36,7 @@ protected:
         return "/v1/config/snap/" + std::to_string(number);
     }
 
-    RunningCluster cluster_{};
+    RunningCluster cluster_{3, for_large_values()};
     std::size_t leader_ = 0;
     const std::string value_ = std::string(1 << 20, 'v');
     std::atomic<int> written_{0};

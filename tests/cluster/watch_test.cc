@@ -294,7 +294,7 @@ protected:
         }
     }
 
-    RunningCluster cluster_{};
+    RunningCluster cluster_{3, for_large_values()};
     std::optional<Writer> writer_{};
     std::uint64_t floor_ = 0;
 };
@@ -406,7 +406,7 @@ private:
 // Elsewhere watchers that were behind kept others from their events for minutes, and went on behind
 // a gap without a word once what they had missed was forgotten (etcd #17529).
 TEST(ClusterWatch, ThatReadsIsNotKeptBackByThoseThatDoNotAndThoseMissNothingUnsaid) {
-    RunningCluster cluster;
+    RunningCluster cluster(3, for_large_values());
     const std::size_t member = cluster.follower();
     Writer writer(cluster.client(member));
     const std::uint64_t since = writer.put("app/start");

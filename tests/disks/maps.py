@@ -4,12 +4,13 @@ from concurrent.futures import ThreadPoolExecutor
 
 from asking import await_that
 from parts import Run
-from rig import MIB, Cluster
+from rig import FOR_LARGE_VALUES, MIB, Cluster
 
 
 def test_many_large_writes_at_once(run: Run) -> None:
     for mib in (16, 64) if run.long else (16,):
-        with Cluster(run, options=[f'--log-map-size={mib}MiB', f'--state-map-size={mib}MiB']) as cluster:
+        options = [f'--log-map-size={mib}MiB', f'--state-map-size={mib}MiB', *FOR_LARGE_VALUES]
+        with Cluster(run, options=options) as cluster:
             cluster.start()
             cluster.expect_whole()
             cluster.write('hot', MIB)

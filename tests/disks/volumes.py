@@ -1,7 +1,7 @@
 """Small file systems fill up and are freed. No member ends."""
 from asking import await_that
 from parts import Run
-from rig import MIB, Cluster
+from rig import FOR_LARGE_VALUES, MIB, Cluster
 
 
 def grow_until_refused(cluster: Cluster) -> None:
@@ -62,7 +62,7 @@ def test_a_member_that_was_away_returns_to_a_full_state(run: Run) -> None:
 
 
 def test_one_full_volume_stops_only_its_member_until_there_is_room(run: Run) -> None:
-    with Cluster(run, options=['--request-timeout=3s'], volume_mib=512) as cluster:
+    with Cluster(run, options=['--request-timeout=3s', *FOR_LARGE_VALUES], volume_mib=512) as cluster:
         cluster.start()
         full = cluster.leader()
         other = next(member for member in cluster.members if member is not full)

@@ -27,6 +27,7 @@ class Desk(ExitStack):
         self.port, peer_port = free_ports(2)
         self.environment = {'PATH': f'{run.programs}:{os.environ["PATH"]}', 'HOME': str(self.folder),
                             'GAVEL_ENDPOINTS': f'127.0.0.1:{self.port}', 'TERM': 'xterm', 'LANG': 'C.UTF-8'}
+        self.environment |= {name: os.environ[name] for name in os.environ if name.endswith('SAN_OPTIONS')}
         self.member = self.start('gaveld', f'--listen=127.0.0.1:{self.port}',
                                  f'--peer-listen=127.0.0.1:{peer_port}')
         await_that('the member serves', lambda: self.ask('GET', '/readyz').ok)

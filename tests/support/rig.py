@@ -17,6 +17,8 @@ from ports import free_ports, give_back
 from seam import Seam
 
 MIB = 1 << 20
+# Under the thread sanitizer one megabyte holds a member up for most of an election timeout.
+FOR_LARGE_VALUES = ['--election-timeout=8s'] if os.environ.get('GAVEL_SANITIZED') == 'thread' else []
 
 
 class Member:

@@ -641,8 +641,10 @@ TEST_F(Lock, DoesNotWaitForTheDeadOfTheCommandsGroup) {
     ::prctl(PR_SET_CHILD_SUBREAPER, 1);
     const pid_t gavel = ::fork();
     if (gavel == 0) {
-        FakeMember member(without_session);
-        const auto ran = lock({member.endpoint()}, "sleep 30 & exec sleep 30", {"--ttl", "3s"});
+        const auto ran = [&] {
+            FakeMember member(without_session);  // Its threads end before the process does.
+            return lock({member.endpoint()}, "sleep 30 & exec sleep 30", {"--ttl", "3s"});
+        }();
         const bool waited = ran.err.find("killing the command") != std::string::npos;
         ::_exit(waited ? exit_error : ran.code);
     }
