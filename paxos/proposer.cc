@@ -242,11 +242,15 @@ Effects Proposer::on_tick(Tick now, std::uint64_t retransmit_ms, std::uint64_t p
     }
     append(effects, advance(now));
 
+    std::uint64_t bytes = 0;
     std::size_t sent = 0;
     for (auto& [slot, flight] : flights_) {
         if (sent == limits_.retransmissions) break;
-        if (now - flight.last_sent < retransmit_ms) continue;
+        bytes += flight.value.command.size();
+        flight.carrying.allow_for(bytes);
+        if (now - flight.last_sent < retransmit_ms + flight.carrying.ms()) continue;
         flight.last_sent = now;
+        flight.carrying.on_copy();
         ++sent;
         for (const MemberId member : membership_.epoch_of(slot).voters) {
             if (member == self_ || flight.votes.has(member)) continue;

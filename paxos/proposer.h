@@ -4,6 +4,7 @@
 #include <optional>
 #include <vector>
 
+#include "paxos/carrying.h"
 #include "paxos/effects.h"
 #include "paxos/learner.h"
 #include "paxos/limits.h"
@@ -107,6 +108,7 @@ private:
         Votes votes{};
         Tick first_sent{};
         Tick last_sent{};
+        Carrying carrying{};  // Of it and of those before it.
     };
 
     Standing standing_of(Slot slot) const;

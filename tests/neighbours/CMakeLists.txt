@@ -1,5 +1,5 @@
 # gavel among other programs.
-foreach(part shells processes readers transfers starters)
+foreach(part shells processes readers transfers lines starters)
   add_test(NAME neighbours-${part}
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run $<TARGET_FILE_DIR:gaveld> ${part})
   set_tests_properties(neighbours-${part} PROPERTIES TIMEOUT 300 LABELS cluster SKIP_RETURN_CODE 77)
