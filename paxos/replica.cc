@@ -194,8 +194,10 @@ Effects Replica::on(const PeerDied& died) {
 
 Effects Replica::on(const PeerMet& met) {
     if (!proposer_.leads() || met.peer == config_.self) return {};
-    return {.at_once = {{met.peer, Heartbeat{proposer_.ballot(), reader_.round(),
-                                             learner_.chosen_prefix()}}}};
+    Effects effects{.at_once = {{met.peer, Heartbeat{proposer_.ballot(), reader_.round(),
+                                                     learner_.chosen_prefix()}}}};
+    append(effects, proposer_.on_connected(met.peer));
+    return effects;
 }
 
 Effects Replica::on(const Transfer& transfer) {

@@ -276,6 +276,18 @@ TEST(Proposer, GivesAValueTheTimeOfThoseThatLeftBeforeIt) {
     EXPECT_THAT(asked_of(m2, stage.tick(1)), ElementsAre(Pair(Slot{2}, Value{"small"})));
 }
 
+TEST(Proposer, SendsALargeValueAtOnceOverANewConnectionToAVoterThatOwesItsVote) {
+    Stage stage;
+    stage.lead();
+    stage.proposer.propose({Bytes(std::string(1 << 20, 'v'))}, stage.now);
+    stage.proposer.on_accepted(m2, {ballot, {1}});
+    stage.tick(10);
+
+    EXPECT_EQ(asked_of(m3, stage.proposer.on_connected(m3)).size(), 1U);
+    EXPECT_EQ(asked_of(m2, stage.proposer.on_connected(m2)).size(), 0U) << "it has voted";
+    EXPECT_EQ(asked_of(m4, stage.proposer.on_connected(m4)).size(), 0U) << "it is no voter";
+}
+
 TEST(Proposer, SendsFewAgainAtATime) {
     Stage stage{8, {.retransmissions = 3}};
     stage.lead();

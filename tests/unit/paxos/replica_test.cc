@@ -443,6 +443,18 @@ TEST(Replica, AsksTheLeaderForWhatItMissed) {
     EXPECT_THAT(sent<Learn>(learned), ElementsAre(std::pair(m2, Learn{{3}}))) << "the next chunk";
 }
 
+TEST(Replica, WaitsLongerAfterALargeAnswerButNotForAnotherMember) {
+    Driven driven;
+    driven.hears(m2, Heartbeat{theirs, 1, {3}});
+    const Value large{Bytes(std::string(1 << 20, 'v'))};
+    driven.hears(m2, LearnAnswer{.from = {1}, .chosen_prefix = {3}, .values = {large}});
+
+    EXPECT_THAT(sent<Learn>(driven.pass(200)), IsEmpty()) << "the next may be on its way";
+
+    driven.hears(m3, Heartbeat{{.round = theirs.round + 1, .member = m3}, 1, {3}});
+    EXPECT_THAT(sent<Learn>(driven.pass(1)), ElementsAre(std::pair(m3, Learn{{2}})));
+}
+
 TEST(Replica, WantsASnapshotWhenWhatItLacksHasBeenCut) {
     Driven driven;
 
