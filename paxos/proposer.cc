@@ -264,9 +264,7 @@ Effects Proposer::on_tick(Tick now, std::uint64_t retransmit_ms, std::uint64_t p
 Effects Proposer::on_connected(MemberId member) const {
     Effects effects;
     for (const auto& [slot, flight] : flights_) {
-        const bool is_owed =
-            membership_.epoch_of(slot).has_voter(member) && !flight.votes.has(member);
-        if (!is_owed || flight.carrying.ms() == 0) continue;
+        if (!membership_.epoch_of(slot).has_voter(member) || flight.votes.has(member)) continue;
         effects.at_once.push_back(
             {member, Accept{ballot_, slot, flight.value, learner_.chosen_prefix(), learner_mode_}});
     }

@@ -281,7 +281,6 @@ TEST(Proposer, SendsALargeValueAtOnceOverANewConnectionToAVoterThatOwesItsVote) 
     stage.lead();
     stage.proposer.propose({Bytes(std::string(1 << 20, 'v'))}, stage.now);
     stage.proposer.on_accepted(m2, {ballot, {1}});
-    stage.tick(10);
 
     EXPECT_EQ(asked_of(m3, stage.proposer.on_connected(m3)).size(), 1U);
     EXPECT_EQ(asked_of(m2, stage.proposer.on_connected(m2)).size(), 0U) << "it has voted";
