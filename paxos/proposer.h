@@ -53,7 +53,7 @@ public:
 
     // Sends again what seems lost; sets aside promises whose sender cannot be learned from.
     Effects on_tick(Tick now, std::uint64_t retransmit_ms, std::uint64_t patience_ms);
-    // Sends again what went with the last connection and would be waited for longer than usual.
+    // Sends again what may have gone with the last connection.
     Effects on_connected(MemberId member) const;
 
     // This leader's own acceptor owes it a vote since then; none: it does not.
