@@ -12,8 +12,8 @@ VALUES = 8
 
 
 @contextmanager
-def behind_slow_lines(run: Run) -> Iterator[Cluster]:
-    """Demands at its end that no line has carried twice what was written."""
+def behind_slow_lines(run: Run, times: float = 1.5) -> Iterator[Cluster]:
+    """Demands at its end that no line has carried `times` what was written."""
     # A value holds up the heartbeats behind it, which is not the matter here.
     options = ['--election-timeout=8s', '--request-timeout=25s']
     with Cluster(run, options=options) as cluster, ExitStack() as held:
@@ -25,7 +25,7 @@ def behind_slow_lines(run: Run) -> Iterator[Cluster]:
         yield cluster
         carried = [round(line.passed_bytes / MIB, 1) for line in lines]
         print(f'{VALUES} MiB written, carried: {carried}')
-        assert VALUES <= max(carried) < 2 * VALUES
+        assert VALUES <= max(carried) < times * VALUES
 
 
 def write_through(member: Member) -> None:
@@ -53,7 +53,8 @@ def test_a_value_from_a_follower_is_carried_about_once(run: Run) -> None:
 
 
 def test_a_value_that_a_member_missed_is_carried_about_once(run: Run) -> None:
-    with behind_slow_lines(run) as cluster:
+    # The first answer comes several times, for the member cannot know its size.
+    with behind_slow_lines(run, times=2) as cluster:
         leader, away = cluster.leader(), follower_of(cluster)
         away.kill()
         write_through(leader)
