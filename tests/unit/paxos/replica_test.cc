@@ -429,6 +429,18 @@ TEST(Replica, TellsFollowersOfWhatWasChosenWhenTheTurnEnds) {
     EXPECT_THAT(sent<Heartbeat>(driven.step(Flush{})), IsEmpty()) << "once";
 }
 
+TEST(Replica, RepeatsWhatIsUnansweredToAMemberThatItMeetsAgain) {
+    Driven driven;
+    driven.lead();
+    driven.propose("value");
+
+    const auto accepts = sent<Accept>(driven.step(PeerMet{m2}));
+
+    ASSERT_THAT(accepts, SizeIs(1));
+    EXPECT_EQ(accepts.front().first, m2);
+    EXPECT_EQ(accepts.front().second.value, Value{"value"});
+}
+
 TEST(Replica, AsksTheLeaderForWhatItMissed) {
     Driven driven;
 
