@@ -22,7 +22,6 @@
 #include "core/sluice.h"
 #include "core/snapshot_sink.h"
 #include "core/volume_state.h"
-#include "paxos/carrying.h"
 #include "paxos/options.h"
 #include "paxos/replica.h"
 #include "proto/peer_message.h"
@@ -250,7 +249,6 @@ private:
         bool sent{};
         statemachine::DurationMs wait{};
         std::optional<std::weak_ptr<void>> asker{};
-        paxos::Carrying carrying{};  // Of it and of those before it.
 
         // Nobody waits for it: it must not take a lock minutes later.
         bool is_given_up() const { return asker && asker->expired(); }

@@ -101,16 +101,10 @@ void Core::dispatch(Pending& pending) {
 // What was sent may be lost with a leader or a connection: everything outstanding goes out again
 // now and then. The state's request window sees to it that nothing happens twice.
 void Core::resend() {
-    std::uint64_t bytes = 0;
     for (auto& [number, pending] : pending_) {
-        bytes += pending.entry.size();
-        pending.carrying.allow_for(2 * bytes);  // To the leader and back.
-        const bool is_known_lost = pending.last_sent == Tick{};
-        const std::uint64_t patience =
-            resend_after_ms + (is_known_lost ? 0 : pending.carrying.ms());
-        if (pending.sent && now_ - pending.last_sent < patience) continue;
-        if (pending.sent && !is_known_lost) pending.carrying.on_copy();
-        dispatch(pending);
+        if (now_ - pending.last_sent >= resend_after_ms || !pending.sent) {
+            dispatch(pending);
+        }
     }
     std::vector<std::uint64_t> unanswered;
     for (const auto& [number, keep_alive] : keep_alives_) {

@@ -242,31 +242,17 @@ Effects Proposer::on_tick(Tick now, std::uint64_t retransmit_ms, std::uint64_t p
     }
     append(effects, advance(now));
 
-    std::uint64_t bytes = 0;
     std::size_t sent = 0;
     for (auto& [slot, flight] : flights_) {
         if (sent == limits_.retransmissions) break;
-        bytes += flight.value.command.size();
-        flight.carrying.allow_for(bytes);
-        if (now - flight.last_sent < retransmit_ms + flight.carrying.ms()) continue;
+        if (now - flight.last_sent < retransmit_ms) continue;
         flight.last_sent = now;
-        flight.carrying.on_copy();
         ++sent;
         for (const MemberId member : membership_.epoch_of(slot).voters) {
             if (member == self_ || flight.votes.has(member)) continue;
             effects.at_once.push_back({member, Accept{ballot_, slot, flight.value,
                                                       learner_.chosen_prefix(), learner_mode_}});
         }
-    }
-    return effects;
-}
-
-Effects Proposer::on_connected(MemberId member) const {
-    Effects effects;
-    for (const auto& [slot, flight] : flights_) {
-        if (!membership_.epoch_of(slot).has_voter(member) || flight.votes.has(member)) continue;
-        effects.at_once.push_back(
-            {member, Accept{ballot_, slot, flight.value, learner_.chosen_prefix(), learner_mode_}});
     }
     return effects;
 }

@@ -4,7 +4,6 @@
 #include <optional>
 #include <vector>
 
-#include "paxos/carrying.h"
 #include "paxos/effects.h"
 #include "paxos/learner.h"
 #include "paxos/limits.h"
@@ -53,8 +52,6 @@ public:
 
     // Sends again what seems lost; sets aside promises whose sender cannot be learned from.
     Effects on_tick(Tick now, std::uint64_t retransmit_ms, std::uint64_t patience_ms);
-    // Sends again what may have gone with the last connection.
-    Effects on_connected(MemberId member) const;
 
     // This leader's own acceptor owes it a vote since then; none: it does not.
     std::optional<Tick> own_vote_outstanding() const;
@@ -110,7 +107,6 @@ private:
         Votes votes{};
         Tick first_sent{};
         Tick last_sent{};
-        Carrying carrying{};  // Of it and of those before it.
     };
 
     Standing standing_of(Slot slot) const;

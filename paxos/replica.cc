@@ -194,10 +194,8 @@ Effects Replica::on(const PeerDied& died) {
 
 Effects Replica::on(const PeerMet& met) {
     if (!proposer_.leads() || met.peer == config_.self) return {};
-    Effects effects{.at_once = {{met.peer, Heartbeat{proposer_.ballot(), reader_.round(),
-                                                     learner_.chosen_prefix()}}}};
-    append(effects, proposer_.on_connected(met.peer));
-    return effects;
+    return {.at_once = {{met.peer, Heartbeat{proposer_.ballot(), reader_.round(),
+                                             learner_.chosen_prefix()}}}};
 }
 
 Effects Replica::on(const Transfer& transfer) {
@@ -208,9 +206,9 @@ Effects Replica::on(const Transfer& transfer) {
 
 Effects Replica::on(const TimePassed& time) {
     now_ = std::max(now_, time.now);
+    const std::uint64_t retransmit_ms = 2 * config_.protocol.heartbeat_ms;
 
-    Effects effects =
-        proposer_.on_tick(now_, retransmit_ms(), config_.protocol.election_timeout_ms);
+    Effects effects = proposer_.on_tick(now_, retransmit_ms, config_.protocol.election_timeout_ms);
     append(effects, lead());
     if (proposer_.phase() == Proposer::Phase::idle) {
         const bool caught_up = learns_first_until_ && learner_.chosen_prefix() >= ahead_prefix_;
@@ -222,7 +220,7 @@ Effects Replica::on(const TimePassed& time) {
         } else if (canvass_ && now_ - canvassed_at_ >= elector_.ask_again_ms()) {
             append(effects, ask_in_canvass());  // A cut may have healed since.
         }
-        if (leader_ && now_ - asked_read_index_ >= retransmit_ms()) {
+        if (leader_ && now_ - asked_read_index_ >= retransmit_ms) {
             if (const auto ask = reader_.ask(true)) {
                 asked_read_index_ = now_;
                 effects.at_once.push_back({leader_, *ask});
@@ -242,7 +240,7 @@ Effects Replica::on(const TimePassed& time) {
         const auto ballot = tally_.quorum_in(missing, membership_.epoch_of(missing));
         if (ballot) hear_of(tally_.last_voter(missing), missing);
     }
-    const bool again = asked_to_learn_ && now_ - *asked_to_learn_ >= retransmit_ms();
+    const bool again = asked_to_learn_ && now_ - *asked_to_learn_ >= retransmit_ms;
     append(effects, ask_to_learn(again));
     return effects;
 }
@@ -402,14 +400,10 @@ Effects Replica::on_message(MemberId from, const LearnAnswer& answer) {
     hear_of(from, answer.chosen_prefix);
     const Slot before = learner_.chosen_prefix();
     Slot slot = answer.from;
-    std::uint64_t bytes = 0;
     for (const Value& value : answer.values) {
         append(effects, learn_value(slot, value));
         slot = slot.next();
-        bytes += value.command.size();
     }
-    if (from == asked_whom_) answers_.allow_for(bytes);  // The next may be as large.
-    if (!learner_.is_behind()) answers_ = {};
     if (answer.oldest > before.next()) effects.snapshot_wanted = from;
     if (learner_.chosen_prefix() > before) asked_to_learn_.reset();
     append(effects, proposer_.advance(now_));
@@ -449,13 +443,6 @@ Effects Replica::ask_to_learn(bool again) {
     if (!whom && leader_ && leader_ != config_.self && !silent) whom = leader_;
     if (!whom) whom = informant_;
     if (!whom || *whom == config_.self) return {};
-    if (whom != asked_whom_) {
-        answers_ = {};
-    } else if (asked_to_learn_) {
-        if (now_ - *asked_to_learn_ < retransmit_ms() + answers_.ms()) return {};
-        answers_.on_copy();
-    }
-    asked_whom_ = whom;
     asked_to_learn_ = now_;
     return {.at_once = {{*whom, Learn{learner_.chosen_prefix().next()}}}};
 }

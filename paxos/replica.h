@@ -8,7 +8,6 @@
 #include <variant>
 
 #include "paxos/acceptor.h"
-#include "paxos/carrying.h"
 #include "paxos/effects.h"
 #include "paxos/elector.h"
 #include "paxos/learner.h"
@@ -162,7 +161,6 @@ private:
     Effects learn_by_early_votes();
     Effects notify_others();
     Effects ask_to_learn(bool again);
-    std::uint64_t retransmit_ms() const { return 2 * config_.protocol.heartbeat_ms; }
     Effects canvass();
     Effects ask_in_canvass();
     Effects stand();
@@ -231,8 +229,6 @@ private:
     std::uint64_t learned_by_notice_ = 0;
     std::optional<MemberId> informant_;  // Who told of chosen slots that are missing here.
     std::optional<Tick> asked_to_learn_;
-    std::optional<MemberId> asked_whom_;
-    Carrying answers_;  // Of that member, until this one has caught up.
     Tick asked_read_index_{};
 };
 

@@ -1,8 +1,11 @@
 #include "daemon/peers/connection.h"
 
+#include <linux/sockios.h>
 #include <netinet/tcp.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 
+#include <algorithm>
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/write.hpp>
 #include <utility>
@@ -90,6 +93,7 @@ void Connection::write(FrameKind kind, std::vector<std::string> pieces) {
     pieces_ = std::move(pieces);
     std::vector<boost::asio::const_buffer> buffers{boost::asio::buffer(header_)};
     for (const auto& piece : pieces_) buffers.push_back(boost::asio::buffer(piece));
+    bytes_taken_ += boost::asio::buffer_size(buffers);
     boost::asio::async_write(
         socket_, buffers,
         [self = shared_from_this()](boost::system::error_code error, std::size_t) {
@@ -99,7 +103,14 @@ void Connection::write(FrameKind kind, std::vector<std::string> pieces) {
         });
 }
 
+std::uint64_t Connection::bytes_arrived() {
+    int unacknowledged = 0;
+    if (ioctl(socket_.native_handle(), SIOCOUTQ, &unacknowledged) != 0) return bytes_written_;
+    return bytes_written_ - std::min(bytes_written_, static_cast<std::uint64_t>(unacknowledged));
+}
+
 void Connection::written() {
+    bytes_written_ = bytes_taken_;
     header_.clear();
     pieces_.clear();
     if (!leaving_) return events_.on_written();

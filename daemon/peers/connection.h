@@ -3,6 +3,7 @@
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <chrono>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
@@ -37,6 +38,10 @@ public:
     // One write at a time: not while writing().
     void write(FrameKind kind, std::vector<std::string> pieces);
     bool writing() const { return !header_.empty(); }
+    // Of all frames so far, the one being written included.
+    std::uint64_t bytes_taken() const { return bytes_taken_; }
+    // The other side's kernel has acknowledged at least so many of them.
+    std::uint64_t bytes_arrived();
 
     // No event follows.
     void close();
@@ -57,6 +62,8 @@ private:
     Events events_{};
     std::string header_{};
     std::vector<std::string> pieces_{};
+    std::uint64_t bytes_taken_ = 0;
+    std::uint64_t bytes_written_ = 0;  // Of the frames that the kernel has whole.
     FrameKind last_kind_{};
     std::string last_words_{};
     bool closed_ = false;

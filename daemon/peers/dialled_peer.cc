@@ -153,6 +153,7 @@ void DialledPeer::on_broken(const std::string& why, bool was_refused) {
     const bool was_up = std::exchange(up_, false);
     if (connection_) std::exchange(connection_, nullptr)->close();
     queue_.clear();
+    under_way_ = {};
     if (!was_up) {
         doubt(was_refused ? options_.backoff_max : 2 * options_.redial);
         return retry();
@@ -219,9 +220,13 @@ void DialledPeer::close() {
     if (connection_) std::exchange(connection_, nullptr)->close();
 }
 
-bool DialledPeer::send(Urgency urgency, std::string_view message) {
+bool DialledPeer::send(Urgency urgency, std::string_view message, std::optional<Cargo> cargo) {
     if (!up_) return false;
-    if (queue_.push(urgency, message)) return true;
+    if (message.size() < UnderWay::message_bytes_min) cargo.reset();
+    if (queue_.push(urgency, message, cargo)) {
+        if (cargo) under_way_.on_queued(*cargo, std::chrono::steady_clock::now());
+        return true;
+    }
     if (queue_.dropped() % 10'000 == 1) {
         log::warning("messages to a member are dropped",
                      {{"peer", who()}, {"dropped", queue_.dropped()}});
@@ -230,11 +235,16 @@ bool DialledPeer::send(Urgency urgency, std::string_view message) {
 }
 
 void DialledPeer::flush() {
-    if (!up_ || connection_->writing() || queue_.empty()) return;
+    if (!up_) return;
+    if (!under_way_.empty()) {
+        under_way_.on_arrived(connection_->bytes_arrived(), std::chrono::steady_clock::now());
+    }
+    if (connection_->writing() || queue_.empty()) return;
     // Said now, it includes what the messages rest on, which became durable before they were sent.
-    auto pieces = queue_.take();
+    auto [pieces, cargoes] = queue_.take();
     pieces.insert(pieces.begin(), batch_head(handshake_.writes()));
     connection_->write(FrameKind::batch, std::move(pieces));
+    under_way_.on_framed(std::move(cargoes), connection_->bytes_taken());
 }
 
 }  // namespace gavel::daemon

@@ -9,6 +9,7 @@
 #include "daemon/peers/connection.h"
 #include "daemon/peers/handshake.h"
 #include "daemon/peers/peers.h"
+#include "daemon/peers/under_way.h"
 #include "net/dial.h"
 
 namespace gavel::daemon {
@@ -38,8 +39,9 @@ public:
     }
     bool gone() const { return closed_; }
 
-    // False: it was dropped.
-    bool send(Urgency urgency, std::string_view message);
+    bool carries(const Cargo& cargo) const { return under_way_.holds(cargo); }
+    // False: it was dropped. The cargo is none that it carries().
+    bool send(Urgency urgency, std::string_view message, std::optional<Cargo> cargo);
     void flush();
 
     bool connected() const { return up_; }
@@ -83,6 +85,7 @@ private:
     std::uint64_t turn_ = 0;  // Of the timer.
     Backoff backoff_;
     OutQueue queue_;
+    UnderWay under_way_;
     std::shared_ptr<void> dialling_{};
     std::shared_ptr<Connection> connection_{};
     std::chrono::steady_clock::time_point up_since_{};

@@ -31,23 +31,24 @@ struct UrgencyOf {
 
 Urgency urgency(const proto::PeerMessage& message) { return std::visit(UrgencyOf{}, message); }
 
-bool OutQueue::push(Urgency urgency, std::string_view message) {
+bool OutQueue::push(Urgency urgency, std::string_view message, std::optional<Cargo> cargo) {
     Class& to = urgency == Urgency::urgent ? urgent_ : bulk_;
     const std::size_t size = length_bytes + message.size();
     if (message.size() > message_bytes_max || to.bytes + size > to.budget) {
         ++dropped_;
         return false;
     }
-    if (to.pieces.empty() || to.pieces.back().size() + size > write_bytes_max) {
+    if (to.pieces.empty() || to.pieces.back().bytes.size() + size > write_bytes_max) {
         to.pieces.emplace_back();
     }
-    append_message(to.pieces.back(), message);
+    append_message(to.pieces.back().bytes, message);
+    if (cargo) to.pieces.back().cargoes.push_back(*cargo);
     to.bytes += size;
     return true;
 }
 
-std::vector<std::string> OutQueue::take() {
-    std::vector<std::string> batch;
+OutQueue::Taken OutQueue::take() {
+    Taken batch;
     std::size_t bytes = 0;
     take_from(urgent_, batch, bytes);
     take_from(bulk_, batch, bytes);
@@ -61,13 +62,15 @@ void OutQueue::clear() {
     }
 }
 
-void OutQueue::take_from(Class& from, std::vector<std::string>& batch, std::size_t& bytes) {
+void OutQueue::take_from(Class& from, Taken& batch, std::size_t& bytes) {
     while (!from.pieces.empty()) {
-        const std::size_t size = from.pieces.front().size();
+        Piece& piece = from.pieces.front();
+        const std::size_t size = piece.bytes.size();
         if (bytes > 0 && bytes + size > write_bytes_max) return;
         bytes += size;
         from.bytes -= size;
-        batch.push_back(std::move(from.pieces.front()));
+        batch.pieces.push_back(std::move(piece.bytes));
+        batch.cargoes.insert(batch.cargoes.end(), piece.cargoes.begin(), piece.cargoes.end());
         from.pieces.pop_front();
     }
 }

@@ -2,10 +2,12 @@
 
 #include <cstdint>
 #include <deque>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "daemon/peers/cargo.h"
 #include "proto/peer_message.h"
 
 namespace gavel::daemon {
@@ -29,10 +31,14 @@ public:
 
     explicit OutQueue(Budget budget) : urgent_{budget.urgent_bytes}, bulk_{budget.bulk_bytes} {}
 
+    struct Taken {
+        std::vector<std::string> pieces{};  // Of the next batch (frame.h); none when nothing waits.
+        std::vector<Cargo> cargoes{};       // That were pushed with its messages.
+    };
+
     // False: there was no room for it.
-    bool push(Urgency urgency, std::string_view message);
-    // Pieces of the next batch (frame.h); none when nothing waits.
-    std::vector<std::string> take();
+    bool push(Urgency urgency, std::string_view message, std::optional<Cargo> cargo = {});
+    Taken take();
     void clear();
 
     bool empty() const { return urgent_.pieces.empty() && bulk_.pieces.empty(); }
@@ -41,12 +47,16 @@ public:
 
 private:
     // Messages stand together in pieces of up to write_bytes_max: what is taken is a whole piece.
+    struct Piece {
+        std::string bytes{};
+        std::vector<Cargo> cargoes{};
+    };
     struct Class {
         std::size_t budget{};
         std::size_t bytes = 0;
-        std::deque<std::string> pieces{};
+        std::deque<Piece> pieces{};
     };
-    static void take_from(Class& from, std::vector<std::string>& batch, std::size_t& bytes);
+    static void take_from(Class& from, Taken& batch, std::size_t& bytes);
 
     Class urgent_;
     Class bulk_;

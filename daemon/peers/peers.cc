@@ -255,7 +255,9 @@ const std::string& Peers::Impl::encoded(const proto::PeerMessage& message) {
 bool Peers::Impl::send(paxos::MemberId to, const proto::PeerMessage& message) {
     const auto found = dialled_.find(to);
     if (found == dialled_.end() || !found->second->connected()) return false;
-    return found->second->send(urgency(message), encoded(message));
+    const auto cargo = cargo_of(message);
+    if (cargo && found->second->carries(*cargo)) return true;
+    return found->second->send(urgency(message), encoded(message), cargo);
 }
 
 void Peers::Impl::flush() {

@@ -99,8 +99,10 @@ public:
     void call_on(paxos::MemberId member, const Address& address);
 
     // Queued until flush(). False: it was dropped, for want of a connection or of room.
+    // A copy of a large message that is still under way is left out, and counts as queued.
     bool send(paxos::MemberId to, const proto::PeerMessage& message);
-    // The end of a turn: what was queued leaves, one frame per peer.
+    // The end of a turn: what was queued leaves, one frame per peer. Also due at each tick, for it
+    // finds out what has arrived.
     void flush();
 
     bool connected(paxos::MemberId member) const;

@@ -9,56 +9,91 @@ from rig import MIB, Cluster, Member
 from throttle import Throttle
 
 VALUES = 8
+Lines = dict[str, Throttle]  # By the name of the member to which each leads.
 
 
 @contextmanager
-def behind_slow_lines(run: Run, times: float = 1.5) -> Iterator[Cluster]:
-    """Demands at its end that no line has carried `times` what was written."""
+def behind_slow_lines(run: Run) -> Iterator[tuple[Cluster, Lines]]:
     # A value holds up the heartbeats behind it, which is not the matter here.
-    options = ['--election-timeout=8s', '--request-timeout=25s']
+    options = ['--election-timeout=8s', '--request-timeout=40s']
     with Cluster(run, options=options) as cluster, ExitStack() as held:
-        lines = [held.enter_context(Throttle(member.peer_port, 3 * MIB)) for member in cluster.members]
-        founders = ','.join(f'{one.name}=127.0.0.1:{line.port}' for one, line in zip(cluster.members, lines))
+        lines = {one.name: held.enter_context(Throttle(one.peer_port, 3 * MIB)) for one in cluster.members}
+        founders = ','.join(f'{name}=127.0.0.1:{line.port}' for name, line in lines.items())
         for member in cluster.members:
             member.options[-1] = f'--initial-cluster={founders}'
         cluster.start()
-        yield cluster
-        carried = [round(line.passed_bytes / MIB, 1) for line in lines]
-        print(f'{VALUES} MiB written, carried: {carried}')
-        assert VALUES <= max(carried) < times * VALUES
+        yield cluster, lines
+
+
+def expect_carried_about_once(lines: Lines, values: int) -> None:
+    carried = [round(line.passed_bytes / MIB, 1) for line in lines.values()]
+    print(f'{values} MiB to carry, carried: {carried}')
+    assert 0.5 * values < max(carried) < 1.5 * values
+
+
+def put(member: Member, number: int) -> int:
+    return member.ask('PUT', f'/v1/config/v{number}', bytes(MIB)).status
 
 
 def write_through(member: Member) -> None:
-    def put(number: int) -> int:
-        return member.ask('PUT', f'/v1/config/v{number}', bytes(MIB)).status
-
     with ThreadPoolExecutor(2) as pool:
-        statuses = list(pool.map(put, range(VALUES)))
+        statuses = list(pool.map(put, [member] * VALUES, range(VALUES)))
     assert statuses == [201] * VALUES, statuses
 
 
-def follower_of(cluster: Cluster) -> Member:
+def leader_and_followers(cluster: Cluster) -> tuple[Member, list[Member]]:
     leader = cluster.leader()
-    return next(member for member in cluster.members if member is not leader)
+    return leader, [member for member in cluster.members if member is not leader]
+
+
+def candidacies(members: list[Member]) -> int:
+    return sum(member.log().count('role=candidate') for member in members)
 
 
 def test_a_value_from_the_leader_is_carried_about_once(run: Run) -> None:
-    with behind_slow_lines(run) as cluster:
+    with behind_slow_lines(run) as (cluster, lines):
         write_through(cluster.leader())
+
+        expect_carried_about_once(lines, VALUES)
 
 
 def test_a_value_from_a_follower_is_carried_about_once(run: Run) -> None:
-    with behind_slow_lines(run) as cluster:
-        write_through(follower_of(cluster))
+    with behind_slow_lines(run) as (cluster, lines):
+        _, followers = leader_and_followers(cluster)
+
+        write_through(followers[0])
+
+        expect_carried_about_once(lines, VALUES)
 
 
 def test_a_value_that_a_member_missed_is_carried_about_once(run: Run) -> None:
-    # The first answer comes several times, for the member cannot know its size.
-    with behind_slow_lines(run, times=2) as cluster:
-        leader, away = cluster.leader(), follower_of(cluster)
+    with behind_slow_lines(run) as (cluster, lines):
+        leader, (away, _) = leader_and_followers(cluster)
         away.kill()
         write_through(leader)
 
         cluster.start()
 
         await_that('it has caught up', lambda: away.ask('GET', f'/v1/config/v{VALUES - 1}').ok, 40)
+        expect_carried_about_once(lines, VALUES)
+
+
+def test_a_value_that_a_dead_leader_left_open_is_carried_about_once(run: Run) -> None:
+    left_open = 3  # A member lets no more of its clients' megabytes go at once.
+    with behind_slow_lines(run) as (cluster, lines), ThreadPoolExecutor(left_open) as pool:
+        leader, followers = leader_and_followers(cluster)
+        lines[leader.name].bytes_per_second = 0  # No vote reaches it.
+        for number in range(left_open):
+            pool.submit(put, leader, number)
+        # The leader repeats what nobody answers. The first copy comes behind all the values.
+        await_that('both have the values',
+                   lambda: all(lines[one.name].passed_bytes > (left_open + 0.5) * MIB for one in followers))
+        before = candidacies(followers)
+        leader.kill()
+        await_that('one stands', lambda: candidacies(followers) > before, 30)
+        for line in lines.values():
+            line.passed_bytes = 0
+
+        await_that('another leads', lambda: followers[0].ask('GET', f'/v1/config/v{left_open - 1}').ok, 40)
+
+        expect_carried_about_once(lines, left_open)

@@ -13,7 +13,7 @@ using testing::IsEmpty;
 // The messages of the next write.
 std::vector<std::string> next_write(OutQueue& queue) {
     std::string batch = batch_head(0);
-    for (const auto& piece : queue.take()) batch += piece;
+    for (const auto& piece : queue.take().pieces) batch += piece;
     if (batch.size() == batch_head_bytes) return {};
     const auto read = read_batch(batch);
     return {read->messages.begin(), read->messages.end()};
@@ -67,6 +67,17 @@ TEST(OutQueue, WritesLittleAtATimeSoThatUrgentMessagesNeverWaitLong) {
 
     EXPECT_EQ(written.front(), "heartbeat");
     EXPECT_LE(written.size(), 2U);
+}
+
+TEST(OutQueue, HandsACargoOutWithItsMessage) {
+    OutQueue queue({});
+    const Cargo first{.numbers = {1}};
+    const Cargo second{.numbers = {2}};
+    queue.push(Urgency::bulk, std::string(OutQueue::write_bytes_max, 'x'), second);
+    queue.push(Urgency::urgent, "promise", first);
+
+    EXPECT_THAT(queue.take().cargoes, ElementsAre(first));
+    EXPECT_THAT(queue.take().cargoes, ElementsAre(second));
 }
 
 TEST(OutQueue, IsEmptyAfterClear) {

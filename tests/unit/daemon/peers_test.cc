@@ -225,6 +225,52 @@ TEST_F(PeersTest, TakeARepeatedSlotWithAnotherValueForWhatItIs) {
     EXPECT_EQ(second->messages[1].second, accept(1, "other"));
 }
 
+TEST_F(PeersTest, LeaveOutACopyOfALargeMessageThatIsUnderWay) {
+    start_pair();
+    ASSERT_TRUE(until_connected());
+    // The other does not read meanwhile, and its kernel has no room for this.
+    const PeerMessage large = accept(1, std::string(1 << 20, 'v'));
+
+    for (int copy = 0; copy < 3; ++copy) {
+        EXPECT_TRUE(first->peers->send(m2, large));
+        first->peers->flush();
+    }
+    first->peers->send(m2, accept(2));
+    first->peers->flush();
+
+    ASSERT_TRUE(until([&] { return second->messages.size() >= 2; }));
+    EXPECT_TRUE(second->messages[1].second == accept(2));
+}
+
+// The other may have had no room for the first.
+TEST_F(PeersTest, CarryACopyOfWhatHasArrived) {
+    start_pair();
+    ASSERT_TRUE(until_connected());
+
+    EXPECT_TRUE(until([&] {
+        first->peers->send(m2, accept(1, std::string(1 << 20, 'v')));
+        first->peers->flush();
+        return second->messages.size() >= 2;
+    }));
+}
+
+TEST_F(PeersTest, CarryACopyOfWhatWentWithAConnection) {
+    start_pair();
+    ASSERT_TRUE(until_connected());
+    const PeerMessage large = accept(1, std::string(1 << 20, 'v'));
+    first->peers->send(m2, large);
+    first->peers->flush();
+    second.reset();
+    ASSERT_TRUE(until([&] { return !first->downs.empty(); }));
+    start_second();
+    ASSERT_TRUE(until_connected());
+
+    first->peers->send(m2, large);
+    first->peers->flush();
+
+    EXPECT_TRUE(until([&] { return second->messages.size() == 1; }));
+}
+
 TEST_F(PeersTest, ReconnectWhenTheOtherComesBack) {
     start_pair();
     ASSERT_TRUE(until_connected());

@@ -252,41 +252,6 @@ TEST(Proposer, SendsAgainToThoseWhoHaveNotVoted) {
     EXPECT_THAT(sent<Accept>(stage.tick(1)), ElementsAre(Pair(m3, Accept{ballot, {1}, {"v"}, {}})));
 }
 
-TEST(Proposer, GivesALargeValueTheTimeOfASlowLineAndMoreAfterEachCopy) {
-    Stage stage;
-    stage.lead();
-    stage.proposer.propose({Bytes(std::string(1 << 20, 'v'))}, stage.now);
-
-    for (const std::uint64_t carrying : {512U, 1'024U, 2'048U, 4'000U, 4'000U}) {
-        EXPECT_EQ(asked_of(m2, stage.tick(retransmit + carrying - 1)).size(), 0U) << carrying;
-        EXPECT_EQ(asked_of(m2, stage.tick(1)).size(), 1U) << carrying;
-    }
-}
-
-TEST(Proposer, GivesAValueTheTimeOfThoseThatLeftBeforeIt) {
-    Stage stage;
-    stage.lead();
-    stage.proposer.propose({Bytes(std::string(1 << 20, 'v'))}, stage.now);
-    stage.proposer.propose({"small"}, stage.now);
-    stage.tick(10);
-    stage.proposer.on_accepted(m1, {ballot, {1}});
-    ASSERT_TRUE(stage.proposer.on_accepted(m2, {ballot, {1}}));
-
-    EXPECT_THAT(asked_of(m2, stage.tick(retransmit + 501)), IsEmpty());
-    EXPECT_THAT(asked_of(m2, stage.tick(1)), ElementsAre(Pair(Slot{2}, Value{"small"})));
-}
-
-TEST(Proposer, SendsALargeValueAtOnceOverANewConnectionToAVoterThatOwesItsVote) {
-    Stage stage;
-    stage.lead();
-    stage.proposer.propose({Bytes(std::string(1 << 20, 'v'))}, stage.now);
-    stage.proposer.on_accepted(m2, {ballot, {1}});
-
-    EXPECT_EQ(asked_of(m3, stage.proposer.on_connected(m3)).size(), 1U);
-    EXPECT_EQ(asked_of(m2, stage.proposer.on_connected(m2)).size(), 0U) << "it has voted";
-    EXPECT_EQ(asked_of(m4, stage.proposer.on_connected(m4)).size(), 0U) << "it is no voter";
-}
-
 TEST(Proposer, SendsFewAgainAtATime) {
     Stage stage{8, {.retransmissions = 3}};
     stage.lead();

@@ -429,18 +429,6 @@ TEST(Replica, TellsFollowersOfWhatWasChosenWhenTheTurnEnds) {
     EXPECT_THAT(sent<Heartbeat>(driven.step(Flush{})), IsEmpty()) << "once";
 }
 
-TEST(Replica, RepeatsWhatIsUnansweredToAMemberThatItMeetsAgain) {
-    Driven driven;
-    driven.lead();
-    driven.propose("value");
-
-    const auto accepts = sent<Accept>(driven.step(PeerMet{m2}));
-
-    ASSERT_THAT(accepts, SizeIs(1));
-    EXPECT_EQ(accepts.front().first, m2);
-    EXPECT_EQ(accepts.front().second.value, Value{"value"});
-}
-
 TEST(Replica, AsksTheLeaderForWhatItMissed) {
     Driven driven;
 
@@ -453,18 +441,6 @@ TEST(Replica, AsksTheLeaderForWhatItMissed) {
         m2, LearnAnswer{.from = {1}, .chosen_prefix = {3}, .values = {{"one"}, {"two"}}});
     EXPECT_THAT(learned.chosen, SizeIs(2));
     EXPECT_THAT(sent<Learn>(learned), ElementsAre(std::pair(m2, Learn{{3}}))) << "the next chunk";
-}
-
-TEST(Replica, WaitsLongerAfterALargeAnswerButNotForAnotherMember) {
-    Driven driven;
-    driven.hears(m2, Heartbeat{theirs, 1, {3}});
-    const Value large{Bytes(std::string(1 << 20, 'v'))};
-    driven.hears(m2, LearnAnswer{.from = {1}, .chosen_prefix = {3}, .values = {large}});
-
-    EXPECT_THAT(sent<Learn>(driven.pass(200)), IsEmpty()) << "the next may be on its way";
-
-    driven.hears(m3, Heartbeat{{.round = theirs.round + 1, .member = m3}, 1, {3}});
-    EXPECT_THAT(sent<Learn>(driven.pass(1)), ElementsAre(std::pair(m3, Learn{{2}})));
 }
 
 TEST(Replica, WantsASnapshotWhenWhatItLacksHasBeenCut) {

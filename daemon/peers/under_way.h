@@ -1,0 +1,46 @@
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <vector>
+
+#include "daemon/peers/cargo.h"
+
+namespace gavel::daemon {
+
+// The cargo that one connection has taken, and whose answer cannot be back yet. The protocol
+// repeats on fixed timers, for it cannot tell a slow line from a loss. A copy of what is under way
+// would hold up all behind it, and so cause more copies. Pure.
+class UnderWay {
+public:
+    using Time = std::chrono::steady_clock::time_point;
+
+    // Copies of smaller messages jam no line, so they are not worth the bookkeeping.
+    static constexpr std::size_t message_bytes_min = 1 << 10;
+    // What the receiver has dropped waits up to this much longer for its copy.
+    static constexpr std::chrono::seconds way_back_max{4};
+
+    bool holds(const Cargo& cargo) const { return queued_at_.contains(cargo); }
+    bool empty() const { return queued_at_.empty(); }
+
+    void on_queued(const Cargo& cargo, Time now) { queued_at_.emplace(cargo, now); }
+    // They left the queue, in a frame that ends behind so many bytes of the connection.
+    void on_framed(std::vector<Cargo> cargoes, std::uint64_t end);
+    // So many bytes of the connection have reached the other side.
+    void on_arrived(std::uint64_t bytes, Time now);
+
+private:
+    struct Framed {
+        std::vector<Cargo> cargoes{};
+        std::uint64_t end{};
+    };
+
+    std::map<Cargo, Time> queued_at_;
+    std::deque<Framed> frames_;
+    std::multimap<Time, Cargo> coming_back_;  // They count as under way until then.
+};
+
+}  // namespace gavel::daemon
