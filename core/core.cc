@@ -158,6 +158,8 @@ void Core::check_invariants() const {
               "reads are bounded");
     invariant(queue_.size() <= config_.limits.queued_commands + config_.limits.pace.commands,
               "queued commands are bounded");
+    invariant(taken_.empty() || replica_.role() == paxos::Role::leader,
+              "who does not lead has taken nothing");
     invariant(leases_asks_.size() <= config_.limits.lease_questions &&
                   leases_asked_.size() <= config_.limits.lease_questions,
               "questions about leases are bounded");

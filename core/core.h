@@ -243,6 +243,7 @@ public:
 private:
     struct Pending {             // A command of an own client, not yet executed.
         std::uint64_t ticket{};  // 0: the client was answered already.
+        statemachine::RequestId request{};
         Bytes entry{};
         paxos::Tick deadline{};
         paxos::Tick last_sent{};
@@ -378,7 +379,7 @@ private:
     bool hears_leader() const { return replica_.leader() && replica_.hears_leader(); }
     bool room_is_spared() const;
     void ask_reads_again();
-    bool enqueue(Bytes entry);
+    bool enqueue(statemachine::RequestId request, Bytes entry);
     std::size_t room_for_own() const;
     void propose_own(statemachine::Command command);
     bool may_open_more();
@@ -447,6 +448,7 @@ private:
     // Leading.
     std::deque<Bytes> queue_;
     std::size_t queue_bytes_ = 0;
+    std::set<statemachine::RequestId> taken_;  // Large commands, queued and not yet executed.
     std::deque<std::size_t> open_sizes_;  // Of the latest proposals, as many as slots are open.
     std::size_t open_bytes_ = 0;
     std::size_t open_bytes_max_ = SIZE_MAX;

@@ -77,6 +77,7 @@ void Core::send_off(std::uint64_t ticket, api::Submission submission) {
     if (!proto::decode_entry(encoded.view())) return refuse(Failure::Kind::unreadable);
     Pending& pending = pending_[number];
     pending = {.ticket = ticket,
+               .request = entry.request,
                .entry = std::move(encoded),
                .deadline = now_ + ms(submission.timeout) + static_cast<std::uint64_t>(wait),
                .wait = wait,
@@ -91,7 +92,7 @@ void Core::dispatch(Pending& pending) {
     const paxos::MemberId leader = replica_.leader();
     pending.last_sent = now_;
     if (leader == config_.self) {
-        pending.sent = enqueue(pending.entry) || pending.sent;
+        pending.sent = enqueue(pending.request, pending.entry) || pending.sent;
     } else {
         pending.sent = true;
         send(leader, proto::Forward{pending.entry});

@@ -57,6 +57,7 @@ bool Core::execute(const paxos::Chosen& chosen, bool may_wait) {
         if (is_long) turn_.long_command_follows = false;
         if (leader_started_) note_lock_delays(entry->command);
         if (entry->request.member != 0 && !sluice_.is_heavy(weight)) sluice_.on_light(now_);
+        taken_.erase(entry->request);
         auto applied = machine_.apply(slot, *entry);
         constexpr std::uint64_t row_weight = 256;
         const std::uint64_t with_rows = weight + row_weight * applied.changed.size();

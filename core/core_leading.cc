@@ -17,6 +17,7 @@ void Core::on_role(const paxos::RoleReport& role) {
         // What waits here for the window was sent by origins that will send it again, elsewhere.
         queue_.clear();
         queue_bytes_ = 0;
+        taken_.clear();
     } else if (!leader_start_) {
         led_since_ = now_;
         // The first own command of a leader (docs/paxos.md): expiries of its predecessors have no
@@ -72,18 +73,18 @@ void Core::on(paxos::MemberId from, proto::Forward forward) {
     const auto entry = proto::decode_entry(forward.entry.view());
     if (!entry || entry->request.member != from.number || entry->spares_room) return;
     // A full queue says nothing: the origin sends again, or gives up at its deadline.
-    enqueue(std::move(forward.entry));
+    enqueue(entry->request, std::move(forward.entry));
 }
 
-bool Core::enqueue(Bytes entry) {
-    // Origins send again each second. Where large values wait for the disk, copies of them would
-    // take most of its time.
-    constexpr std::size_t large_bytes = 64 << 10;
-    if (entry.size() >= large_bytes && std::ranges::find(queue_, entry) != queue_.end())
-        return true;
+bool Core::enqueue(statemachine::RequestId request, Bytes entry) {
+    // Origins send again each second, but a leader loses nothing while it leads. Where large values
+    // wait for a disk or a line, copies of them would take most of its time.
+    constexpr std::size_t large_bytes = 1 << 10;
+    if (taken_.contains(request)) return true;
     const bool full = queue_.size() >= config_.limits.queued_commands ||
                       queue_bytes_ + entry.size() > config_.limits.queued_bytes;
     if (full || replica_.role() != paxos::Role::leader) return false;
+    if (entry.size() >= large_bytes) taken_.insert(request);
     queue_bytes_ += entry.size();
     queue_.push_back(std::move(entry));
     return true;

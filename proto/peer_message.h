@@ -111,8 +111,9 @@ struct SnapshotChunk {
 };
 // Rows are added to a chunk until it holds this much: it ends with the row that reaches it.
 inline constexpr std::size_t snapshot_chunk_bytes = 256 << 10;
-// The value of one row. The largest by far are a key's (its value and some text) and the change
-// left by the end of a session that held, and was waited for at, as many locks as it may.
+// The value of one row. The largest by far are a key's (its value and some text), the change of a
+// rollback, and the change left by the end of a session that held, and was waited for at, as many
+// locks as it may.
 inline constexpr std::size_t snapshot_row_bytes_max = 6 << 20;
 inline constexpr std::size_t snapshot_globals_bytes_max = 1 << 20;
 

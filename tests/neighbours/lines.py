@@ -36,7 +36,8 @@ def put(member: Member, number: int) -> int:
 
 
 def write_through(member: Member) -> None:
-    with ThreadPoolExecutor(2) as pool:
+    # So many at once that each takes longer than the second after which its member repeats it.
+    with ThreadPoolExecutor(VALUES) as pool:
         statuses = list(pool.map(put, [member] * VALUES, range(VALUES)))
     assert statuses == [201] * VALUES, statuses
 

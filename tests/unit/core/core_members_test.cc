@@ -84,6 +84,25 @@ TEST(CoreMembers, AnswersTheReportsOfOneWhoIsNoMemberNowAndThenOnly) {
     EXPECT_EQ(answers(2), 0) << "a member is told by and by";
 }
 
+TEST(CoreMembers, ProposesNoCopyOfALargeCommandThatIsUnderWay) {
+    Cluster cluster(3);
+    Core& leader = cluster.core(cluster.leader());
+    const auto follower = cluster.follower();
+    const statemachine::Entry entry{.request = {follower, 1, 900},
+                                    .command = put("k", std::string(2'000, 'v'))};
+    const auto before = leader.status().proposals;
+    const auto proposed_after_a_forward = [&] {
+        leader.receive({follower}, proto::Forward{Bytes(proto::encode(entry))});
+        cluster.settle_once();
+        return leader.status().proposals - before;
+    };
+
+    EXPECT_EQ(proposed_after_a_forward(), 1U);
+    EXPECT_EQ(proposed_after_a_forward(), 1U);
+    cluster.settle();
+    EXPECT_EQ(proposed_after_a_forward(), 2U) << "what is executed is not remembered";
+}
+
 TEST(CoreMembers, ProposesWhatAMemberForwardsUnderItsOwnNumberOnly) {
     Cluster cluster(3);
     const auto leader = cluster.leader();
