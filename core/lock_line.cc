@@ -36,7 +36,8 @@ bool lets_go(const statemachine::Command& command) {
 LockLine::Lines LockLine::lines_for(const statemachine::Command& command,
                                     const statemachine::Machine& state) const {
     const LocksAsked asked = locks_asked_by(command);
-    if (!asked.waits && lines_.empty()) return {};
+    const bool is_bulky = is_bulky_acquire(command);
+    if (!asked.waits && !is_bulky && lines_.empty()) return {};
     Lines lines;
     bool lines_up = false;
     for (const auto* name : asked.names) {
@@ -52,7 +53,7 @@ LockLine::Lines LockLine::lines_for(const statemachine::Command& command,
                                (asked.waits && is_crowded(*name, state, coming_for(*name)));
         if (is_reason && !std::exchange(lines_up, true)) std::swap(lines.front(), lines.back());
     }
-    if (!lines_up) lines.clear();
+    if (!lines_up && !is_bulky) lines.clear();
     return lines;
 }
 

@@ -14,9 +14,9 @@
 
 namespace gavel::core {
 
-// Lets the waits for crowded locks go a few at a time, as the Sluice does with other heavy
-// commands. Their order decides who gets a lock, so a command stands in a line of each lock that it
-// names, and goes when it is the first of them all. The lines take turns.
+// Lets the waits for crowded locks and bulky acquires go a few at a time, as the Sluice does with
+// other heavy commands. Their order decides who gets a lock, so a command stands in a line of each
+// lock that it names, and goes when it is the first of them all. The lines take turns.
 class LockLine {
 public:
     struct Limits {

@@ -19,6 +19,13 @@ constexpr std::uint64_t wait_weight = 8U << 10U;
 constexpr std::uint64_t search_weight_min = 128U << 10U;
 constexpr std::uint64_t search_weight_max = 512U << 10U;  // A search gives up.
 
+// Each lock keeps a copy of the metadata. That of one lock is never heavy.
+std::uint64_t copies_weight(const AcquireLocks& several) {
+    constexpr std::uint64_t heavy = 8U << 10U;
+    const std::uint64_t bytes = several.locks.size() * several.details.metadata.size();
+    return bytes >= heavy ? bytes : 0;
+}
+
 std::size_t crowd_at(const std::string& lock, const Machine& state) {
     const auto view = state.lock(lock, {.holders = 0, .waiters = 0});
     return view ? view->queue_length + view->holder_count : 0;
@@ -41,9 +48,10 @@ struct Scales {
         return one.wait > 0 ? waiting(one.name, one.session) : 0;
     }
     std::uint64_t operator()(const AcquireLocks& several) const {
-        return sum(several.locks, [&](const auto& one) {
+        const std::uint64_t waits = sum(several.locks, [&](const auto& one) {
             return several.wait > 0 ? waiting(one.name, several.session) : 0;
         });
+        return waits + copies_weight(several);
     }
     std::uint64_t operator()(const Transact& all) const {
         return sum(all.compares, *this) + sum(all.then, *this) + sum(all.otherwise, *this);
@@ -95,6 +103,11 @@ struct Scales {
 
 bool is_crowded(const std::string& lock, const Machine& state, std::size_t coming) {
     return coming + crowd_at(lock, state) >= crowd;
+}
+
+bool is_bulky_acquire(const Command& command) {
+    const auto* several = std::get_if<AcquireLocks>(&command);
+    return several != nullptr && copies_weight(*several) > 0;
 }
 
 std::uint64_t weight_in_a_crowd(const Command& command, const Machine& state) {

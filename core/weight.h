@@ -15,6 +15,8 @@ std::uint64_t weight_of(const statemachine::Command& command, const statemachine
 // So many hold or want that lock that their waits may come together. `coming` are on their way.
 bool is_crowded(const std::string& lock, const statemachine::Machine& state,
                 std::size_t coming = 0);
+// It stores so much metadata that it is heavy, though nobody else wants its locks.
+bool is_bulky_acquire(const statemachine::Command& command);
 // Of an acquire whose locks may be crowded by the time that it is executed.
 std::uint64_t weight_in_a_crowd(const statemachine::Command& command,
                                 const statemachine::Machine& state);

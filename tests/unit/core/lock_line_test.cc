@@ -57,6 +57,27 @@ TEST_F(CrowdedLock, IsOvertakenByOtherLocksAndHeldUpByNoLargeWrite) {
               core.machine().place("a", sessions[65]));
 }
 
+// The request is small, but each of its locks stores the metadata.
+TEST_F(CrowdedLock, SharesItsLinesWithAcquiresThatStoreMuchMetadata) {
+    const auto take_two = [this](const std::string& name, std::size_t metadata_bytes) {
+        return send(statemachine::AcquireLocks{.session = sessions[69],
+                                               .locks = {{name + "/1"}, {name + "/2"}},
+                                               .details = {std::string(metadata_bytes, '1')}});
+    };
+    take_two("b", 4'096);
+    const auto bulky = take_two("c", 4'096);
+    const auto left = send(statemachine::ReleaseLock{.name = "c/2", .session = sessions[69]});
+    const auto light = take_two("d", 4'095);
+
+    cluster.settle();
+
+    const auto revision_of = [this](std::uint64_t sent) {
+        return std::get<api::Executed>(cluster.submitted.at(sent)).revision;
+    };
+    EXPECT_LT(revision_of(light), revision_of(bulky));
+    EXPECT_LT(revision_of(bulky), revision_of(left));
+}
+
 // The state knows nothing of "b" until the whole burst has come.
 TEST_F(CrowdedLock, IsOneAsSoonAsItsCrowdIsOnTheWay) {
     for (const auto session : sessions) {
