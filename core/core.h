@@ -448,7 +448,7 @@ private:
     // Leading.
     std::deque<Bytes> queue_;
     std::size_t queue_bytes_ = 0;
-    std::set<statemachine::RequestId> taken_;  // Large commands, queued and not yet executed.
+    std::set<statemachine::RequestId> taken_;  // Queued or proposed, and not yet executed.
     std::deque<std::size_t> open_sizes_;  // Of the latest proposals, as many as slots are open.
     std::size_t open_bytes_ = 0;
     std::size_t open_bytes_max_ = SIZE_MAX;

@@ -77,14 +77,13 @@ void Core::on(paxos::MemberId from, proto::Forward forward) {
 }
 
 bool Core::enqueue(statemachine::RequestId request, Bytes entry) {
-    // Origins send again each second, but a leader loses nothing while it leads. Where large values
-    // wait for a disk or a line, copies of them would take most of its time.
-    constexpr std::size_t large_bytes = 1 << 10;
-    if (taken_.contains(request)) return true;
+    // Origins send again each second until they have executed the command, but a leader loses
+    // nothing while it leads. Where commands wait for a disk or a line, copies would jam it.
+    if (taken_.contains(request) || machine_.has_executed(request)) return true;
     const bool full = queue_.size() >= config_.limits.queued_commands ||
                       queue_bytes_ + entry.size() > config_.limits.queued_bytes;
     if (full || replica_.role() != paxos::Role::leader) return false;
-    if (entry.size() >= large_bytes) taken_.insert(request);
+    taken_.insert(request);
     queue_bytes_ += entry.size();
     queue_.push_back(std::move(entry));
     return true;

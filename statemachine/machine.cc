@@ -472,6 +472,9 @@ std::vector<Ptr<KeyValue>> Machine::keys(std::string_view prefix, std::string_vi
 std::size_t Machine::name_count(std::string_view prefix, std::size_t most) const {
     return std::max(keys(prefix, {}, most).size(), impl_->versions_.list(prefix, {}, most).size());
 }
+bool Machine::has_executed(const RequestId& request) const {
+    return impl_->requests_.find(request) != nullptr;
+}
 std::size_t Machine::key_count() const { return impl_->keys_.size(); }
 std::uint64_t Machine::key_bytes() const { return impl_->keys_.bytes(); }
 

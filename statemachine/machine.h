@@ -60,6 +60,8 @@ public:
     std::uint64_t hash() const;
     void check_invariants() const;
     const Limits& limits() const;
+    // False also where that is so long ago that it is not known any more.
+    bool has_executed(const RequestId& request) const;
     // Every row there is, ordered by key: what a snapshot of this state holds. For tests and for
     // comparing; a member's own snapshots are taken from its storage.
     std::vector<Row> rows() const;

@@ -124,6 +124,7 @@ void Node::Impl::turn() {
 
     if (!turn.roles.empty()) core_->report_soon();
     for (const auto& role : turn.roles) {
+        peers_->on_leader(role.ballot);
         log::info("role", {{"role", logged_name(role.role)},
                            {"leader", role.leader.number},
                            {"ballot", role.ballot.number()}});

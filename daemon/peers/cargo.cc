@@ -10,21 +10,26 @@ namespace {
 
 struct CargoOf {
     using Found = std::optional<Cargo>;
+    paxos::Ballot leading;
 
     Found operator()(const paxos::Message& message) const { return std::visit(*this, message); }
     Found operator()(const paxos::Accept& accept) const {
         return Cargo{Cargo::Kind::accept, {accept.ballot.number(), accept.slot.number}};
     }
     Found operator()(const paxos::Promise& part) const {
+        if (part.reports.empty()) return std::nullopt;
         return Cargo{Cargo::Kind::promise,
                      {part.ballot.number(), part.first.number, part.last.number}};
     }
     Found operator()(const paxos::LearnAnswer& answer) const {
+        if (answer.values.empty()) return std::nullopt;
         return Cargo{Cargo::Kind::learn_answer, {answer.from.number}};
     }
-    // Where two commands are taken for one, the second leaves when it is repeated.
+    // A leader that is elected again has dropped what it had. Where two commands are taken for one,
+    // the second leaves when it is repeated.
     Found operator()(const proto::Forward& forward) const {
-        return Cargo{Cargo::Kind::forward, {forward.entry.size(), crc32c(forward.entry.view())}};
+        return Cargo{Cargo::Kind::forward,
+                     {forward.entry.size(), crc32c(forward.entry.view()), leading.number()}};
     }
     Found operator()(const proto::SnapshotChunk& chunk) const {
         const auto table = static_cast<std::uint64_t>(chunk.after.table);
@@ -38,8 +43,8 @@ struct CargoOf {
 
 }  // namespace
 
-std::optional<Cargo> cargo_of(const proto::PeerMessage& message) {
-    return std::visit(CargoOf{}, message);
+std::optional<Cargo> cargo_of(const proto::PeerMessage& message, paxos::Ballot leading) {
+    return std::visit(CargoOf{leading}, message);
 }
 
 }  // namespace gavel::daemon

@@ -18,7 +18,7 @@ struct Cargo {
     auto operator<=>(const Cargo&) const = default;
 };
 
-// None: messages of this kind carry no clients' data.
-std::optional<Cargo> cargo_of(const proto::PeerMessage& message);
+// None: it carries no clients' data. `leading` is the ballot of the leader that the sender follows.
+std::optional<Cargo> cargo_of(const proto::PeerMessage& message, paxos::Ballot leading);
 
 }  // namespace gavel::daemon

@@ -222,7 +222,6 @@ void DialledPeer::close() {
 
 bool DialledPeer::send(Urgency urgency, std::string_view message, std::optional<Cargo> cargo) {
     if (!up_) return false;
-    if (message.size() < UnderWay::message_bytes_min) cargo.reset();
     if (queue_.push(urgency, message, cargo)) {
         if (cargo) under_way_.on_queued(*cargo, std::chrono::steady_clock::now());
         return true;

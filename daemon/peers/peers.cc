@@ -36,6 +36,7 @@ public:
     void set_others(const std::map<paxos::MemberId, Address>& others);
     bool send(paxos::MemberId to, const proto::PeerMessage& message);
     void flush();
+    void on_leader(paxos::Ballot ballot) { leading_ = ballot; }
     bool connected(paxos::MemberId member) const;
     void call_on(paxos::MemberId member, const Address& address);
     Address reached_at(paxos::MemberId member) const { return dialled_.at(member)->reached_at(); }
@@ -70,6 +71,7 @@ private:
     std::set<std::shared_ptr<AcceptedPeer>> strangers_{};
     std::map<paxos::MemberId, std::shared_ptr<AcceptedPeer>> accepted_{};
     std::map<paxos::MemberId, std::shared_ptr<AcceptedPeer>> successors_{};  // Not in use yet.
+    paxos::Ballot leading_{};
     std::uint64_t dropped_before_ = 0;  // By connections that are closed.
 
     // An Accept goes to every member: it is encoded once per turn.
@@ -255,8 +257,8 @@ const std::string& Peers::Impl::encoded(const proto::PeerMessage& message) {
 bool Peers::Impl::send(paxos::MemberId to, const proto::PeerMessage& message) {
     const auto found = dialled_.find(to);
     if (found == dialled_.end() || !found->second->connected()) return false;
-    const auto cargo = cargo_of(message);
-    if (cargo && found->second->carries(*cargo)) return true;
+    const auto cargo = cargo_of(message, leading_);
+    if (cargo && found->second->carries(*cargo)) return false;
     return found->second->send(urgency(message), encoded(message), cargo);
 }
 
@@ -295,6 +297,7 @@ bool Peers::send(paxos::MemberId to, const proto::PeerMessage& message) {
     return impl_->send(to, message);
 }
 void Peers::flush() { impl_->flush(); }
+void Peers::on_leader(paxos::Ballot ballot) { impl_->on_leader(ballot); }
 bool Peers::connected(paxos::MemberId member) const { return impl_->connected(member); }
 void Peers::call_on(paxos::MemberId member, const Address& address) {
     impl_->call_on(member, address);

@@ -98,12 +98,14 @@ public:
     // One attempt at a member that was removed: if it is there, it dials back and is told.
     void call_on(paxos::MemberId member, const Address& address);
 
-    // Queued until flush(). False: it was dropped, for want of a connection or of room.
-    // A copy of a large message that is still under way is left out, and counts as queued.
+    // Queued until flush(). False: it was dropped, for want of a connection or of room, or as a
+    // copy of what is still under way.
     bool send(paxos::MemberId to, const proto::PeerMessage& message);
     // The end of a turn: what was queued leaves, one frame per peer. Also due at each tick, for it
     // finds out what has arrived.
     void flush();
+    // What is forwarded from here on is for the leader of that ballot.
+    void on_leader(paxos::Ballot ballot);
 
     bool connected(paxos::MemberId member) const;
     // The numeric address at which a connected member answered.

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <chrono>
-#include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <map>
@@ -18,8 +17,6 @@ class UnderWay {
 public:
     using Time = std::chrono::steady_clock::time_point;
 
-    // Copies of smaller messages jam no line, so they are not worth the bookkeeping.
-    static constexpr std::size_t message_bytes_min = 1 << 10;
     // What the receiver has dropped waits up to this much longer for its copy.
     static constexpr std::chrono::seconds way_back_max{4};
 

@@ -25,10 +25,10 @@ def behind_slow_lines(run: Run) -> Iterator[tuple[Cluster, Lines]]:
         yield cluster, lines
 
 
-def expect_carried_about_once(lines: Lines, values: int) -> None:
-    carried = [round(line.passed_bytes / MIB, 1) for line in lines.values()]
-    print(f'{values} MiB to carry, carried: {carried}')
-    assert 0.5 * values < max(carried) < 1.5 * values
+def expect_carried_about_once(lines: Lines, mebibytes: float) -> None:
+    carried = [round(line.passed_bytes / MIB, 2) for line in lines.values()]
+    print(f'{mebibytes} MiB to carry, carried: {carried}')
+    assert 0.5 * mebibytes < max(carried) < 1.5 * mebibytes
 
 
 def put(member: Member, number: int) -> int:
@@ -65,6 +65,31 @@ def test_a_value_from_a_follower_is_carried_about_once(run: Run) -> None:
         write_through(followers[0])
 
         expect_carried_about_once(lines, VALUES)
+
+
+def test_a_value_from_a_follower_that_lags_is_carried_about_once(run: Run) -> None:
+    with behind_slow_lines(run) as (cluster, lines):
+        _, (slow, _) = leader_and_followers(cluster)
+        for name, line in lines.items():
+            line.bytes_per_second = MIB // 4 if name == slow.name else 100 * MIB
+
+        assert put(slow, 0) == 201
+
+        assert slow.ask('PUT', '/v1/config/behind').ok
+        expect_carried_about_once({slow.name: lines[slow.name]}, 1)
+
+
+def test_small_values_are_carried_about_once(run: Run) -> None:
+    with behind_slow_lines(run) as (cluster, lines), ThreadPoolExecutor(200) as pool:
+        leader, followers = leader_and_followers(cluster)
+        for line in lines.values():
+            line.bytes_per_second = MIB // 10
+
+        answers = pool.map(lambda number: leader.ask('PUT', f'/v1/config/v{number}', bytes(900)), range(400))
+
+        assert all(answer.ok for answer in answers)
+        assert followers[0].ask('PUT', '/v1/config/behind').ok
+        expect_carried_about_once(lines, 0.4)
 
 
 def test_a_value_that_a_member_missed_is_carried_about_once(run: Run) -> None:

@@ -84,12 +84,11 @@ TEST(CoreMembers, AnswersTheReportsOfOneWhoIsNoMemberNowAndThenOnly) {
     EXPECT_EQ(answers(2), 0) << "a member is told by and by";
 }
 
-TEST(CoreMembers, ProposesNoCopyOfALargeCommandThatIsUnderWay) {
+TEST(CoreMembers, ProposesNoCopyOfACommandThatIsUnderWayOrExecuted) {
     Cluster cluster(3);
     Core& leader = cluster.core(cluster.leader());
     const auto follower = cluster.follower();
-    const statemachine::Entry entry{.request = {follower, 1, 900},
-                                    .command = put("k", std::string(2'000, 'v'))};
+    const statemachine::Entry entry{.request = {follower, 1, 900}, .command = put("k", "v")};
     const auto before = leader.status().proposals;
     const auto proposed_after_a_forward = [&] {
         leader.receive({follower}, proto::Forward{Bytes(proto::encode(entry))});
@@ -100,7 +99,7 @@ TEST(CoreMembers, ProposesNoCopyOfALargeCommandThatIsUnderWay) {
     EXPECT_EQ(proposed_after_a_forward(), 1U);
     EXPECT_EQ(proposed_after_a_forward(), 1U);
     cluster.settle();
-    EXPECT_EQ(proposed_after_a_forward(), 2U) << "what is executed is not remembered";
+    EXPECT_EQ(proposed_after_a_forward(), 1U) << "its origin may lag";
 }
 
 TEST(CoreMembers, ProposesWhatAMemberForwardsUnderItsOwnNumberOnly) {

@@ -225,14 +225,14 @@ TEST_F(PeersTest, TakeARepeatedSlotWithAnotherValueForWhatItIs) {
     EXPECT_EQ(second->messages[1].second, accept(1, "other"));
 }
 
-TEST_F(PeersTest, LeaveOutACopyOfALargeMessageThatIsUnderWay) {
+TEST_F(PeersTest, LeaveOutACopyOfAMessageThatIsUnderWay) {
     start_pair();
     ASSERT_TRUE(until_connected());
     // The other does not read meanwhile, and its kernel has no room for this.
     const PeerMessage large = accept(1, std::string(1 << 20, 'v'));
 
     for (int copy = 0; copy < 3; ++copy) {
-        EXPECT_TRUE(first->peers->send(m2, large));
+        EXPECT_EQ(first->peers->send(m2, large), copy == 0);
         first->peers->flush();
     }
     first->peers->send(m2, accept(2));
@@ -240,6 +240,18 @@ TEST_F(PeersTest, LeaveOutACopyOfALargeMessageThatIsUnderWay) {
 
     ASSERT_TRUE(until([&] { return second->messages.size() >= 2; }));
     EXPECT_TRUE(second->messages[1].second == accept(2));
+}
+
+TEST_F(PeersTest, ForwardACommandAgainToALeaderThatWasElectedAgain) {
+    start_pair();
+    ASSERT_TRUE(until_connected());
+    const PeerMessage forward = proto::Forward{"command"};
+    ASSERT_TRUE(first->peers->send(m2, forward));
+    ASSERT_FALSE(first->peers->send(m2, forward));
+
+    first->peers->on_leader({2, m2});
+
+    EXPECT_TRUE(first->peers->send(m2, forward));
 }
 
 // The other may have had no room for the first.

@@ -50,7 +50,7 @@ TEST(UnderWay, GivesTheAnswerTimeByHowSlowTheLineWas) {
 
 TEST(Cargo, IsTheSameInAMessageThatIsRepeatedWithANewerNotice) {
     const auto with_notice = [](std::uint64_t slot) {
-        return cargo_of(paxos::Message{paxos::Accept{.slot = {9}, .chosen_prefix = {slot}}});
+        return cargo_of(paxos::Message{paxos::Accept{.slot = {9}, .chosen_prefix = {slot}}}, {});
     };
 
     EXPECT_TRUE(with_notice(7).has_value());
@@ -59,17 +59,19 @@ TEST(Cargo, IsTheSameInAMessageThatIsRepeatedWithANewerNotice) {
 
 TEST(Cargo, DiffersWhereTheDataMayDiffer) {
     const paxos::Ballot later{.round = 2};
+    const decltype(paxos::Promise::reports) reports(1);
+    const std::vector<paxos::Value> values(1);
     const std::vector<proto::PeerMessage> messages{
         paxos::Message{paxos::Heartbeat{}},
         paxos::Message{paxos::Accept{}},
         paxos::Message{paxos::Accept{.ballot = later}},
         paxos::Message{paxos::Accept{.slot = {2}}},
-        paxos::Message{paxos::Promise{}},
-        paxos::Message{paxos::Promise{.ballot = later}},
-        paxos::Message{paxos::Promise{.first = {2}}},
-        paxos::Message{paxos::Promise{.last = {2}}},
-        paxos::Message{paxos::LearnAnswer{}},
-        paxos::Message{paxos::LearnAnswer{.from = {2}}},
+        paxos::Message{paxos::Promise{.reports = reports}},
+        paxos::Message{paxos::Promise{.ballot = later, .reports = reports}},
+        paxos::Message{paxos::Promise{.first = {2}, .reports = reports}},
+        paxos::Message{paxos::Promise{.last = {2}, .reports = reports}},
+        paxos::Message{paxos::LearnAnswer{.values = values}},
+        paxos::Message{paxos::LearnAnswer{.from = {2}, .values = values}},
         proto::Forward{"one"},
         proto::Forward{"two"},
         proto::SnapshotChunk{},
@@ -78,7 +80,7 @@ TEST(Cargo, DiffersWhereTheDataMayDiffer) {
         proto::SnapshotChunk{.after = {.key = "k"}}};
 
     std::set<std::optional<Cargo>> cargoes;
-    for (const auto& message : messages) cargoes.insert(cargo_of(message));
+    for (const auto& message : messages) cargoes.insert(cargo_of(message, {}));
 
     EXPECT_EQ(cargoes.size(), messages.size());
 }
