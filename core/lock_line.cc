@@ -53,7 +53,10 @@ LockLine::Lines LockLine::lines_for(const statemachine::Command& command,
                                (asked.waits && is_crowded(*name, state, coming_for(*name)));
         if (is_reason && !std::exchange(lines_up, true)) std::swap(lines.front(), lines.back());
     }
-    if (!lines_up && !is_bulky) lines.clear();
+    if (lines_up) return lines;
+    if (!is_bulky) return {};
+    // With a line for each, a flood of them would have no bound, and most of the turns.
+    lines.insert(lines.begin(), Line{});
     return lines;
 }
 
@@ -100,22 +103,23 @@ Sluice::Refused LockLine::hold(Lines lines, std::uint64_t weight, Sluice::Held h
 }
 
 void LockLine::make_ready(Number number) {
-    const Waiting& one = waiting_.at(number);
+    Waiting& one = waiting_.at(number);
     if (one.weight == 0) {
         weightless_.insert(number);
     } else {
-        ready_.emplace(one.lines.front(), number);
+        one.turn = ++last_turn_;
+        ready_.emplace(one.turn, number);
     }
 }
 
 std::optional<LockLine::Number> LockLine::next_turn() {
     if (!weightless_.empty()) return *weightless_.begin();
     if (ready_.empty()) return std::nullopt;
-    auto next = ready_.upper_bound(served_last_);
-    if (next == ready_.end()) next = ready_.begin();
-    const std::uint64_t weight = waiting_.at(next->second).weight;
-    if (weight_ > 0 && weight_ + weight > limits_.under_way) return std::nullopt;
-    served_last_ = next->first;
+    auto next = ready_.begin();
+    if (ready_.size() > 1 && waiting_.at(next->second).lines.front() == served_last_) ++next;
+    const Waiting& one = waiting_.at(next->second);
+    if (weight_ > 0 && weight_ + one.weight > limits_.under_way) return std::nullopt;
+    served_last_ = one.lines.front();
     return next->second;
 }
 
@@ -151,7 +155,7 @@ Sluice::Refused LockLine::expire(paxos::Tick now, bool all) {
 
 LockLine::Waiting LockLine::take(Number number) {
     Waiting one = std::move(waiting_.extract(number).mapped());
-    if (one.behind == 0) ready_.erase(one.lines.front());
+    ready_.erase(one.turn);
     weightless_.erase(number);
     --lines_.at(one.lines.front()).for_this_lock;
     for (const Line& line : one.lines) {

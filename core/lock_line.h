@@ -24,9 +24,10 @@ public:
         std::size_t waiting = 8'192;          // Acquires in one line.
     };
     struct Line {
-        std::string lock{};
+        std::string lock{};  // Empty: of the bulky acquires that have no other reason to line up.
         bool asks_again{};  // It holds the lock or has a place, and need not wait for newcomers.
 
+        bool operator==(const Line&) const = default;
         bool operator<(const Line& other) const {
             return std::tie(lock, asks_again) < std::tie(other.lock, other.asks_again);
         }
@@ -56,6 +57,7 @@ private:
         statemachine::SessionId session{};
         Lines lines{};
         std::size_t behind{};  // In so many of them it is not the first.
+        std::uint64_t turn{};  // Its place in ready_; 0: none.
     };
     struct Standing {
         std::set<Number> numbers{};
@@ -76,10 +78,11 @@ private:
     Number last_number_ = 0;
     std::map<Number, Waiting> waiting_;
     std::map<Line, Standing> lines_;  // None is empty.
-    // Who is the first of all its lines: by its reason, or apart if it needs no room.
-    std::map<Line, Number> ready_;
+    // Who is the first of all its lines: in the order of becoming so, or apart if it needs no room.
+    std::map<std::uint64_t, Number> ready_;
     std::set<Number> weightless_;
-    Line served_last_{};
+    std::uint64_t last_turn_ = 0;
+    Line served_last_{};  // It does not go twice in a row while another is ready.
     // A session's commands for one lock share a line, and so keep their order.
     std::map<std::pair<statemachine::SessionId, std::string>, Asked> asked_;
     std::map<std::uint64_t, std::uint64_t> under_way_;  // Weights, by ticket.

@@ -34,6 +34,14 @@ protected:
     std::uint64_t leave(std::size_t who) {
         return send(statemachine::ReleaseLock{.name = "a", .session = sessions[who]});
     }
+    std::uint64_t take_two(const std::string& name, std::size_t metadata_bytes = 4'096) {
+        return send(statemachine::AcquireLocks{.session = sessions[69],
+                                               .locks = {{name + "/1"}, {name + "/2"}},
+                                               .details = {std::string(metadata_bytes, '1')}});
+    }
+    std::uint64_t revision_of(std::uint64_t sent) const {
+        return std::get<api::Executed>(cluster.submitted.at(sent)).revision;
+    }
     std::uint64_t position(std::size_t who) { return core.machine().position("a", sessions[who]); }
 
     CoreCluster cluster{1, {}, {.lock_line = {.under_way = 1, .waiting = 2}}};
@@ -59,23 +67,29 @@ TEST_F(CrowdedLock, IsOvertakenByOtherLocksAndHeldUpByNoLargeWrite) {
 
 // The request is small, but each of its locks stores the metadata.
 TEST_F(CrowdedLock, SharesItsLinesWithAcquiresThatStoreMuchMetadata) {
-    const auto take_two = [this](const std::string& name, std::size_t metadata_bytes) {
-        return send(statemachine::AcquireLocks{.session = sessions[69],
-                                               .locks = {{name + "/1"}, {name + "/2"}},
-                                               .details = {std::string(metadata_bytes, '1')}});
-    };
-    take_two("b", 4'096);
-    const auto bulky = take_two("c", 4'096);
+    take_two("b");
+    const auto bulky = take_two("c");
     const auto left = send(statemachine::ReleaseLock{.name = "c/2", .session = sessions[69]});
     const auto light = take_two("d", 4'095);
 
     cluster.settle();
 
-    const auto revision_of = [this](std::uint64_t sent) {
-        return std::get<api::Executed>(cluster.submitted.at(sent)).revision;
-    };
     EXPECT_LT(revision_of(light), revision_of(bulky));
     EXPECT_LT(revision_of(bulky), revision_of(left));
+}
+
+TEST_F(CrowdedLock, TakesTurnsWithAllBulkyAcquiresAsWithOneLine) {
+    take_two("b");
+    take_two("c");
+    const auto last = take_two("d");
+    const auto beyond_the_line = take_two("e");
+    ask(64);
+
+    cluster.settle();
+
+    EXPECT_LT(core.machine().place("a", sessions[64]), revision_of(last));
+    EXPECT_EQ(std::get<api::Failure>(cluster.submitted.at(beyond_the_line)).kind,
+              api::Failure::Kind::overloaded);
 }
 
 // The state knows nothing of "b" until the whole burst has come.
