@@ -29,10 +29,11 @@ void Core::submit(std::uint64_t ticket, api::Submission submission) {
     auto lines = lock_line_.lines_for(submission.command, machine_);
     const bool lines_up = !lines.empty();
     std::uint64_t weight = weight_of(submission.command, machine_);
-    if (lines_up && weight == 0) weight = weight_in_a_crowd(submission.command, machine_);
-    if (!lines_up && !sluice_.is_heavy(weight)) {
+    if (!lines_up) {
         lock_line_.pass_by(ticket, submission.command);
-        return send_off(ticket, std::move(submission));
+        if (!sluice_.is_heavy(weight)) return send_off(ticket, std::move(submission));
+    } else if (weight == 0 || is_bulky_acquire(submission.command)) {
+        weight = weight_in_a_crowd(submission.command, machine_);
     }
     Sluice::Held held{ticket, std::move(submission), now_};
     const auto refused = lines_up ? lock_line_.hold(std::move(lines), weight, std::move(held))

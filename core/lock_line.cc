@@ -36,8 +36,7 @@ bool lets_go(const statemachine::Command& command) {
 LockLine::Lines LockLine::lines_for(const statemachine::Command& command,
                                     const statemachine::Machine& state) const {
     const LocksAsked asked = locks_asked_by(command);
-    const bool is_bulky = is_bulky_acquire(command);
-    if (!asked.waits && !is_bulky && lines_.empty()) return {};
+    if (!asked.waits && lines_.empty()) return {};
     Lines lines;
     bool lines_up = false;
     for (const auto* name : asked.names) {
@@ -53,10 +52,7 @@ LockLine::Lines LockLine::lines_for(const statemachine::Command& command,
                                (asked.waits && is_crowded(*name, state, coming_for(*name)));
         if (is_reason && !std::exchange(lines_up, true)) std::swap(lines.front(), lines.back());
     }
-    if (lines_up) return lines;
-    if (!is_bulky) return {};
-    // With a line for each, a flood of them would have no bound, and most of the turns.
-    lines.insert(lines.begin(), Line{});
+    if (!lines_up) lines.clear();
     return lines;
 }
 
@@ -103,23 +99,22 @@ Sluice::Refused LockLine::hold(Lines lines, std::uint64_t weight, Sluice::Held h
 }
 
 void LockLine::make_ready(Number number) {
-    Waiting& one = waiting_.at(number);
+    const Waiting& one = waiting_.at(number);
     if (one.weight == 0) {
         weightless_.insert(number);
     } else {
-        one.turn = ++last_turn_;
-        ready_.emplace(one.turn, number);
+        ready_.emplace(one.lines.front(), number);
     }
 }
 
 std::optional<LockLine::Number> LockLine::next_turn() {
     if (!weightless_.empty()) return *weightless_.begin();
     if (ready_.empty()) return std::nullopt;
-    auto next = ready_.begin();
-    if (ready_.size() > 1 && waiting_.at(next->second).lines.front() == served_last_) ++next;
-    const Waiting& one = waiting_.at(next->second);
-    if (weight_ > 0 && weight_ + one.weight > limits_.under_way) return std::nullopt;
-    served_last_ = one.lines.front();
+    auto next = ready_.upper_bound(served_last_);
+    if (next == ready_.end()) next = ready_.begin();
+    const std::uint64_t weight = waiting_.at(next->second).weight;
+    if (weight_ > 0 && weight_ + weight > limits_.under_way) return std::nullopt;
+    served_last_ = next->first;
     return next->second;
 }
 
@@ -155,7 +150,7 @@ Sluice::Refused LockLine::expire(paxos::Tick now, bool all) {
 
 LockLine::Waiting LockLine::take(Number number) {
     Waiting one = std::move(waiting_.extract(number).mapped());
-    ready_.erase(one.turn);
+    if (one.behind == 0) ready_.erase(one.lines.front());
     weightless_.erase(number);
     --lines_.at(one.lines.front()).for_this_lock;
     for (const Line& line : one.lines) {

@@ -14,9 +14,9 @@
 
 namespace gavel::core {
 
-// Lets the waits for crowded locks and bulky acquires go a few at a time, as the Sluice does with
-// other heavy commands. Their order decides who gets a lock, so a command stands in a line of each
-// lock that it names, and goes when it is the first of them all. The lines take turns.
+// Lets the waits for crowded locks go a few at a time, as the Sluice does with other heavy
+// commands. Their order decides who gets a lock, so a command stands in a line of each lock that it
+// names, and goes when it is the first of them all. The lines take turns.
 class LockLine {
 public:
     struct Limits {
@@ -24,10 +24,9 @@ public:
         std::size_t waiting = 8'192;          // Acquires in one line.
     };
     struct Line {
-        std::string lock{};  // Empty: of the bulky acquires that have no other reason to line up.
+        std::string lock{};
         bool asks_again{};  // It holds the lock or has a place, and need not wait for newcomers.
 
-        bool operator==(const Line&) const = default;
         bool operator<(const Line& other) const {
             return std::tie(lock, asks_again) < std::tie(other.lock, other.asks_again);
         }
@@ -57,7 +56,6 @@ private:
         statemachine::SessionId session{};
         Lines lines{};
         std::size_t behind{};  // In so many of them it is not the first.
-        std::uint64_t turn{};  // Its place in ready_; 0: none.
     };
     struct Standing {
         std::set<Number> numbers{};
@@ -78,11 +76,10 @@ private:
     Number last_number_ = 0;
     std::map<Number, Waiting> waiting_;
     std::map<Line, Standing> lines_;  // None is empty.
-    // Who is the first of all its lines: in the order of becoming so, or apart if it needs no room.
-    std::map<std::uint64_t, Number> ready_;
+    // Who is the first of all its lines: by its reason, or apart if it needs no room.
+    std::map<Line, Number> ready_;
     std::set<Number> weightless_;
-    std::uint64_t last_turn_ = 0;
-    Line served_last_{};  // It does not go twice in a row while another is ready.
+    Line served_last_{};
     // A session's commands for one lock share a line, and so keep their order.
     std::map<std::pair<statemachine::SessionId, std::string>, Asked> asked_;
     std::map<std::uint64_t, std::uint64_t> under_way_;  // Weights, by ticket.

@@ -34,13 +34,12 @@ protected:
     std::uint64_t leave(std::size_t who) {
         return send(statemachine::ReleaseLock{.name = "a", .session = sessions[who]});
     }
-    std::uint64_t take_two(const std::string& name, std::size_t metadata_bytes = 4'096) {
-        return send(statemachine::AcquireLocks{.session = sessions[69],
-                                               .locks = {{name + "/1"}, {name + "/2"}},
-                                               .details = {std::string(metadata_bytes, '1')}});
-    }
-    std::uint64_t revision_of(std::uint64_t sent) const {
-        return std::get<api::Executed>(cluster.submitted.at(sent)).revision;
+    // Of that lock and one more.
+    std::uint64_t ask_two(std::size_t who, const std::string& name, std::size_t metadata_bytes) {
+        return send(statemachine::AcquireLocks{.session = sessions[who],
+                                               .locks = {{name}, {std::to_string(ticket)}},
+                                               .details = {std::string(metadata_bytes, '1')},
+                                               .wait = 9'000});
     }
     std::uint64_t position(std::size_t who) { return core.machine().position("a", sessions[who]); }
 
@@ -66,28 +65,24 @@ TEST_F(CrowdedLock, IsOvertakenByOtherLocksAndHeldUpByNoLargeWrite) {
 }
 
 // The request is small, but each of its locks stores the metadata.
-TEST_F(CrowdedLock, SharesItsLinesWithAcquiresThatStoreMuchMetadata) {
-    take_two("b");
-    const auto bulky = take_two("c");
-    const auto left = send(statemachine::ReleaseLock{.name = "c/2", .session = sessions[69]});
-    const auto light = take_two("d", 4'095);
+TEST_F(CrowdedLock, IsNotNeededForAnAcquireWithMuchMetadataToWait) {
+    for (int i = 0; i < 8; ++i) send(put("large", std::string(1U << 20U, 'v')));
+    const auto bulky = ask_two(69, "b", 4'096);
+    const auto light = ask_two(69, "c", 4'095);
 
     cluster.settle();
+    cluster.run_for(1'000);
 
-    EXPECT_LT(revision_of(light), revision_of(bulky));
-    EXPECT_LT(revision_of(bulky), revision_of(left));
+    EXPECT_LT(std::get<api::Executed>(cluster.submitted.at(light)).revision,
+              std::get<api::Executed>(cluster.submitted.at(bulky)).revision);
 }
 
-TEST_F(CrowdedLock, TakesTurnsWithAllBulkyAcquiresAsWithOneLine) {
-    take_two("b");
-    take_two("c");
-    const auto last = take_two("d");
-    const auto beyond_the_line = take_two("e");
-    ask(64);
+TEST_F(CrowdedLock, CountsWaitsWithMuchMetadataAmongItsCrowd) {
+    for (std::size_t who = 0; who < sessions.size(); ++who) ask_two(who, "b", 4'096);
+    const auto beyond_the_line = ticket - 2;
 
     cluster.settle();
 
-    EXPECT_LT(core.machine().place("a", sessions[64]), revision_of(last));
     EXPECT_EQ(std::get<api::Failure>(cluster.submitted.at(beyond_the_line)).kind,
               api::Failure::Kind::overloaded);
 }
