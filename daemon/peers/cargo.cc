@@ -13,8 +13,11 @@ struct CargoOf {
     paxos::Ballot leading;
 
     Found operator()(const paxos::Message& message) const { return std::visit(*this, message); }
+    // A second value at one ballot must reach the acceptor, which halts at such a fault.
     Found operator()(const paxos::Accept& accept) const {
-        return Cargo{Cargo::Kind::accept, {accept.ballot.number(), accept.slot.number}};
+        return Cargo{
+            Cargo::Kind::accept,
+            {accept.ballot.number(), accept.slot.number, crc32c(accept.value.command.view())}};
     }
     Found operator()(const paxos::Promise& part) const {
         if (part.reports.empty()) return std::nullopt;

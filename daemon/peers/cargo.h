@@ -1,9 +1,9 @@
 #pragma once
 
 #include <array>
-#include <compare>
 #include <cstdint>
 #include <optional>
+#include <tuple>
 
 #include "proto/peer_message.h"
 
@@ -15,7 +15,11 @@ struct Cargo {
     enum class Kind : std::uint8_t { accept, promise, learn_answer, forward, snapshot_chunk };
     Kind kind{};
     std::array<std::uint64_t, 3> numbers{};
-    auto operator<=>(const Cargo&) const = default;
+
+    bool operator==(const Cargo&) const = default;
+    bool operator<(const Cargo& other) const {
+        return std::tie(kind, numbers) < std::tie(other.kind, other.numbers);
+    }
 };
 
 // None: it carries no clients' data. `leading` is the ballot of the leader that the sender follows.

@@ -66,6 +66,7 @@ TEST(Cargo, DiffersWhereTheDataMayDiffer) {
         paxos::Message{paxos::Accept{}},
         paxos::Message{paxos::Accept{.ballot = later}},
         paxos::Message{paxos::Accept{.slot = {2}}},
+        paxos::Message{paxos::Accept{.value = {"v"}}},
         paxos::Message{paxos::Promise{.reports = reports}},
         paxos::Message{paxos::Promise{.ballot = later, .reports = reports}},
         paxos::Message{paxos::Promise{.first = {2}, .reports = reports}},
