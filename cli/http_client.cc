@@ -35,6 +35,14 @@ constexpr std::size_t read_bytes = 64
 // What waits in the kernel leaves without a sign of progress.
 constexpr unsigned unsent_bytes_max = 16 << 10;
 
+// Beast would reserve whatever length a server announces. Memory is to follow what has come.
+struct GrowingBody : http::string_body {
+    struct reader : http::string_body::reader {
+        using http::string_body::reader::reader;
+        void init(const boost::optional<std::uint64_t>&, error_code& error) { error = {}; }
+    };
+};
+
 http::request<http::string_body> to_beast(const Endpoint& endpoint, const HttpRequest& request) {
     http::request<http::string_body> message{http::string_to_verb(request.method), request.target,
                                              11};
@@ -93,7 +101,7 @@ public:
         auto deadline = Clock::now() + request.time_limit;
         if (auto failed = begin(endpoint, request, deadline)) return *std::move(failed);
 
-        http::response_parser<http::string_body> parser;
+        http::response_parser<GrowingBody> parser;
         parser.body_limit(body_max_bytes);
         for (std::size_t counted = 0; !parser.is_done();) {
             // A trickle is no progress: another member may do better.

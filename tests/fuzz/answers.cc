@@ -115,7 +115,7 @@ Inputs extreme_answers() {
     const std::string head = "HTTP/1.1 200 OK\r\nGavel-Revision: 3\r\n";
     const std::string chunked = head + "Transfer-Encoding: chunked\r\n\r\n";
     return {head + numbered("A", ":\r\n", 100'000),
-            head + "Content-Length: 268435456\r\n\r\n",
+            head + "Content-Length: 268435456\r\n\r\nand no more",
             head + "Content-Length: 18446744073709551615\r\n\r\n",
             chunked + "FFFFFFF\r\n",
             chunked + repeated("1\r\na\r\n", 20'000),
