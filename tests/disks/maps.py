@@ -4,12 +4,12 @@ from concurrent.futures import ThreadPoolExecutor
 
 from asking import await_that
 from parts import Run
-from rig import FOR_LARGE_VALUES, MIB, Cluster
+from rig import FOR_MANY_LARGE_VALUES, MIB, Cluster
 
 
 def test_many_large_writes_at_once(run: Run) -> None:
     for mib in (16, 64) if run.long else (16,):
-        options = [f'--log-map-size={mib}MiB', f'--state-map-size={mib}MiB', *FOR_LARGE_VALUES]
+        options = [f'--log-map-size={mib}MiB', f'--state-map-size={mib}MiB', *FOR_MANY_LARGE_VALUES]
         with Cluster(run, options=options) as cluster:
             cluster.start()
             cluster.expect_whole()

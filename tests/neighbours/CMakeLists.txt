@@ -6,7 +6,10 @@ foreach(part shells processes readers transfers lines starters)
 endforeach()
 
 # Heavy clients beside a small one. A busy machine decides the times, so only the refusals count.
+if(CMAKE_CXX_FLAGS MATCHES "-fsanitize=thread")
+  set(for_large_values "--gaveld-options=--election-timeout=8s --request-timeout=60s")
+endif()
 add_test(NAME neighbours-crowds COMMAND ${CMAKE_SOURCE_DIR}/bench/neighbours large-puts=100 --seconds 3
-  --bin $<TARGET_FILE_DIR:gaveld> --dir ${CMAKE_CURRENT_BINARY_DIR})
+  --bin $<TARGET_FILE_DIR:gaveld> --dir ${CMAKE_CURRENT_BINARY_DIR} ${for_large_values})
 set_tests_properties(neighbours-crowds PROPERTIES TIMEOUT 120 LABELS cluster
   PASS_REGULAR_EXPRESSION "refused 0, .* heavy {\"20" FAIL_REGULAR_EXPRESSION "Traceback")

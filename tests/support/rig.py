@@ -18,7 +18,9 @@ from seam import Seam
 
 MIB = 1 << 20
 # Under the thread sanitizer one megabyte holds a member up for most of an election timeout.
-FOR_LARGE_VALUES = ['--election-timeout=8s'] if os.environ.get('GAVEL_SANITIZED') == 'thread' else []
+SLOW = os.environ.get('GAVEL_SANITIZED') == 'thread'
+FOR_LARGE_VALUES = ['--election-timeout=8s'] if SLOW else []
+FOR_MANY_LARGE_VALUES = [*FOR_LARGE_VALUES, '--request-timeout=60s'] if SLOW else []
 
 
 class Member:
@@ -62,7 +64,7 @@ class Member:
     def kill(self) -> None:
         self.stop(signal.SIGKILL)
 
-    def connect(self, seconds: float = 30) -> http.client.HTTPConnection:
+    def connect(self, seconds: float = 90 if SLOW else 30) -> http.client.HTTPConnection:
         return http.client.HTTPConnection('127.0.0.1', self.port, timeout=seconds)
 
     def ask(self, method: str, target: str, body: bytes = b'',
