@@ -65,15 +65,14 @@ public:
             const bool again = !answer && !answer.error().retryable ? false : may_begin_anew();
             if (!again) return context_.fail(why);
             if (!answer && answer.error().code == "overloaded") busy_at = tries;
-            if (tries >= context_.endpoints.size()) {
-                const bool is_busy =
-                    !answer && busy_at && tries < *busy_at + context_.endpoints.size();
+            if (tries < context_.endpoints.size()) {
+                context_.say(why + "; beginning anew at the next endpoint");
+            } else {
+                const bool is_busy = busy_at && tries < *busy_at + context_.endpoints.size();
                 if (!is_busy || std::chrono::steady_clock::now() >= patient_until)
                     return context_.fail(why);
                 client_->pause(milliseconds(250));
-                continue;
             }
-            context_.say(why + "; beginning anew at the next endpoint");
             if (answer) client_->use_next_endpoint();
             if (file_) {
                 if (const auto complaint = file_->clear()) return complain(*complaint);

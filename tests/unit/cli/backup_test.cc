@@ -170,6 +170,27 @@ TEST_F(BackupFile, IsBegunAnewAtTheNextEndpoint) {
     EXPECT_EQ(contents(), a_backup());
 }
 
+TEST_F(BackupFile, IsBegunAnewAtAMemberThatWasBusyWhenTheOtherOneBreaksOff) {
+    for (const bool is_closed_cleanly : {true, false}) {
+        std::atomic<int> asked = 0;
+        FakeServer busy([&](const FakeRequest&) {
+            if (asked++ == 0) return problem(503, "overloaded", "", true);
+            return FakeReply{.body = a_backup(), .stream = true};
+        });
+        FakeServer cut([&](const FakeRequest&) {
+            FakeReply reply{.body = a_backup().substr(0, 90'000), .stream = true};
+            if (!is_closed_cleanly) reply.headers["Content-Length"] = "200000";
+            return reply;
+        });
+
+        const auto ran = run({"backup", file_}, {busy.endpoint(), cut.endpoint()});
+
+        EXPECT_EQ(ran.code, exit_success) << ran.err;
+        EXPECT_EQ(contents(), a_backup());
+        fs::remove(file_);
+    }
+}
+
 TEST_F(BackupFile, MayBeStandardOutputButNoTerminal) {
     auto server = serving_backup(a_backup());
 
