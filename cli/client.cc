@@ -161,7 +161,7 @@ bool Client::pause(milliseconds duration) const {
 
 Result<HttpResponse, Failure> Client::judge(Result<HttpResponse, HttpFailure> answer,
                                             const std::string& request_id) {
-    if (answer && answer->status < 400) return *std::move(answer);
+    if (answer && answer->status < 300) return *std::move(answer);
     if (answer) {
         Failure failure = failure_of(*answer);
         if (failure.request_id.empty()) failure.request_id = request_id;

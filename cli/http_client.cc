@@ -32,6 +32,8 @@ constexpr std::uint64_t body_max_bytes = 256ULL << 20;
 constexpr std::size_t error_body_max_bytes = 1U << 20;
 constexpr std::size_t read_bytes = 64
                                    << 10;  // Beast reads only as much as its buffer has room for.
+// Beast's limits leave out the lines around chunks, and it keeps a line until its end has come.
+constexpr std::size_t unparsed_bytes_max = 1U << 20;
 // What waits in the kernel leaves without a sign of progress.
 constexpr unsigned unsent_bytes_max = 16 << 10;
 
@@ -282,7 +284,7 @@ private:
     std::optional<beast::tcp_stream> stream_{};
     std::shared_ptr<void> dialling_{};
     std::optional<Address> chosen_{};  // Among the addresses of a name.
-    beast::flat_buffer buffer_{};
+    beast::flat_buffer buffer_{unparsed_bytes_max};
     std::optional<Endpoint> connected_to_{};
     bool interrupted_ = false;
 };

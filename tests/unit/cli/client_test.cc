@@ -11,6 +11,7 @@ namespace {
 
 using std::chrono::milliseconds;
 using test::closed_endpoint;
+using test::FakeReply;
 using test::FakeRequest;
 using test::FakeServer;
 using test::problem;
@@ -137,6 +138,28 @@ TEST(Client, DoesNotRepeatWhatTheServerDecided) {
     EXPECT_EQ(answer.error().status, 412);
     EXPECT_EQ(describe(answer.error()), "precondition-failed: it is so (request r-1)");
     EXPECT_EQ(server.requests().size(), 1u);
+}
+
+TEST(Client, TakesNoRedirectionForAnAnswer) {
+    FakeServer server([](const FakeRequest&) { return FakeReply{.status = 302}; });
+
+    const auto answer = Client({server.endpoint()}).call({.target = "/v1/config/a"});
+
+    ASSERT_FALSE(answer);
+    EXPECT_EQ(answer.error().code, "http-302");
+}
+
+TEST(Client, KeepsNoEndlessLineOfAChunk) {
+    FakeServer server([](const FakeRequest&) {
+        return FakeReply{.body = "1;" + std::string(2 << 20, 'a'),
+                         .stream = true,
+                         .headers = {{"Transfer-Encoding", "chunked"}}};
+    });
+
+    const auto answer = Client({server.endpoint()}).attempt({.target = "/v1/config/a"});
+
+    ASSERT_FALSE(answer);
+    EXPECT_TRUE(answer.error().detail.ends_with("buffer overflow")) << answer.error().detail;
 }
 
 TEST(Client, IsInterruptedInTheMiddleOfACall) {
