@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/hex.h"
+#include "base/utf8.h"
 #include "cli/endpoint.h"
 #include "cli/json.h"
 #include "cli/render.h"
@@ -23,6 +24,20 @@ Result<nlohmann::json, Failure> call_json(Client& client, const Call& call) {
                        .request_id = std::string(answer->header("x-request-id"))};
     }
     return Result<nlohmann::json, Failure>(boost::system::in_place_value, std::move(document));
+}
+
+std::optional<Failure> check_utf8(const nlohmann::json& body) {
+    const auto check = [](const std::string& text) -> std::optional<Failure> {
+        if (valid_utf8(text)) return std::nullopt;
+        return Failure{.code = "bad-text", .detail = "'" + text + "' is not UTF-8"};
+    };
+    if (body.is_string()) return check(body.get<std::string>());
+    if (!body.is_structured()) return std::nullopt;
+    for (const auto& item : body.items()) {
+        if (auto failure = check(item.key())) return failure;
+        if (auto failure = check_utf8(item.value())) return failure;
+    }
+    return std::nullopt;
 }
 
 std::optional<Failure> fetch_pages(Client& client, const std::string& target,

@@ -15,6 +15,9 @@ namespace gavel::cli {
 // The answer's body as JSON; an answer that is not JSON is a failure, too.
 Result<nlohmann::json, Failure> call_json(Client& client, const Call& call);
 
+// JSON can hold only UTF-8, and a name whose bytes were replaced would be another name.
+std::optional<Failure> check_utf8(const nlohmann::json& body);
+
 // All pages of a list, or as many as have `at_most` elements: the elements of `member` of each, in
 // one array. `target` has a query.
 Result<nlohmann::json, Failure> fetch_all(Client& client, const std::string& target,

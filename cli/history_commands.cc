@@ -97,7 +97,10 @@ int diff(const Context& context, DiffOptions options) {
     context.out << "--- " << side(from, options.key, text_of(*answer, "from_revision")) << "\n+++ "
                 << side(to, options.key, text_of(*answer, "to_revision")) << '\n';
     // The same text under another type, or the same JSON written otherwise, or bytes.
-    context.out << (lines.empty() ? "the bytes or the content type differ\n" : lines) << std::flush;
+    const char* const unseen = from.is_null() || to.is_null()
+                                   ? "the value is empty\n"
+                                   : "the bytes or the content type differ\n";
+    context.out << (lines.empty() ? unseen : lines) << std::flush;
     return exit_success;
 }
 
@@ -115,10 +118,11 @@ int rollback(const Context& context, const RollbackOptions& options) {
         options.is_prefix || options.target.empty() || options.target.ends_with('/');
     const nlohmann::json body = {{is_prefix ? "prefix" : "key", options.target},
                                  {"to_revision", *options.to}};
+    if (const auto failure = check_utf8(body)) return context.fail(*failure);
     Client client(context.endpoints);
     Call call{.method = "POST",
               .target = std::string("/v1/rollback") + (options.dry_run ? "?dry_run=true" : ""),
-              .body = body.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace),
+              .body = body.dump(),
               .needs_key = !options.dry_run};
     if (const auto refused = add_guard(call, options.guard, context)) return *refused;
     add_note(call, context, options.note);

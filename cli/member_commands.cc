@@ -207,6 +207,7 @@ int add(const Context& context, const Newcomer& newcomer, const Terms& terms) {
               {"peer_address", newcomer.peer_address},
               {"role", newcomer.voter ? "voter" : "learner"}};
     if (!newcomer.client_address.empty()) body["client_address"] = newcomer.client_address;
+    if (const auto failure = check_utf8(body)) return context.fail(*failure);
     Client client(context.endpoints);
     const auto answer = ask_for_change(
         client, {.method = "POST", .target = "/v1/members", .body = body.dump()}, terms);

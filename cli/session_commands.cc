@@ -63,6 +63,7 @@ int create(const Context& context, const NewOptions& options) {
         const auto equals = pair.find('=');
         body["metadata"][pair.substr(0, equals)] = pair.substr(equals + 1);
     }
+    if (const auto failure = check_utf8(body)) return context.fail(*failure);
     Client client(context.endpoints);
     const auto session = call_json(client, create_session_call(body));
     if (!session) return context.fail(session.error());

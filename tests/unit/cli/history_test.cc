@@ -87,6 +87,28 @@ TEST(Diff, SaysThatNothingDiffersOrThatBytesDo) {
                 HasSubstr("the bytes or the content type differ\n"));
 }
 
+TEST(Diff, SaysThatAKeyThatCameOrWentIsEmpty) {
+    auto server = answering_history(R"({"same":false,"from":null,"to":{"value":""}})");
+    EXPECT_THAT(run({"diff", "a", "--from", "1"}, {server.endpoint()}).out,
+                testing::EndsWith("\nthe value is empty\n"));
+}
+
+TEST(Arguments, ThatAreNoUtf8AreNotSentAsOtherText) {
+    auto server = answering_history("{}");
+    const std::vector<std::vector<std::string>> commands = {
+        {"rollback", "k\xff", "--to", "3"},
+        {"session", "new", "--name", "k\xff"},
+        {"session", "new", "--metadata", "k\xff=v"},
+        {"session", "new", "--metadata", "v=k\xff"},
+        {"member", "add", "k\xff", "--peer-address", "127.0.0.1:1"}};
+    for (const auto& command : commands) {
+        const auto ran = run(command, {server.endpoint()});
+        EXPECT_EQ(ran.code, exit_error);
+        EXPECT_EQ(ran.err, "gavel: bad-text: 'k\\xff' is not UTF-8\n");
+    }
+    EXPECT_TRUE(server.requests().empty());
+}
+
 TEST(Rollback, SendsAKeyOrAPrefixAndWhoAndWhy) {
     auto server = answering_history(R"({"revision":40,"to_revision":30,"restored":2,"deleted":1})");
 
