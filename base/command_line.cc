@@ -19,6 +19,12 @@ bool takes_value(const Commands& commands, const std::string& flag) {
     });
 }
 
+bool is_option(const Commands& commands, const std::string& flag) {
+    return flag.starts_with("--") && std::ranges::any_of(commands, [&](const CLI::App* command) {
+               return command->get_option_no_throw(flag) != nullptr;
+           });
+}
+
 }  // namespace
 
 void parse_command_line(CLI::App& app, std::span<const std::string> words) {
@@ -26,8 +32,9 @@ void parse_command_line(CLI::App& app, std::span<const std::string> words) {
     std::vector<std::string> split;
     auto at = words.begin();
     for (; at != words.end() && *at != "--"; ++at) {
+        const bool is_value = !split.empty() && takes_value(commands, split.back());
         // CLI11 would take it for the end of the command, and drop it without a word.
-        if (*at == "++" && (split.empty() || !takes_value(commands, split.back()))) {
+        if (*at == "++" && !is_value) {
             throw CLI::ValidationError("'++' is taken as an argument only behind --");
         }
         const auto found = commands.back()->get_subcommands(
@@ -37,6 +44,9 @@ void parse_command_line(CLI::App& app, std::span<const std::string> words) {
         if (takes_value(commands, flag)) {
             split.push_back(flag);
             split.emplace_back();
+        } else if (!is_value && is_option(commands, flag)) {
+            // CLI11 would switch it on, so that --force=$UNSET forced.
+            throw CLI::ValidationError(flag + ": true or false is missing behind =");
         } else {
             split.push_back(*at);
         }

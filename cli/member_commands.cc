@@ -381,16 +381,24 @@ void add_change(CLI::App& group, Action& action, const std::string& name, const 
 }
 
 void add_replace(CLI::App& group, Action& action) {
+    auto lists = std::make_shared<std::vector<std::string>>();
     auto voters = std::make_shared<std::vector<std::string>>();
     auto terms = std::make_shared<Terms>();
     auto* command =
         group.add_subcommand("replace", "Make these the voters; other voters are removed");
-    command->add_option("MEMBERS", *voters, "Their ids or names: 1,2,4")
+    command->add_option("MEMBERS", *lists, "Their ids or names: 1,2,4")
         ->required()
-        ->delimiter(',')
-        ->check(not_empty);
+        ->each([voters](const std::string& list) {
+            // CLI11's own splitting drops an empty piece, and with it a voter: "$A,$UNSET,$C".
+            for (std::size_t from = 0; from <= list.size();) {
+                const std::size_t to = std::min(list.find(',', from), list.size());
+                voters->push_back(list.substr(from, to - from));
+                if (to == from) throw CLI::ValidationError(not_empty(""));
+                from = to + 1;
+            }
+        });
     add_terms(*command, *terms);
-    command->callback([&action, voters, terms] {
+    command->callback([&action, voters, lists, terms] {
         action = [voters, terms](Context& context) { return replace(context, *voters, *terms); };
     });
 }

@@ -167,6 +167,7 @@ TEST(Options, RefuseInOneLineWhatIsNotRight) {
         {{"--name", "N1"}, "--name: 'N1' is not right: 1 to 63 of a-z"},
         {{"--name", ""}, "--name: '' is not right"},
         {{"--name=", "--alpha", "1"}, "--name: '' is not right"},
+        {{"--insecure-listen="}, "--insecure-listen: true or false is missing"},
         {{"--origins=", "--name", "N1"}, "--name: 'N1' is not right"},
         {{"--name", "a", "--name", "b"}, "--name"},
         {{"--listen", "7400"}, "there is no port"},
