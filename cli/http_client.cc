@@ -103,8 +103,9 @@ public:
         auto deadline = Clock::now() + request.time_limit;
         if (auto failed = begin(endpoint, request, deadline)) return *std::move(failed);
 
-        http::response_parser<GrowingBody> parser;
-        parser.body_limit(body_max_bytes);
+        std::optional<http::response_parser<GrowingBody>> with_head;
+        if (auto failed = read_head(with_head, body_max_bytes, deadline)) return *std::move(failed);
+        auto& parser = *with_head;
         for (std::size_t counted = 0; !parser.is_done();) {
             // A trickle is no progress: another member may do better.
             if (const std::size_t size = parser.get().body().size(); size >= counted + read_bytes) {
@@ -115,7 +116,6 @@ public:
                 http::async_read_some(*stream_, buffer_, parser, std::move(handler));
             });
             if (error) return fail(error, "no answer");
-            if (is_foreign(parser.get())) return fail_as_foreign();
         }
 
         HttpResponse response = head_of(parser.get());
@@ -130,13 +130,9 @@ public:
         close();
         auto deadline = Clock::now() + request.header_limit.value_or(request.time_limit);
         if (auto failed = begin(endpoint, request, deadline)) return *std::move(failed);
-        http::response_parser<http::buffer_body> parser;
-        parser.body_limit(boost::none);
-        const auto error = wait(deadline, [&](auto handler) {
-            http::async_read_header(*stream_, buffer_, parser, std::move(handler));
-        });
-        if (error) return fail(error, "no answer");
-        if (is_foreign(parser.get())) return fail_as_foreign();
+        std::optional<http::response_parser<http::buffer_body>> with_head;
+        if (auto failed = read_head(with_head, boost::none, deadline)) return *std::move(failed);
+        auto& parser = *with_head;
 
         HttpResponse response = head_of(parser.get());
         const auto keep_error = [&response](std::string_view piece) {
@@ -212,6 +208,23 @@ private:
                      &unsent_bytes_max, sizeof unsent_bytes_max);
         buffer_.reserve(read_bytes);
         connected_to_ = endpoint;
+        return std::nullopt;
+    }
+
+    // Of the final answer: a proxy may send interim ones (1xx) before it.
+    template <class Parser>
+    std::optional<HttpFailure> read_head(std::optional<Parser>& parser,
+                                         boost::optional<std::uint64_t> body_limit,
+                                         Clock::time_point deadline) {
+        do {
+            if (parser && Clock::now() >= deadline) return fail(beast::error::timeout, "no answer");
+            parser.emplace().body_limit(body_limit);
+            const auto error = wait(deadline, [&](auto handler) {
+                http::async_read_header(*stream_, buffer_, *parser, std::move(handler));
+            });
+            if (error) return fail(error, "no answer");
+        } while (parser->get().result_int() < 200);
+        if (is_foreign(parser->get())) return fail_as_foreign();
         return std::nullopt;
     }
 

@@ -108,6 +108,7 @@ Inputs some_answers() {
     return {"HTTP/1.1 200 OK\r\nGavel-Revision: 3\r\nContent-Length: 2\r\n\r\n{}",
             "HTTP/1.1 200 OK\r\nGavel-Revision: 3\r\nTransfer-Encoding: chunked\r\n\r\n"
             "2;a\r\nab\r\n0\r\nLate: field\r\n\r\n",
+            "HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 204 Done\r\nGavel-Revision: 3\r\n\r\n",
             "HTTP/1.0 503 Busy\r\nRetry-After: 1\r\n\r\nuntil the end"};
 }
 
@@ -117,6 +118,7 @@ Inputs extreme_answers() {
     return {head + numbered("A", ":\r\n", 100'000),
             head + "Content-Length: 268435456\r\n\r\nand no more",
             head + "Content-Length: 18446744073709551615\r\n\r\n",
+            repeated("HTTP/1.1 100 Continue\r\n\r\n", 10'000),
             chunked + "FFFFFFF\r\n",
             chunked + repeated("1\r\na\r\n", 20'000),
             chunked + "1;" + std::string(mib, 'a')};

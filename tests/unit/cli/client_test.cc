@@ -149,6 +149,20 @@ TEST(Client, TakesNoRedirectionForAnAnswer) {
     EXPECT_EQ(answer.error().code, "http-302");
 }
 
+TEST(Client, PassesOverAnInterimAnswer) {
+    FakeServer server([](const FakeRequest&) {
+        return FakeReply{
+            .status = 103,
+            .body = "HTTP/1.1 200 OK\r\nGavel-Revision: 1\r\nContent-Length: 3\r\n\r\nval",
+            .stream = true};
+    });
+
+    const auto answer = Client({server.endpoint()}).attempt({.target = "/v1/config/a"});
+
+    ASSERT_TRUE(answer);
+    EXPECT_EQ(answer->body, "val");
+}
+
 TEST(Client, KeepsNoEndlessLineOfAChunk) {
     FakeServer server([](const FakeRequest&) {
         return FakeReply{.body = "1;" + std::string(2 << 20, 'a'),
