@@ -262,7 +262,7 @@ private:
     const Context& context_;
     const fs::path gaveld_;
     TemporaryDirectory directory_{};
-    SignalQueue signals_{SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGCHLD};
+    SignalQueue signals_{SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGPIPE, SIGCHLD};
     std::vector<Member> members_{};
 };
 

@@ -134,6 +134,16 @@ def test_the_playground_ignores_the_options_of_a_real_member(run: Run) -> None:
         playground.wait(30)
 
 
+def test_the_playground_leaves_nothing_behind_when_nobody_reads_it(run: Run) -> None:
+    with Desk(run) as desk:
+        unread, written = os.pipe()
+        os.close(unread)
+        playground = desk.start(f'TMPDIR={desk.folder}', 'gavel', 'playground', '-n', '1', stdout=written)
+        os.close(written)
+        assert playground.wait(60) != 0
+        assert not list(desk.folder.glob('gavel-playground-*'))
+
+
 def test_a_lock_is_given_back_when_no_thread_can_be_started(run: Run) -> None:
     if 'GAVEL_SANITIZED' in os.environ:
         return print('left out: a sanitizer does not start under a limit on addresses')
