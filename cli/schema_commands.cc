@@ -124,16 +124,19 @@ int check(const Context& context, const SchemaOptions& options) {
     const auto reasons = reasons_of(*answer);
     if (context.format == Format::json || context.format == Format::jsonl) {
         print_json(context, *answer);
-    } else if (context.format == Format::value || !reasons.empty()) {
+    } else if (context.format == Format::value) {
+        print_list(context, answer->value("conflicts", nlohmann::json::array()), {}, "key");
+    } else if (!reasons.empty()) {
         print_list(context, reasons,
                    {column("KEY", "key"), column("AT", "pointer"), column("REASON", "reason")},
                    "key");
     }
-    if (!answer->value("complete", true)) context.say("there are more keys than were looked at");
+    const bool is_complete = answer->value("complete", true);
+    if (!is_complete) context.say("there are more keys than were looked at");
     if (context.format == Format::table && reasons.empty()) {
         context.out << text_of(*answer, "keys_checked") << " keys fit\n";
     }
-    return reasons.empty() ? exit_success : exit_error;
+    return reasons.empty() && is_complete ? exit_success : exit_error;
 }
 
 using Run = int (*)(const Context&, const SchemaOptions&);

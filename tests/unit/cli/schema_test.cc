@@ -87,12 +87,24 @@ TEST(SchemaCommand, ChecksAFileOrTheOneThatIsSet) {
               "app/a      is bad\n");
     EXPECT_THAT(bad.err, HasSubstr("more keys"));
     EXPECT_EQ(body, "{}");
+    EXPECT_EQ(run({"-o", "value", "schema", "check", "app/"}, {server.endpoint()}).out, "app/a\n");
 
     fits = true;
     const auto good = run({"schema", "check", "app/"}, {server.endpoint()});
     EXPECT_EQ(good.code, exit_success);
     EXPECT_EQ(good.out, "5 keys fit\n");
     EXPECT_EQ(body, R"({"set":true})");
+}
+
+TEST(SchemaCommand, DoesNotPassKeysThatWereNotLookedAt) {
+    FakeServer server([](const FakeRequest&) {
+        return FakeReply{.body = R"({"keys_checked":5,"complete":false,"conflicts":[]})"};
+    });
+
+    const auto ran = run({"schema", "check", "app/", a_file("{}")}, {server.endpoint()});
+
+    EXPECT_EQ(ran.code, exit_error);
+    EXPECT_THAT(ran.err, HasSubstr("more keys"));
 }
 
 }  // namespace
