@@ -6,6 +6,7 @@
 #include <CLI/CLI.hpp>
 #include <array>
 
+#include "base/utf8.h"
 #include "cli/text.h"
 
 namespace gavel::cli {
@@ -14,6 +15,7 @@ namespace {
 
 // It becomes a field of a request's header.
 std::string check_note(const std::string& text) {
+    if (!valid_utf8(text)) return "it is not UTF-8";
     return text == printable(text) ? std::string() : "it has a control character";
 }
 

@@ -8,6 +8,7 @@
 #include "cli/api_call.h"
 #include "cli/author.h"
 #include "cli/commands.h"
+#include "cli/content_type.h"
 #include "cli/exit_code.h"
 #include "cli/guard.h"
 #include "cli/json.h"
@@ -63,7 +64,8 @@ std::string lines_of(const nlohmann::json& item) {
     if (!item.is_object() || value == item.end()) return {};
     if (text_of(item, "encoding") == "base64")
         return value_cell(item, value_columns_in_table) + '\n';
-    return value->is_string() ? value->get<std::string>() : write_json(*value, 2) + '\n';
+    const bool is_text = value->is_string() && !is_json_type(text_of(item, "content_type"));
+    return is_text ? value->get<std::string>() : write_json(*value, 2) + '\n';
 }
 
 std::string side(const nlohmann::json& item, const std::string& key, const std::string& revision) {

@@ -62,6 +62,15 @@ TEST(Diff, ShowsTheLinesOfJsonThatDiffer) {
     EXPECT_EQ(server.requests()[0].target, "/v1/history?key=a&from=3&to=8");
 }
 
+TEST(Diff, ShowsAJsonStringWithItsQuotes) {
+    auto server = answering_history(R"({"same":false,
+        "from":{"value":"1","content_type":"application/json"},
+        "to":{"value":1,"content_type":"application/json"}})");
+
+    EXPECT_THAT(run({"diff", "a", "--from", "3"}, {server.endpoint()}).out,
+                testing::EndsWith("\n-\"1\"\n+1\n"));
+}
+
 TEST(Diff, IsOfTheLastChangeUnlessToldOtherwise) {
     FakeServer server([](const FakeRequest& request) {
         const bool first = request.target.find("limit") != std::string::npos;
@@ -106,6 +115,8 @@ TEST(Arguments, ThatAreNoUtf8AreNotSentAsOtherText) {
         EXPECT_EQ(ran.code, exit_error);
         EXPECT_EQ(ran.err, "gavel: bad-text: 'k\\xff' is not UTF-8\n");
     }
+    EXPECT_THAT(run({"rm", "a", "--reason", "\xff"}, {server.endpoint()}).err,
+                HasSubstr("it is not UTF-8"));
     EXPECT_TRUE(server.requests().empty());
 }
 
