@@ -427,11 +427,12 @@ bool is_acquire(const statemachine::Command& command) {
            std::holds_alternative<statemachine::AcquireLocks>(command);
 }
 
-bool makes_session(const statemachine::Command& command) {
-    const auto* one = std::get_if<statemachine::AcquireLock>(&command);
-    return (one != nullptr ? one->session
-                           : std::get<statemachine::AcquireLocks>(command).session) == 0;
+SessionId session_of(const statemachine::Command& acquire) {
+    const auto* one = std::get_if<statemachine::AcquireLock>(&acquire);
+    return one != nullptr ? one->session : std::get<statemachine::AcquireLocks>(acquire).session;
 }
+
+bool makes_session(const statemachine::Command& acquire) { return session_of(acquire) == 0; }
 
 }  // namespace
 
@@ -470,8 +471,13 @@ void Client::check_repeat(const Operation& operation, const api::Executed& first
         expect(
             first.over || granted != nullptr || put != nullptr || makes_session(operation.command),
             "nobody loses what he was refused");
-        expect(granted == nullptr || !had_all(operation.command, *granted, again.applied),
-               "who is told that he has lost a lock has lost it");
+        if (granted != nullptr) {
+            const SessionId session =
+                makes_session(operation.command) ? granted->session : session_of(operation.command);
+            expect(!had_all(operation.command, *granted, again.applied) ||
+                       world_.observer().was_ending(session, again.applied),
+                   "who is told that he has lost a lock has lost it");
+        }
         expect(put == nullptr || world_.observer().machine().session(put->session) == nullptr,
                "who is told that a session has ended is told the truth");
         return;

@@ -75,6 +75,9 @@ public:
                   statemachine::SessionId session, statemachine::Revision at) const {
         return rules_.was_held(lock, token, session, at);
     }
+    bool was_ending(statemachine::SessionId session, statemachine::Revision at) const {
+        return rules_.was_ending(session, at);
+    }
     // The grant with that token was ended by force.
     bool was_broken(const std::string& lock, statemachine::Token token) const {
         return rules_.was_broken(lock, token);

@@ -22,6 +22,9 @@ void Turns::check(const Entry& entry, const Applied& applied) {
     if (const auto* opened = std::get_if<SessionOpened>(&applied.outcome)) {
         lock_delays_[opened->session] = std::get<OpenSession>(entry.command).lock_delay;
     }
+    for (const auto& ending : machine_.ending_sessions()) {
+        ending_since_.try_emplace(ending.first, applied.revision);
+    }
     // In the order in which one command does it: who has ended or gives up is out of the queues
     // before anything is handed on.
     leave(entry, applied, asked);

@@ -32,6 +32,10 @@ public:
     // That session was granted the lock with that token by then, and had it still.
     bool was_held(const std::string& lock, statemachine::Token token,
                   statemachine::SessionId session, statemachine::Revision at) const;
+    // That session had ended by then, and commands were yet to free what it held.
+    bool was_ending(statemachine::SessionId session, statemachine::Revision at) const {
+        return ending_since_.contains(session) && ending_since_.at(session) <= at;
+    }
     // The grant with that token was ended by force.
     bool was_broken(const std::string& lock, statemachine::Token token) const {
         return broken_.contains({lock, token});
@@ -93,6 +97,7 @@ private:
     std::map<std::string, Lock> locks_;
     std::map<statemachine::Revision, std::set<std::string>> waits_;  // By place, the locks.
     std::map<statemachine::SessionId, statemachine::DurationMs> lock_delays_;
+    std::map<statemachine::SessionId, statemachine::Revision> ending_since_;
     std::set<std::pair<std::string, statemachine::Token>> broken_;
     // When each grant ended.
     std::map<std::tuple<std::string, statemachine::Token, statemachine::SessionId>,
