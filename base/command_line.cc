@@ -2,6 +2,7 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <utility>
 #include <vector>
 
 namespace gavel {
@@ -25,30 +26,42 @@ bool is_option(const Commands& commands, const std::string& flag) {
            });
 }
 
+// CLI11 takes a word in brackets for a list where several may stand, and drops its empty places.
+bool has_empty_place(const CLI::App& command, const std::string& word) {
+    const auto lists = command.get_options([](const CLI::Option* option) {
+        return option->get_positional() && option->get_allow_extra_args();
+    });
+    if (lists.empty() || !word.starts_with('[') || !word.ends_with(']')) return false;
+    return word.starts_with("[,") || word.ends_with(",]") || word.find(",,") != std::string::npos;
+}
+
 }  // namespace
 
 void parse_command_line(CLI::App& app, std::span<const std::string> words) {
     Commands commands{&app};
     std::vector<std::string> split;
+    bool is_value = false;  // Of the option before it, whatever it looks like.
     auto at = words.begin();
     for (; at != words.end() && *at != "--"; ++at) {
-        const bool is_value = !split.empty() && takes_value(commands, split.back());
+        split.push_back(*at);
+        if (std::exchange(is_value, false)) continue;
         // CLI11 would take it for the end of the command, and drop it without a word.
-        if (*at == "++" && !is_value) {
-            throw CLI::ValidationError("'++' is taken as an argument only behind --");
+        if (*at == "++") throw CLI::ValidationError("'++' is taken as an argument only behind --");
+        if (has_empty_place(*commands.back(), *at)) {
+            throw CLI::ValidationError("'" + *at + "' has an empty place");
         }
         const auto found = commands.back()->get_subcommands(
             [&](const CLI::App* command) { return command->check_name(*at); });
         if (!found.empty()) commands.push_back(found.front());
-        const std::string flag = at->ends_with('=') ? at->substr(0, at->size() - 1) : "";
+        const std::string flag = at->substr(0, at->find('='));
         if (takes_value(commands, flag)) {
-            split.push_back(flag);
+            is_value = *at == flag;
+            if (*at != flag + "=") continue;
+            split.back() = flag;
             split.emplace_back();
-        } else if (!is_value && is_option(commands, flag)) {
+        } else if (is_option(commands, flag) && (*at == flag + "=" || *at == flag + "={}")) {
             // CLI11 would switch it on, so that --force=$UNSET forced.
             throw CLI::ValidationError(flag + ": true or false is missing behind =");
-        } else {
-            split.push_back(*at);
         }
     }
     split.insert(split.end(), at, words.end());
