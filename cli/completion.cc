@@ -170,6 +170,7 @@ CommandLine split_command_line(std::string_view line, std::string_view breaks) {
     std::size_t before_break = 0;
     std::size_t before_quote = 0;
     bool in_word = false;
+    bool redirects = false;  // The word is the shell's, such as >file.
     for (std::size_t i = 0; i < line.size(); ++i) {
         const char c = line[i];
         const bool escapes =
@@ -189,10 +190,19 @@ CommandLine split_command_line(std::string_view line, std::string_view breaks) {
             before_quote = split.words.back().size();
             in_word = true;
         } else if (c == ' ' || c == '\t' || c == '\n') {
-            if (in_word) split.words.emplace_back();
+            if (in_word && redirects) {
+                // Of "> file" the next word is the shell's, too.
+                redirects = line[i - 1] == '>' || line[i - 1] == '<';
+                split.words.back().clear();
+            } else if (in_word) {
+                split.words.emplace_back();
+            }
             before_break = 0;
             in_word = false;
         } else {
+            const std::string& word = split.words.back();
+            if ((c == '>' || c == '<') && (!in_word || word == "1" || word == "2" || word == "&"))
+                redirects = true;
             // readline counts '@' to what stands behind it.
             const std::size_t kept = split.words.back().size() + (c == '@' ? 0 : 1);
             if (breaks.find(c) != std::string_view::npos) before_break = kept;

@@ -69,8 +69,9 @@ Candidates names_of(const Completion& wanted, const std::vector<Endpoint>& endpo
             found.push_back(std::move(candidate));
         }
         // A shell types what all candidates share. Those that were left out may not share it.
-        if (found.size() == names_max && !text_of(document, "next_cursor").empty())
-            found.back() = {wanted.partial + "…", "there are more"};
+        if (found.empty() || text_of(document, "next_cursor").empty()) return;
+        if (found.size() == names_max) found.pop_back();
+        found.push_back({wanted.partial + "…", "there are more"});
     };
     using Candidate = Completion::Candidate;
     switch (wanted.kind) {

@@ -94,6 +94,8 @@ TEST(Completion, SplitsALineAsAShellWould) {
     EXPECT_EQ(split_command_line("gavel put a '' \"x \\\"y").open_quote, '"');
     EXPECT_THAT(words("get \"a\\b\"\\!\"c"), ElementsAre("get", "a\\b!c"));
     EXPECT_THAT(words(""), ElementsAre(""));
+    EXPECT_THAT(words("put >f 2>> 'g h' 2>&1 <  i a"), ElementsAre("put", "a"));
+    EXPECT_THAT(words("put '>f' \\<g a"), ElementsAre("put", ">f", "<g", "a"));
 }
 
 TEST(Completion, KnowsWhatBashLeavesOfAWord) {
@@ -164,6 +166,15 @@ TEST(Completion, AsksTheClusterForNames) {
     EXPECT_THAT(first, HasSubstr("prefix=app/"));
     EXPECT_THAT(first, HasSubstr("limit=")) << "bounded";
     EXPECT_THAT(first, HasSubstr("consistency=stale")) << "no leader is needed";
+}
+
+TEST(Completion, TakesNoSessionForTheOnlyOneWhileThereAreMore) {
+    FakeServer server([](const FakeRequest&) {
+        return FakeReply{.body = R"({"sessions":[{"id":"s12"},{"id":"s7"}],"next_cursor":"c"})"};
+    });
+
+    EXPECT_EQ(run({"__complete", "fish", "session", "end", "s1"}, {server.endpoint()}).out,
+              "s12\ns1…\tthere are more\n");
 }
 
 TEST(Completion, HeedsTheEndpointThatIsGivenBefore) {
