@@ -112,6 +112,7 @@ public:
         }
         if (const auto code = wait_until_ready()) return *code;
         announce();
+        if (!context_.out) return context_.fail("cannot write to standard output");
         return stay();
     }
 

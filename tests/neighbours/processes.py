@@ -141,6 +141,8 @@ def test_the_playground_leaves_nothing_behind_when_nobody_reads_it(run: Run) -> 
         playground = desk.start(f'TMPDIR={desk.folder}', 'gavel', 'playground', '-n', '1', stdout=written)
         os.close(written)
         assert playground.wait(60) != 0
+        code, said = desk.run(f'TMPDIR={desk.folder}', 'sh', '-c', 'exec gavel playground -n 1 >/dev/full')
+        assert code == 125 and b'cannot write to standard output' in said, said
         assert not list(desk.folder.glob('gavel-playground-*'))
 
 
