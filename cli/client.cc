@@ -85,13 +85,14 @@ Result<HttpResponse, Failure> Client::repeat(const Call& call, bool& may_be_done
         auto answer = attempt(keyed);
         if (answer || !answer.error().retryable) return answer;
 
-        // These two say that nothing was done.
-        may_be_done =
-            may_be_done || (answer.error().code != "refused" && answer.error().status != 503);
-        refused_in_a_row = answer.error().code == "refused" ? refused_in_a_row + 1 : 0;
+        // Nothing was done after a 503, or where no member was met. A proxy's 500 says nothing.
+        const bool met_no_member = answer.error().met_no_member();
+        may_be_done = may_be_done || (answer.error().status != 503 &&
+                                      (!met_no_member || answer.error().status >= 500));
+        refused_in_a_row = met_no_member ? refused_in_a_row + 1 : 0;
         if (refused_in_a_row == endpoints_.size()) {
             Failure failure = answer.error();
-            failure.code = "unreachable";
+            if (!failure.is_foreign) failure.code = "unreachable";
             return failure;
         }
         // The other endpoints are asked at once; a pause comes after each round of all of them.
@@ -161,11 +162,18 @@ bool Client::pause(milliseconds duration) const {
 
 Result<HttpResponse, Failure> Client::judge(Result<HttpResponse, HttpFailure> answer,
                                             const std::string& request_id) {
+    foreign_.erase(present_);
     if (answer && answer->status < 300) return *std::move(answer);
     if (answer) {
         Failure failure = failure_of(*answer);
         if (failure.request_id.empty()) failure.request_id = request_id;
-        if (failure.retryable) use_next_endpoint();
+        if (!failure.retryable && answer->header("gavel-revision").empty()) {
+            // Only when all endpoints say so is it the answer: that of proxies before the members.
+            foreign_.insert(present_);
+            failure.is_foreign = true;
+            failure.retryable = foreign_.size() < endpoints_.size();
+        }
+        if (failure.retryable || failure.is_foreign) use_next_endpoint();
         return failure;
     }
 

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -69,6 +70,7 @@ private:
     int interrupt_fd_;
     HttpClient http_;
     std::size_t present_ = 0;
+    std::set<std::size_t> foreign_{};  // Endpoints whose last answer was another server's refusal.
 };
 
 }  // namespace gavel::cli

@@ -15,8 +15,11 @@ struct Failure {
     std::string detail{};
     std::string request_id{};
     bool retryable = false;  // Another attempt, perhaps at another endpoint, may do better at once.
+    bool is_foreign = false;       // Another server refused the call, at an endpoint's address.
     bool out_of_patience = false;  // A later attempt might have succeeded, but time was up.
     std::string body{};            // The whole problem, for the members that only some codes have.
+
+    bool met_no_member() const { return is_foreign || code == "refused"; }
 };
 
 Failure failure_of(const HttpResponse& response);

@@ -81,7 +81,7 @@ public:
                 const Failure& failure = answer.error();
                 if (failure.code == "interrupted") return interrupted();
                 if (!failure.retryable) return fail(failure);
-                refused = failure.code == "refused" ? refused + 1 : 0;
+                refused = failure.met_no_member() ? refused + 1 : 0;
                 // Once it has worked it goes on trying for ever: the cluster will be back.
                 if (!was_open && refused >= context_.endpoints.size()) {
                     return fail(failure);

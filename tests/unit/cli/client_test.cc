@@ -140,6 +140,37 @@ TEST(Client, DoesNotRepeatWhatTheServerDecided) {
     EXPECT_EQ(server.requests().size(), 1u);
 }
 
+FakeServer another_server(int status) {
+    return FakeServer(
+        [status](const FakeRequest&) { return FakeReply{.status = status, .is_member = false}; });
+}
+
+TEST(Client, GoesToTheNextEndpointWhenAnotherServerRefuses) {
+    FakeServer member([](const FakeRequest&) { return FakeReply{}; });
+    for (const int status : {401, 404, 429, 500}) {
+        auto other = another_server(status);
+        EXPECT_TRUE(Client({other.endpoint(), member.endpoint()}).call({.target = "/"})) << status;
+    }
+}
+
+TEST(Client, ShowsTheRefusalOfOtherServersAtOnceWhenNoEndpointIsAMember) {
+    auto one = another_server(403);
+    auto two = another_server(403);
+
+    for (const Endpoint& first : {one.endpoint(), closed_endpoint()}) {
+        const auto answer =
+            Client({first, two.endpoint()}).call({.target = "/", .needs_key = true});
+        ASSERT_FALSE(answer);
+        EXPECT_EQ(answer.error().code, "http-403");
+        EXPECT_EQ(answer.error().detail, "") << "nothing may have been done";
+    }
+    EXPECT_EQ(two.requests().size(), 2U);
+
+    Client client({one.endpoint(), two.endpoint()});
+    EXPECT_TRUE(client.attempt({.target = "/"}).error().retryable);
+    EXPECT_FALSE(client.attempt({.target = "/"}).error().retryable) << "or a wait never ends";
+}
+
 TEST(Client, TakesNoRedirectionForAnAnswer) {
     FakeServer server([](const FakeRequest&) { return FakeReply{.status = 302}; });
 

@@ -146,8 +146,8 @@ bool FakeServer::answer(int connection, const FakeRequest& request, const FakeRe
     if (reply.hang_up) return false;
     if (reply.silent) return true;
     std::string message = "HTTP/1.1 " + std::to_string(reply.status) +
-                          " Fake\r\nGavel-Revision: 1\r\nContent-Type: " + reply.content_type +
-                          "\r\n";
+                          " Fake\r\nContent-Type: " + reply.content_type + "\r\n";
+    if (reply.is_member) message += "Gavel-Revision: 1\r\n";
     if (reply.status != 204 && !reply.stream) {
         message += "Content-Length: " + std::to_string(reply.body.size()) + "\r\n";
     }

@@ -29,6 +29,7 @@ struct FakeReply {
     bool silent = false;                           // Never answer; the client gives up.
     bool stream = false;                           // No length: the body ends with the connection.
     std::map<std::string, std::string> headers{};  // More of them.
+    bool is_member = true;                         // It says Gavel-Revision.
 };
 
 FakeReply problem(int status, const std::string& code, const std::string& more = {},

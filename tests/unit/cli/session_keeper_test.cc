@@ -39,6 +39,17 @@ TEST(SessionKeeper, TellsOfEachConfirmation) {
     EXPECT_EQ(keeper.trouble(), "");
 }
 
+TEST(SessionKeeper, LeavesAnEndpointWhereAnotherServerAnswers) {
+    FakeServer other(
+        [](const FakeRequest&) { return FakeReply{.status = 404, .is_member = false}; });
+    FakeServer member([](const FakeRequest&) { return FakeReply{}; });
+    const auto begun = BootClock::now();
+    SessionKeeper keeper({other.endpoint(), member.endpoint()}, "s1", ttl, begun);
+
+    ASSERT_TRUE(has_news(keeper, milliseconds{10'000}));
+    EXPECT_GT(keeper.lease().confirmed, begun);
+}
+
 TEST(SessionKeeper, TellsOfTheEndAndOfWhatTheLastKeepAliveMetWith) {
     std::atomic<int> count{0};
     FakeServer member([&](const FakeRequest&) {

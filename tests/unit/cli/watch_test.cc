@@ -373,6 +373,19 @@ TEST_F(Watch, EndsWhenTheServerRefusesOrNobodyListens) {
               exit_error);
 }
 
+TEST_F(Watch, GoesOnPastAnEndpointWhereAnotherServerAnswers) {
+    FakeServer first([](const FakeRequest&) { return stream(put_event(5, "a", "one")); });
+    FakeServer other(
+        [](const FakeRequest&) { return FakeReply{.status = 404, .is_member = false}; });
+    FakeServer third([](const FakeRequest&) { return stream(put_event(6, "a", "two")); });
+
+    const auto ran = run({"watch", "", "--count", "2", "-o", "value"},
+                         {first.endpoint(), other.endpoint(), third.endpoint()});
+
+    EXPECT_EQ(ran.out, "one\ntwo\n") << ran.err;
+    EXPECT_EQ(run({"watch", ""}, {other.endpoint(), test::closed_endpoint()}).code, exit_error);
+}
+
 TEST_F(Watch, EndsWhenItsOutputCannotBeWritten) {
     int streams = 0;
     FakeServer server([&streams](const FakeRequest&) {
