@@ -27,12 +27,15 @@ bool is_option(const Commands& commands, const std::string& flag) {
 }
 
 // CLI11 takes a word in brackets for a list where several may stand, and drops its empty places.
-bool has_empty_place(const CLI::App& command, const std::string& word) {
+void refuse_empty_places(const CLI::App& command, const std::string& word) {
     const auto lists = command.get_options([](const CLI::Option* option) {
         return option->get_positional() && option->get_allow_extra_args();
     });
-    if (lists.empty() || !word.starts_with('[') || !word.ends_with(']')) return false;
-    return word.starts_with("[,") || word.ends_with(",]") || word.find(",,") != std::string::npos;
+    if (lists.empty() || !word.starts_with('[') || !word.ends_with(']')) return;
+    for (const char* empty : {"[]", "[,", ",,", ",]"}) {
+        if (word.find(empty) == std::string::npos) continue;
+        throw CLI::ValidationError("'" + word + "' has an empty place");
+    }
 }
 
 }  // namespace
@@ -42,14 +45,12 @@ void parse_command_line(CLI::App& app, std::span<const std::string> words) {
     std::vector<std::string> split;
     bool is_value = false;  // Of the option before it, whatever it looks like.
     auto at = words.begin();
-    for (; at != words.end() && *at != "--"; ++at) {
+    for (; at != words.end() && (is_value || *at != "--"); ++at) {
         split.push_back(*at);
         if (std::exchange(is_value, false)) continue;
         // CLI11 would take it for the end of the command, and drop it without a word.
         if (*at == "++") throw CLI::ValidationError("'++' is taken as an argument only behind --");
-        if (has_empty_place(*commands.back(), *at)) {
-            throw CLI::ValidationError("'" + *at + "' has an empty place");
-        }
+        refuse_empty_places(*commands.back(), *at);
         const auto found = commands.back()->get_subcommands(
             [&](const CLI::App* command) { return command->check_name(*at); });
         if (!found.empty()) commands.push_back(found.front());
@@ -64,7 +65,10 @@ void parse_command_line(CLI::App& app, std::span<const std::string> words) {
             throw CLI::ValidationError(flag + ": true or false is missing behind =");
         }
     }
-    split.insert(split.end(), at, words.end());
+    for (; at != words.end(); ++at) {
+        refuse_empty_places(*commands.back(), *at);
+        split.push_back(*at);
+    }
     std::reverse(split.begin(), split.end());  // CLI11 takes them last first.
     app.parse(split);
 }
