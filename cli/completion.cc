@@ -170,7 +170,7 @@ CommandLine split_command_line(std::string_view line, std::string_view breaks) {
     std::size_t before_break = 0;
     std::size_t before_quote = 0;
     bool in_word = false;
-    bool redirects = false;  // The word is the shell's, such as >file.
+    bool& redirects = split.redirects;
     for (std::size_t i = 0; i < line.size(); ++i) {
         const char c = line[i];
         const bool escapes =

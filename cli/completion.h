@@ -46,6 +46,7 @@ struct CommandLine {
     // How much of it bash leaves as it stands there: what is before an open quote, or else before
     // what follows the last of `breaks` that is neither quoted nor escaped.
     std::size_t kept = 0;
+    bool redirects = false;  // It is the shell's, such as >file. Earlier such words are left out.
 };
 CommandLine split_command_line(std::string_view line, std::string_view breaks = {});
 

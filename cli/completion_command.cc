@@ -158,6 +158,7 @@ int answer_shell(const CommandNode& tree, std::span<const std::string> arguments
     if (*shell == Shell::bash) {
         if (arguments.size() != 2) return exit_usage;
         line = split_command_line(arguments[1], arguments[0]);
+        if (line.redirects) return complete_file;
         words.assign(line.words.begin() + 1, line.words.end());
     }
     const Completion wanted = complete(tree, words);

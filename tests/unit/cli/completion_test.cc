@@ -94,6 +94,8 @@ TEST(Completion, SplitsALineAsAShellWould) {
     EXPECT_EQ(split_command_line("gavel put a '' \"x \\\"y").open_quote, '"');
     EXPECT_THAT(words("get \"a\\b\"\\!\"c"), ElementsAre("get", "a\\b!c"));
     EXPECT_THAT(words(""), ElementsAre(""));
+    EXPECT_TRUE(split_command_line("get > ").redirects);
+    EXPECT_FALSE(split_command_line("get > f ").redirects);
     EXPECT_THAT(words("put >f 2>> 'g h' 2>&1 <  i a"), ElementsAre("put", "a"));
     EXPECT_THAT(words("put '>f' \\<g a"), ElementsAre("put", ">f", "<g", "a"));
 }
@@ -252,6 +254,7 @@ TEST(Completion, WorksInZsh) {
     if (shell("sh", "command -v zsh").empty()) GTEST_SKIP() << "there is no zsh";
     auto server = cluster_to_complete();
     // A terminal in which somebody types, presses TAB, and then a key that tells what stands there.
+    // The marks are typed with quotes in them, so that the terminal's echo is not taken for them.
     const auto typed = [&](const std::string& line) {
         return shell("zsh", R"(
 zmodload zsh/zpty
@@ -261,8 +264,8 @@ zpty -w z 'PATH=)" + test::folder_of(gavel::test::program("gavel")) +
 zpty -w z 'export GAVEL_ENDPOINTS=)" +
                                 server.endpoint().url() + R"('
 zpty -w z 'autoload -U compinit; compinit -D -u; source <(gavel completion zsh)'
-zpty -w z 'tell() { print -r -- "IS<$BUFFER>END"; zle send-break }; zle -N tell; bindkey "^X" tell'
-zpty -w z 'print -r -- REA''DY'
+zpty -w z 'tell() { print -r -- "IS""<$BUFFER>END"; zle send-break }; zle -N tell; bindkey "^X" tell'
+zpty -w z 'print -r -- REA""DY'
 zpty -r z reply '*READY*'
 zpty -w -n z $')" + line + R"(\t\x18'
 zpty -r z reply '*IS<*>END*'
