@@ -67,11 +67,14 @@ Client::Client(std::vector<Endpoint> endpoints, int interrupt_fd)
 Result<HttpResponse, Failure> Client::call(const Call& call) {
     bool may_be_done = false;
     auto answer = repeat(call, may_be_done);
-    if (answer || !call.needs_key || !may_be_done || !answer.error().retryable) return answer;
+    if (answer || !call.needs_key || !may_be_done) return answer;
+    // A member knows the key, so its last word holds for all attempts.
+    if (!answer.error().retryable && !answer.error().is_foreign) return answer;
     // What the last attempt says of itself must not pass for the fate of the write.
     Failure failure = answer.error();
     if (failure.code != "outcome-unknown") {
-        failure.detail = "the write may have been done; its last attempt: " + failure.detail;
+        failure.detail = "the write may have been done" +
+                         (failure.detail.empty() ? "" : "; its last attempt: " + failure.detail);
     }
     return failure;
 }
@@ -80,20 +83,20 @@ Result<HttpResponse, Failure> Client::repeat(const Call& call, bool& may_be_done
     const auto deadline = Clock::now() + call.patience;
     Call keyed = with_key(call);
     std::size_t refused_in_a_row = 0;
+    std::optional<Failure> foreign;  // It says more than that nobody listens elsewhere.
     milliseconds pause_length = first_pause;
     for (std::size_t attempts = 1;; ++attempts) {
         auto answer = attempt(keyed);
-        if (answer || !answer.error().retryable) return answer;
+        if (answer) return answer;
+        may_be_done = may_be_done || answer.error().may_be_done;
+        if (!answer.error().retryable) return answer;
 
-        // Nothing was done after a 503, or where no member was met. A proxy's 500 says nothing.
-        const bool met_no_member = answer.error().met_no_member();
-        may_be_done = may_be_done || (answer.error().status != 503 &&
-                                      (!met_no_member || answer.error().status >= 500));
-        refused_in_a_row = met_no_member ? refused_in_a_row + 1 : 0;
+        if (answer.error().is_foreign) foreign = answer.error();
+        refused_in_a_row = answer.error().met_no_member() ? refused_in_a_row + 1 : 0;
         if (refused_in_a_row == endpoints_.size()) {
             Failure failure = answer.error();
-            if (!failure.is_foreign) failure.code = "unreachable";
-            return failure;
+            failure.code = "unreachable";
+            return foreign.value_or(failure);
         }
         // The other endpoints are asked at once; a pause comes after each round of all of them.
         const bool round_done = attempts % endpoints_.size() == 0;
@@ -163,10 +166,12 @@ bool Client::pause(milliseconds duration) const {
 Result<HttpResponse, Failure> Client::judge(Result<HttpResponse, HttpFailure> answer,
                                             const std::string& request_id) {
     foreign_.erase(present_);
+    if (answer && !answer->header("gavel-revision").empty()) foreign_.clear();
     if (answer && answer->status < 300) return *std::move(answer);
     if (answer) {
         Failure failure = failure_of(*answer);
         if (failure.request_id.empty()) failure.request_id = request_id;
+        failure.may_be_done = failure.status != 503 && (failure.retryable || failure.status >= 500);
         if (!failure.retryable && answer->header("gavel-revision").empty()) {
             // Only when all endpoints say so is it the answer: that of proxies before the members.
             foreign_.insert(present_);
@@ -177,14 +182,15 @@ Result<HttpResponse, Failure> Client::judge(Result<HttpResponse, HttpFailure> an
         return failure;
     }
 
-    const auto& [kind, message] = answer.error();
+    const auto& [kind, message, was_answered] = answer.error();
     const std::string url = endpoints_[present_].url();
     if (kind == HttpFailure::Kind::interrupted) return Failure{.code = code_of(kind)};
     use_next_endpoint();
     return Failure{.code = code_of(kind),
                    .detail = url + ": " + message,
                    .request_id = request_id,
-                   .retryable = true};
+                   .retryable = true,
+                   .may_be_done = kind != HttpFailure::Kind::refused || was_answered};
 }
 
 }  // namespace gavel::cli

@@ -283,7 +283,8 @@ private:
         close();
         return {HttpFailure::Kind::refused,
                 "this is no Gavel server: its answer has no Gavel-Revision; if a proxy dropped "
-                "that, the request may have been done"};
+                "that, the request may have been done",
+                true};
     }
 
     void close() {

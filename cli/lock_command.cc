@@ -170,7 +170,7 @@ private:
                                      " waiting for " + options_.name;
         const std::string holders = account_of_holders(client_, options_.name, last);
         if (!holders.empty()) return sentence + ", held by " + holders;
-        if (last.status == 0) return sentence + ": no member answered";
+        if (last.status == 0 || last.is_foreign) return sentence + ": no member answered";
         return sentence + ": " + last.detail;
     }
 
@@ -286,7 +286,8 @@ private:
         end.patience = tidy_patience;
         end.attempt_limit = tidy_attempt_limit;
         const auto ended = client.call(end);
-        const bool done = ended || ended.error().status == 404 || released;
+        const bool done =
+            ended || released || (ended.error().status == 404 && !ended.error().is_foreign);
         if (!done && farewell == Farewell::told) {
             messages_.say("could not end session " + session_ +
                           " (it lapses by itself): " + describe(ended.error()));

@@ -70,6 +70,7 @@ public:
 
     int run() {
         std::size_t refused = 0;  // In a row, each at the next endpoint.
+        std::optional<Failure> foreign;
         bool was_open = false;
         milliseconds pause = first_watch_pause;
         for (;;) {
@@ -81,10 +82,11 @@ public:
                 const Failure& failure = answer.error();
                 if (failure.code == "interrupted") return interrupted();
                 if (!failure.retryable) return fail(failure);
+                if (failure.is_foreign) foreign = failure;
                 refused = failure.met_no_member() ? refused + 1 : 0;
                 // Once it has worked it goes on trying for ever: the cluster will be back.
                 if (!was_open && refused >= context_.endpoints.size()) {
-                    return fail(failure);
+                    return fail(foreign.value_or(failure));
                 }
             } else {
                 // A member that lags behind, or cuts who is slow, ends its streams in good order,

@@ -171,6 +171,38 @@ TEST(Client, ShowsTheRefusalOfOtherServersAtOnceWhenNoEndpointIsAMember) {
     EXPECT_FALSE(client.attempt({.target = "/"}).error().retryable) << "or a wait never ends";
 }
 
+TEST(Client, ShowsAnotherServersRefusalRatherThanThatNobodyListens) {
+    auto other = another_server(401);
+
+    const auto answer = Client({other.endpoint(), closed_endpoint()}).call({.target = "/"});
+
+    EXPECT_EQ(answer.error().code, "http-401");
+}
+
+TEST(Client, SaysThatAWriteMayBeDoneWhenAProxyMayHavePassedItOn) {
+    auto other = another_server(404);
+    for (const int status : {200, 500, 504}) {
+        auto proxy = another_server(status);
+        const auto answer =
+            Client({proxy.endpoint(), other.endpoint()}).call({.target = "/", .needs_key = true});
+        EXPECT_THAT(answer.error().detail, HasSubstr("the write may have been done")) << status;
+    }
+}
+
+TEST(Client, AsksAnEndpointAgainWhereAnotherServerAnsweredLongAgo) {
+    const auto foreign_at = [](int request) {
+        return FakeServer([request, count = std::make_shared<int>()](const FakeRequest&) {
+            return ++*count == request ? FakeReply{.status = 404, .is_member = false} : FakeReply{};
+        });
+    };
+    auto one = foreign_at(1);
+    auto two = foreign_at(2);
+    Client client({one.endpoint(), two.endpoint()});
+
+    EXPECT_TRUE(client.call({.target = "/"}));
+    EXPECT_TRUE(client.call({.target = "/"}));
+}
+
 TEST(Client, TakesNoRedirectionForAnAnswer) {
     FakeServer server([](const FakeRequest&) { return FakeReply{.status = 302}; });
 
