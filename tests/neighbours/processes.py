@@ -161,8 +161,11 @@ def test_a_lock_is_given_back_when_no_thread_can_be_started(run: Run) -> None:
 
 def test_the_user_is_told_when_no_member_says_whether_the_lock_was_broken(run: Run) -> None:
     with Desk(run) as desk:
-        code, said = desk.run('gavel', 'lock', 'a', '--ttl=1h', '--',
-                              'sh', '-c', f'kill -STOP {desk.member.pid}; exit 7')
+        # A member's other threads go on answering until the one that got the signal has run.
+        freeze = (f'kill -STOP {desk.member.pid}; '
+                  f'while grep -h ^State: /proc/{desk.member.pid}/task/*/status | grep -qv stopped; '
+                  'do :; done')
+        code, said = desk.run('gavel', 'lock', 'a', '--ttl=1h', '--', 'sh', '-c', f'{freeze}; exit 7')
         assert code == 7 and b'cannot tell whether a was broken' in said, said
 
 
