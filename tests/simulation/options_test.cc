@@ -150,11 +150,16 @@ TEST(GavelSim, PrintsItsUsageWhenAsked) {
     EXPECT_THAT(program.err(), IsEmpty());
 }
 
-TEST(GavelSim, NamesTheSeedWhenASignalEndsIt) {
-    // Under a sanitizer the signal would come to it next, and end the process by a code of its own.
+// Under a sanitizer the signal would come to it next. It would report a fault that was meant, and
+// end the process by a code of its own.
+void keep_signals_from_the_sanitizers_of_children() {
     for (const auto* options : {"ASAN_OPTIONS", "TSAN_OPTIONS"}) {
         ::setenv(options, "handle_segv=0:handle_sigbus=0:handle_sigfpe=0:handle_abort=0", 1);
     }
+}
+
+TEST(GavelSim, NamesTheSeedWhenASignalEndsIt) {
+    keep_signals_from_the_sanitizers_of_children();
     for (const int signal : {SIGABRT, SIGSEGV, SIGBUS, SIGFPE}) {
         Program program({"--seeds=1000000", "--first-seed=100", "--stop-at-first"});
 
@@ -189,6 +194,8 @@ int wild_pointer(volatile int* nowhere) { return *nowhere; }
 bool ended_badly(int status) { return status != 0; }
 
 TEST(GavelSim, NamesTheSeedWhenItMeetsAFault) {
+    keep_signals_from_the_sanitizers_of_children();
+    GTEST_FLAG_SET(death_test_style, "threadsafe");  // The child starts anew, and so reads that.
     const char* said = "seed 42 failed: ended by SIGSEGV\nreplay: gavel-sim --seed 42 --trace\n";
     EXPECT_EXIT(meet(wild_pointer), ended_badly, said);
 #ifndef __SANITIZE_THREAD__  // It keeps a stack of its own, which overflows first.
