@@ -60,10 +60,16 @@ public:
         page_bytes_ = number(meta, page_size);
         if (page_bytes_ < meta_end) throw Unreadable{};
         const std::string other = read(page_bytes_, meta_end);
-        if (number(other, transaction) > number(meta, transaction)) meta = other;
+        const std::uint64_t first = number(meta, transaction);
+        const std::uint64_t second = number(other, transaction);
+        commits_apart_ = std::max(first, second) - std::min(first, second);
+        if (second > first) meta = other;
         free_root_ = number(meta, root_of_free);
         end_ = number(meta, last_page) + 1;
     }
+
+    // The first two pages take the commits in turn. In a new file both have none.
+    bool has_commits_in_turn() const { return commits_apart_ <= 1; }
 
     bool lacks_only_free_ones() {
         const std::uint64_t there = bytes_ / page_bytes_;
@@ -119,6 +125,7 @@ private:
     std::ifstream file_;
     std::uint64_t bytes_{};
     std::uint64_t page_bytes_{};
+    std::uint64_t commits_apart_{};
     std::uint64_t free_root_{};
     std::uint64_t end_{};  // One more than the last page that was ever taken.
     std::uint64_t visited_{};
@@ -127,11 +134,19 @@ private:
 
 }  // namespace
 
-bool has_all_pages(const fs::path& file) {
+std::optional<StorageError> fault_of_file(const fs::path& file) {
+    const StorageError cut_off{
+        "its file is shorter than its pages: it was cut off or copied in part"};
     try {
-        return PagesOfFile(file).lacks_only_free_ones();
+        PagesOfFile pages(file);
+        if (!pages.has_commits_in_turn()) {
+            return StorageError{
+                "the number of a commit is damaged in its file: remove this member and let it "
+                "join anew, empty"};
+        }
+        return pages.lacks_only_free_ones() ? std::nullopt : std::optional(cut_off);
     } catch (const Unreadable&) {
-        return false;
+        return cut_off;
     }
 }
 

@@ -112,6 +112,11 @@ bool has_environment(const fs::path& folder, const char* name) {
     return fs::exists(folder / name / "data.mdb", ignored);
 }
 
+bool lacks_environment(const fs::path& folder, const char* name) {
+    std::error_code error;
+    return !fs::exists(folder / name / "data.mdb", error) && !error;
+}
+
 std::optional<StorageError> unfit_for_new_member(const fs::path& folder, bool has_state) {
     std::error_code error;
     if (!fs::exists(folder, error)) {

@@ -34,6 +34,8 @@ std::filesystem::path plain(const std::filesystem::path& folder);
 
 // Whether an environment of that name was made in the data directory.
 bool has_environment(const std::filesystem::path& folder, const char* name);
+// For certain: not where the system would not let us look.
+bool lacks_environment(const std::filesystem::path& folder, const char* name);
 
 // Nothing is wrong with making a new member's directory here: it is missing, or as good as empty.
 // With a state, and no log beside it, only where the caller has made that for the new member.

@@ -240,6 +240,13 @@ public:
                static_cast<std::uint64_t>(stat.ms_psize);
     }
 
+    // As LMDB counted them when it wrote them.
+    std::uint64_t entries_of(MDB_dbi table) const {
+        MDB_stat stat{};
+        check(mdb_stat(get(), table, &stat), "ask for a table's size");
+        return stat.ms_entries;
+    }
+
     void commit() { check(mdb_txn_commit(transaction_.release()), "commit"); }
 
 private:

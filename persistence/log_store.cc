@@ -97,8 +97,8 @@ std::optional<StorageError> unfit(const Identity& identity, const LogStore::Opti
     return fresh ? mismatch(identity, *fresh) : std::nullopt;
 }
 
-Result<Found, StorageError> look(const fs::path& folder, Transaction& transaction,
-                                 const LogStore::Options& options,
+Result<Found, StorageError> look(const fs::path& folder, const lmdb::Environment& environment,
+                                 Transaction& transaction, const LogStore::Options& options,
                                  const std::optional<Identity>& fresh) {
     const auto tables = LogTables::Handles::open(transaction, 0);
     auto identity = read_owner(transaction, tables.meta);
@@ -113,6 +113,9 @@ Result<Found, StorageError> look(const fs::path& folder, Transaction& transactio
     if (marks->set_back) return in(folder, {explain_set_back(*identity)});
     const auto known = table.acquaintances(transaction);
     if (!known) return in(folder, known.error());
+    if (auto error = tables.doubt_of_keys(environment, transaction, *identity, marks->cut)) {
+        return in(folder, *error);
+    }
 
     auto unsettled = Unsettled::open(folder / log_environment, *identity, marks->settled);
     if (!unsettled) return unsettled.error();
@@ -228,9 +231,8 @@ Result<LogStore, StorageError> LogStore::open(Options options, std::optional<Ide
     try {
         lmdb::Environment environment(place.string(), options.map_bytes + options.beyond_bytes,
                                       log_tables_max);
-        if (made && !has_all_pages(place / "data.mdb")) {
-            return in(place,
-                      {"its file is shorter than its pages: it was cut off or copied in part"});
+        if (auto error = made ? fault_of_file(place / "data.mdb") : std::nullopt) {
+            return in(place, *error);
         }
         Transaction transaction(environment, Transaction::Kind::write);
         if (is_blank(transaction)) {
@@ -246,7 +248,7 @@ Result<LogStore, StorageError> LogStore::open(Options options, std::optional<Ide
                 marks.put_acquaintance(transaction, member, {.incarnation = incarnation});
             }
         }
-        auto found = look(folder, transaction, options, fresh);
+        auto found = look(folder, environment, transaction, options, fresh);
         if (!found) return found.error();
         count_boot(transaction, *found);
         transaction.commit();

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/invariant.h"
+#include "persistence/log_keys.h"
 #include "persistence/owner.h"
 #include "proto/codec.h"
 
@@ -32,6 +33,17 @@ LogTables::Handles LogTables::Handles::open(Transaction& transaction, unsigned f
 
 MarkTable LogTables::Handles::marks(const Identity& owner) const {
     return {meta, promise, owner_of(owner)};
+}
+
+std::optional<StorageError> LogTables::Handles::doubt_of_keys(const lmdb::Environment& environment,
+                                                              const Transaction& transaction,
+                                                              const Identity& owner,
+                                                              Slot cut) const {
+    const RecordTable entries(environment, log, pieces, owner_of(owner), "log");
+    if (has_sound_keys(transaction, entries, cut)) return std::nullopt;
+    return StorageError{
+        "the slot of a log entry is damaged, or the entry is lost: this member can no longer keep "
+        "its word; remove it and let it join anew, empty"};
 }
 
 void LogTables::make(Transaction& transaction, const Identity& owner, std::uint64_t settled) {
@@ -198,7 +210,12 @@ Slot LogTables::cut_some(Slot through, std::uint64_t bytes, std::uint64_t freed_
         std::size_t removed = 0;
         for (auto item = cursor.first(); item; item = cursor.first()) {
             const Slot slot = slot_of(item->key);
-            if (slot > through) break;
+            if (slot > through) {
+                // A damaged key would stop every cut here, and the log would never shrink again.
+                const auto next = cursor.next();
+                if (next && slot_of(next->key) <= slot) throw DiskError{"cut", MDB_CORRUPTED};
+                break;
+            }
             if (removed == cut_batch || bytes_used(transaction) <= enough) {
                 reached = {slot.number - 1};
                 break;
@@ -241,8 +258,10 @@ Result<paxos::Durable, StorageError> LogTables::read_above(Slot applied) const {
                        .chosen_prefix = marks->chosen_prefix,
                        .cut = marks->cut};
     lmdb::Cursor cursor(transaction, tables_.log);
-    for (auto item = cursor.seek(key_of(applied.next()).view()); item; item = cursor.next()) {
+    // No seek: a damaged key in a page above the entries could lead it past some.
+    for (auto item = cursor.first(); item; item = cursor.next()) {
         const Slot slot = slot_of(item->key);
+        if (slot <= applied) continue;
         if (auto entry = opened(transaction, *item)) {
             log.log.emplace_hint(log.log.end(), slot, std::move(*entry));
         } else {

@@ -30,6 +30,10 @@ public:
 
         static Handles open(lmdb::Transaction& transaction, unsigned flags);
         MarkTable marks(const Identity& owner) const;
+        // Before anything is looked up or written: LMDB takes its keys for sound.
+        std::optional<StorageError> doubt_of_keys(const lmdb::Environment& environment,
+                                                  const lmdb::Transaction& transaction,
+                                                  const Identity& owner, paxos::Slot cut) const;
     };
 
     // Creates them, empty but for whose they are. Batches of the journal up to `settled` count as

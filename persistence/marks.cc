@@ -1,7 +1,10 @@
 #include "persistence/marks.h"
 
 #include <algorithm>
+#include <array>
 #include <charconv>
+
+#include "persistence/owner.h"
 
 namespace gavel::persistence {
 namespace {
@@ -48,6 +51,7 @@ Result<Marks, StorageError> MarkTable::read(const lmdb::Transaction& transaction
     if (!direct) return unreadable("batches beside the journal");
     const auto known_runs = runs(transaction);
     if (!known_runs) return unreadable("latest runs");
+    if (has_stray_key(transaction)) return unreadable("name of a mark");
     Marks marks{.promised = *highest_promise,
                 .attempted = paxos::Ballot::from_number(*attempted),
                 .chosen_prefix = {*prefix},
@@ -69,6 +73,20 @@ Result<Marks, StorageError> MarkTable::read(const lmdb::Transaction& transaction
         marks.addresses = meta_seal_.open(addresses_key, *stored).value_or("");
     }
     return marks;
+}
+
+// A mark that need not be there would vanish under a damaged key.
+bool MarkTable::has_stray_key(const lmdb::Transaction& transaction) const {
+    // Whoever reads these tells what their damage means.
+    constexpr std::array judged{promise_key, diverged_key, retired_key, set_back_key,
+                                addresses_key};
+    lmdb::Cursor cursor(transaction, meta_);
+    for (auto item = cursor.first(); item; item = cursor.next()) {
+        const bool is_judged = std::ranges::count(judged, item->key) > 0 ||
+                               item->key.starts_with(peer_prefix) || is_key_of_owner(item->key);
+        if (!is_judged && !meta_seal_.open(item->key, item->value)) return true;
+    }
+    return false;
 }
 
 std::optional<paxos::Ballot> MarkTable::promised(const lmdb::Transaction& transaction) const {

@@ -52,6 +52,7 @@ public:
         const lmdb::Transaction& transaction) const;
 
 private:
+    bool has_stray_key(const lmdb::Transaction& transaction) const;
     std::optional<std::uint64_t> number(const lmdb::Transaction& transaction,
                                         std::string_view key) const;
     void put(lmdb::Transaction& transaction, std::string_view key, std::uint64_t number) const;

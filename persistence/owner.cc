@@ -27,6 +27,8 @@ bool is_blank(const lmdb::Transaction& transaction) {
     return stat.ms_entries == 0;
 }
 
+bool is_key_of_owner(std::string_view key) { return key == format_key || key == identity_key; }
+
 void write_owner(lmdb::Transaction& transaction, MDB_dbi meta, const Identity& identity) {
     ownerless.put(transaction, meta, format_key, packed(identity.format_level));
     ownerless.put(transaction, meta, identity_key, packed(identity));

@@ -13,6 +13,7 @@ namespace gavel::persistence {
 // Nothing was ever committed to it.
 bool is_blank(const lmdb::Transaction& transaction);
 
+bool is_key_of_owner(std::string_view key);  // Of `meta`.
 void write_owner(lmdb::Transaction& transaction, MDB_dbi meta, const Identity& identity);
 // Refuses another format level than ours.
 Result<Identity, StorageError> read_owner(const lmdb::Transaction& transaction, MDB_dbi meta);

@@ -130,9 +130,9 @@ struct StateStore::Impl {
 
 namespace {
 
-std::optional<StorageError> cut_off(const fs::path& place) {
-    if (has_all_pages(place / "data.mdb")) return std::nullopt;
-    return in(place, {"its file is shorter than its pages: it was cut off or copied in part"});
+std::optional<StorageError> fault_in(const fs::path& place) {
+    const auto error = fault_of_file(place / "data.mdb");
+    return error ? std::optional(in(place, *error)) : std::nullopt;
 }
 
 StorageError state_refusal(const fs::path& place, const DiskError& error) {
@@ -146,12 +146,12 @@ StorageError state_refusal(const fs::path& place, const DiskError& error) {
 
 Result<StateStore, StorageError> StateStore::open_to_read(const fs::path& folder) {
     const fs::path place = plain(folder) / state_environment;
-    if (!has_environment(plain(folder), state_environment)) {
+    if (lacks_environment(plain(folder), state_environment)) {
         return in(place, {"no state is here", true});
     }
     try {
         auto environment = lmdb::Environment::read_only(place.string(), state_tables_max);
-        if (const auto error = cut_off(place)) return *error;
+        if (const auto error = fault_in(place)) return *error;
         Transaction transaction(environment, Transaction::Kind::read);
         if (is_blank(transaction)) return in(place, {"no state is here", true});
         const Tables tables = open_tables(transaction, 0);
@@ -173,7 +173,7 @@ Result<StateStore, StorageError> StateStore::open(Options options) {
         lmdb::Environment environment(place.string(), options.map_bytes + options.beyond_bytes,
                                       state_tables_max);
         if (made) {
-            if (const auto error = cut_off(place)) return *error;
+            if (const auto error = fault_in(place)) return *error;
         }
         Transaction transaction(environment, Transaction::Kind::write);
         const bool blank = is_blank(transaction);

@@ -42,14 +42,11 @@ StorageError refusal(const fs::path& folder, const DiskError& error) {
 }
 
 Result<LogRemains, StorageError> open_log(const fs::path& folder) {
-    if (!has_environment(folder, log_name)) return in(folder, {"no Gavel data is here", true});
+    if (lacks_environment(folder, log_name)) return in(folder, {"no Gavel data is here", true});
     const fs::path place = folder / log_name;
     try {
         auto environment = lmdb::Environment::read_only(place.string(), tables_max);
-        if (!has_all_pages(place / "data.mdb")) {
-            return in(place,
-                      {"its file is shorter than its pages: it was cut off or copied in part"});
-        }
+        if (auto error = fault_of_file(place / "data.mdb")) return in(place, *error);
         Transaction transaction(environment, Transaction::Kind::read);
         if (is_blank(transaction)) return in(folder, {"no Gavel data is here", true});
         const auto tables = LogTables::Handles::open(transaction, 0);
@@ -60,6 +57,9 @@ Result<LogRemains, StorageError> open_log(const fs::path& folder) {
         if (!marks) return in(folder, marks.error());
         auto others = table.acquaintances(transaction);
         if (!others) return in(folder, others.error());
+        if (auto error = tables.doubt_of_keys(environment, transaction, *identity, marks->cut)) {
+            return in(folder, *error);
+        }
         auto unsettled = Unsettled::open(place, *identity, marks->settled, Journal::Access::read);
         if (!unsettled) return unsettled.error();
         transaction.commit();  // Keeps the tables open.
