@@ -330,6 +330,8 @@ void Hardship::run_until_another_leads(MemberId before) {
 // ---- Some leave ---------------------------------------------------------------------------------
 
 void Hardship::remove_some() {
+    // Each ends by a command, which would stand before the writes whose time is taken.
+    world_.demand_end_of_lock_delays();
     const Roles roles = this->roles();
     const Leadership before = leadership();
     if (roles.voters.size() == 1 || !before.member) return;

@@ -59,6 +59,7 @@ public:
     void propose(Member& at, const statemachine::ChangeMembers& change);
     void mend(paxos::MemberId from, paxos::MemberId to);
     void demand_agreement();
+    void demand_end_of_lock_delays();
     void let_clients_go_on();
     void finish_clients();
 

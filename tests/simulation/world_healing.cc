@@ -131,6 +131,15 @@ bool World::all_agree() const {
     return std::ranges::all_of(members_, [this](const auto& member) { return agrees(*member); });
 }
 
+void World::demand_end_of_lock_delays() {
+    const Time deadline = schedule_.now() + patience();
+    const auto are_over = [this] { return observer_.machine().delayed_locks().empty(); };
+    while (!are_over() && schedule_.now() < deadline) {
+        run_until(schedule_.now() + 100 * millisecond);
+    }
+    expect(are_over(), "healed, lock-delays end");
+}
+
 void World::demand_agreement() {
     const Time deadline = schedule_.now() + patience() + 4 * settings_.session_ttl_ms * millisecond;
     // Sessions that nobody keeps alive lapse, newcomers get their votes, and the last change of
