@@ -91,7 +91,9 @@ private:
     public:
         explicit Deeper(Judge& judge) : judge_(judge) {
             if (++judge_.deep_ > deep_max)
-                throw EffortSpent{"the schema or the value goes too deep"};
+                throw EffortSpent{
+                    "the schema or the value goes too deep: more than 512 schemas within each "
+                    "other"};
         }
         ~Deeper() { --judge_.deep_; }
         Deeper(const Deeper&) = delete;
@@ -109,7 +111,7 @@ private:
     bool fits(const Node& node, const json& value, bool tells) {
         const Deeper deeper(*this);
         spend(10);
-        if (node.constant) return *node.constant || no(tells, "nothing is allowed here");
+        if (node.constant) return *node.constant || no(tells, "is not allowed here");
         bool good = fits_itself(node, value, tells);
         // With as many reasons as are told, or none to tell, the first is enough.
         const auto goes_on = [&] { return good || (tells && !has_told_all()); };
@@ -200,8 +202,10 @@ private:
     }
 
     bool is_found(const Pattern& pattern, const std::string& text) {
-        spend(2 * (text.size() + 1) * pattern.price());
-        return pattern.is_found_in(text);
+        const auto [is_found, looks] = pattern.search(text, effort_.left / 2);
+        // Never more than 705a2b5 asks, so what fits there fits here.
+        spend(2 * std::min(looks, (text.size() + 1) * pattern.price()));
+        return is_found;
     }
 
     bool fits_array(const Node::OfArray& rules, const json& value, bool tells) {

@@ -46,8 +46,7 @@ public:
         for (const auto& set : pattern.sets_) pattern.ranges_ += set.ranges.size();
         for (const auto& step : pattern.program_) {
             const bool takes = step.kind == Kind::take;
-            pattern.price_ +=
-                1 + (takes ? std::bit_width(pattern.sets_[step.set].ranges.size()) : 0U);
+            pattern.price_ += 1 + (takes ? pattern.sets_[step.set].looks() : 0U);
         }
         return pattern;
     }
@@ -79,7 +78,7 @@ private:
     // Of what may be too large, nothing is left.
     Part bounded(Part part) {
         if (part.size <= Pattern::size_max) return part;
-        fail("is too large");
+        fail("is too large: it has more than " + std::to_string(Pattern::size_max) + " steps");
         return {};
     }
     bool done() const { return at_ >= text_.size(); }
@@ -437,6 +436,7 @@ struct Pattern::Threads {
     std::vector<std::uint32_t> seen;  // The round in which a step was last reached.
     std::vector<std::uint32_t> ahead{};
     std::uint32_t round = 1;
+    std::uint64_t looks = 0;
 };
 
 // Reaches what no character is needed for. True: the pattern is found.
@@ -447,6 +447,7 @@ bool Pattern::follow(std::uint32_t from, const Place& place, Threads& into) cons
         into.ahead.pop_back();
         if (into.seen[at] == into.round) continue;
         into.seen[at] = into.round;
+        ++into.looks;
         const Step& step = program_[at];
         switch (step.kind) {
             case Step::Kind::found:
@@ -481,8 +482,9 @@ std::size_t Pattern::bytes() const {
     return bytes;
 }
 
-bool Pattern::is_found_in(std::string_view text) const {
+Pattern::Search Pattern::search(std::string_view text, std::uint64_t looks_max) const {
     Threads now(program_.size());
+    now.looks = program_.size() / 16;  // To clear `seen`.
     bool word_before = false;
     std::vector<std::uint32_t> arrived{0};
     for (std::size_t at = 0;;) {
@@ -493,12 +495,14 @@ bool Pattern::is_found_in(std::string_view text) const {
         const Place place{at_begin, at_end, word != word_before};
         now.clear();
         for (const std::uint32_t each : arrived) {
-            if (follow(each, place, now)) return true;
+            if (follow(each, place, now)) return {true, now.looks};
         }
-        if (at_end) return false;
+        if (at_end || now.looks > looks_max) return {false, now.looks};
         arrived.assign(1, 0);  // It may begin at any place.
         for (const std::uint32_t each : now.waiting) {
-            if (sets_[program_[each].set].has(c)) arrived.push_back(program_[each].next);
+            const Set& set = sets_[program_[each].set];
+            now.looks += set.looks();
+            if (set.has(c)) arrived.push_back(program_[each].next);
         }
         word_before = word;
     }

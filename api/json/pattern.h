@@ -1,5 +1,6 @@
 #pragma once
 
+#include <bit>
 #include <cstdint>
 #include <string_view>
 #include <utility>
@@ -21,7 +22,12 @@ public:
     static Result<Pattern, Unfit> compile(std::string_view text);
 
     // Somewhere in the text, which is UTF-8.
-    bool is_found_in(std::string_view text) const;
+    bool is_found_in(std::string_view text) const { return search(text, UINT64_MAX).is_found; }
+    struct Search {
+        bool is_found{};
+        std::uint64_t looks{};  // At a step or a range. More than were allowed: it gave up.
+    };
+    Search search(std::string_view text, std::uint64_t looks_max) const;
     // What is kept: steps, and ranges of characters that they take.
     std::size_t size() const { return program_.size() + ranges_; }
     std::size_t bytes() const;  // Of memory, beside its own size.
@@ -35,6 +41,7 @@ private:
         std::vector<std::pair<char32_t, char32_t>> ranges{};  // In order and apart.
         bool negated{};
         bool has(char32_t c) const;
+        std::size_t looks() const { return std::bit_width(ranges.size()); }  // That has() takes.
     };
     struct Step {
         enum class Kind : std::uint8_t { take, split, begin, end, edge, no_edge, found };

@@ -323,6 +323,23 @@ TEST(JsonSchema, ReadsAValueInTheTimeThatItsLengthAllows) {
     EXPECT_LT(std::chrono::steady_clock::now() - began, std::chrono::seconds(5));
 }
 
+TEST(JsonSchema, CountsTheStepsOfAPatternThatAreTakenAndNotAllThatItHas) {
+    const std::string hosts = R"({"items":{"pattern":"^[a-z0-9.-]{1,253}$"}})";
+
+    EXPECT_THAT(judged(hosts, list_of(R"("web-01.eu-west.example.com")", 10'000)), IsEmpty());
+    EXPECT_THAT(judged(R"({"pattern":"^.{1,2000}$"})", '"' + std::string(2'000, 'a') + '"'),
+                IsEmpty());
+}
+
+TEST(JsonSchema, TakesNoSearchThatGaveUpForOneThatFoundNothing) {
+    const auto compiled = JsonSchema::compile(R"({"not":{"pattern":"b"}})");
+    const std::string value = '"' + std::string(100, 'a') + "b\"";
+    for (std::uint64_t left = 0; left < 2'000; ++left) {
+        Effort effort{.left = left};
+        ASSERT_THAT(compiled->judge(value, effort), Not(IsEmpty())) << left;
+    }
+}
+
 // What is looked for and is not there costs as much as what is.
 TEST(JsonSchema, CountsEveryLook) {
     const auto too_much = ElementsAre(Reason{"", std::string(too_much_effort)});
