@@ -193,7 +193,10 @@ void judge_wish(const Status& status, const MemberWish& wish, const MemberList& 
                 const MemberList& changed, MemberPlan& plan) {
     if (plan.before.ids != plan.after.ids) judge_voters(status, present, plan);
     const auto* add = std::get_if<statemachine::AddMember>(&wish);
-    if (add != nullptr && add->wants_vote) {
+    const auto votes_already = [add](const Member& member) {
+        return member.name == add->name && member.role == Role::voter;
+    };
+    if (add != nullptr && add->wants_vote && std::ranges::none_of(present, votes_already)) {
         const auto to_vote =
             static_cast<std::size_t>(std::ranges::count_if(changed, [](const Member& member) {
                 return member.role == Role::voter || member.wants_vote;

@@ -55,7 +55,8 @@ void write_member(Samples& samples, const Status& status) {
                 status.role == "leader" ? 1 : 0);
     samples.one("gavel_ready", "gauge", "Whether this member serves.", status.ready ? 1 : 0);
     samples.one("gavel_epoch", "gauge", "Number of the epoch that governs.", status.epoch);
-    samples.one("gavel_members", "gauge", "Members of the epoch.", status.members.size());
+    samples.one("gavel_members", "gauge", "Members of the epoch, and of those to come.",
+                status.members.size());
     samples.one("gavel_sessions", "gauge", "Live sessions.", status.sessions);
     samples.one("gavel_keys", "gauge", "Config keys.", status.keys);
     samples.one("gavel_key_bytes", "gauge", "Bytes of keys and values.", status.key_bytes);

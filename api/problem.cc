@@ -482,7 +482,8 @@ Problem to_problem(const statemachine::Outcome& outcome) {
                    },
                    [](const IdempotencyKeyReused&) {
                        return Problem{Code::idempotency_key_reused,
-                                      "method, target or body differ from the first use"};
+                                      "method, target, body, Content-Type, Gavel-Lock or a "
+                                      "condition differs from the first use"};
                    },
                    [](const EpochMismatch& no) {
                        static_assert(fields_of<EpochMismatch> == 1);

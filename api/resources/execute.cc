@@ -9,6 +9,7 @@
 #include "api/resources/resources.h"
 #include "base/hash.h"
 #include "statemachine/limits.h"
+#include "statemachine/repeats.h"
 
 namespace gavel::api {
 namespace {
@@ -96,16 +97,41 @@ bool is_roll_back(const statemachine::Command& command) {
 
 void submit_judged(const CallPtr& call, const std::shared_ptr<Judged>& judged);
 
+// An unfit transaction names no sessions, so nobody has looked whether those of its puts live.
+void finish_as_it_was_asked(const CallPtr& call, const std::shared_ptr<Judged>& judged,
+                            const Executed& first) {
+    query(
+        call, ReadOptions{.stale = true, .timeout = call->services.options.request_timeout},
+        [judged, first](const statemachine::Machine& state) {
+            auto over = statemachine::over_since(state, judged->command, first.outcome);
+            if (!over) return first;
+            return Executed{.revision = first.revision,
+                            .repeated = true,
+                            .outcome = *std::move(over),
+                            .applied = state.applied(),
+                            .over = true};
+        },
+        [judged](const CallPtr& back, const Executed& told, std::uint64_t) {
+            back->revision = told.applied;
+            judged->finish(back, told);
+        },
+        [](const CallPtr& back, Failure failure) { respond(back, to_problem(failure, true)); });
+}
+
 // It may have been done before, under the same Idempotency-Key, when another schema governed: then
 // that is the answer. It is not done now, for by no schema was it found to fit.
 void refuse_judged(const CallPtr& call, const std::shared_ptr<Judged>& judged, Problem problem) {
     if (call->request.header("idempotency-key") == nullptr) return respond(call, problem);
-    make_unfit(judged->command);
-    submit(call, judged->command,
+    statemachine::Command unfit = judged->command;
+    make_unfit(unfit);
+    submit(call, std::move(unfit),
            [judged, problem = std::move(problem)](const CallPtr& back, const Executed& executed) {
                // Whatever else kept it from being done now: it was not done before.
                if (statemachine::is_passing(executed.outcome)) {
                    return respond(back, problem);
+               }
+               if (std::holds_alternative<statemachine::Transacted>(executed.outcome)) {
+                   return finish_as_it_was_asked(back, judged, executed);
                }
                judged->finish(back, executed);
            });

@@ -78,7 +78,8 @@ void answer(const CallPtr& call, MemberNumber wanted, const HandOverResult& resu
     if (problem.code == ProblemCode::timed_out) {
         problem.detail = wanted != 0 ? "member " + std::to_string(wanted) + " does not lead yet"
                                      : "no other member leads yet";
-        problem.detail += "; member " + std::to_string(call->services.gateway.leader()) + " does";
+        const auto leader = call->services.gateway.leader();
+        if (leader != 0) problem.detail += "; member " + std::to_string(leader) + " does";
     }
     respond(call, problem);
 }

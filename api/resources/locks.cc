@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <span>
 
 #include "api/durations.h"
@@ -73,14 +74,13 @@ std::string_view word_for(LockMode mode) {
 
 // Whose leases are asked for: of a long list not all.
 std::vector<SessionId> holders_of(std::span<const LockView> views) {
-    std::vector<SessionId> holders;
+    std::set<SessionId> holders;
     for (const auto& view : views) {
         for (const auto& holder : view.lock.holders) {
-            if (holders.size() == Gateway::leases_max) return holders;
-            holders.push_back(holder->session);
+            if (holders.size() < Gateway::leases_max) holders.insert(holder->session);
         }
     }
-    return holders;
+    return {holders.begin(), holders.end()};
 }
 
 // Name, whether it is held, under which limit, and by whom.

@@ -175,7 +175,9 @@ private:
                                       : read_operation(*object, name == "then", written);
             if (fault) return fault;
             if (parts() > parts_max) {
-                return bad_field(object->path(), "more than 128 conditions and operations in all");
+                return bad_field(object->path(),
+                                 "more than 128 conditions and operations in all; each field that "
+                                 "a condition compares counts");
             }
         }
         return std::nullopt;

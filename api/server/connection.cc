@@ -76,7 +76,7 @@ public:
         if (phase_ == Phase::reading && parser_ == nullptr && !has_begun()) return close();
         if (phase_ == Phase::handling && waiting != nullptr) {
             fail({ProblemCode::shutting_down,
-                  "the wait is over here; ask another member, the place in the queue is kept"});
+                  "the wait is over here; ask another member, a place in the queue is kept"});
         }
     }
 

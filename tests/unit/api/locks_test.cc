@@ -543,5 +543,14 @@ TEST_F(LockResource, IsListedWithTheTimeThatItsHolderHasLeft) {
     EXPECT_FALSE(unknown["locks"][0]["holders"][0].contains("expires_in"));
 }
 
+TEST_F(LockResource, AsksOnceForTheLeaseOfWhoHoldsSeveralOfAList) {
+    desk.put("/v1/locks/a", s1);
+    desk.put("/v1/locks/b", s1);
+
+    desk.get("/v1/locks");
+
+    EXPECT_THAT(desk.gateway.leases_asked.back(), ::testing::ElementsAre(1));
+}
+
 }  // namespace
 }  // namespace gavel::api

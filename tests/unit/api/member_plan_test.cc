@@ -237,6 +237,18 @@ TEST(MemberPlan, ReplacesVotersByTheFewestChanges) {
     EXPECT_EQ(plan.members.back().member.id, 5);
 }
 
+TEST(MemberPlan, CallsNoVoterALearnerWhenItIsAddedAgain) {
+    auto status = cluster({"v", "v", "v"});
+    auto& third = status.epochs[0].members[2];
+    third.incarnation = 77;
+    const AddMember again{.name = third.name,
+                          .peer_address = third.peer_address,
+                          .incarnation = third.incarnation,
+                          .wants_vote = true};
+
+    EXPECT_EQ(reasons(plan_members(status, again)), "nothing-to-do");
+}
+
 TEST(MemberPlan, GoesOutFromTheNewestEpochThoughItDoesNotGovernYet) {
     auto status = cluster({"v", "v", "v"});
     auto pending = status.epochs[0];

@@ -223,6 +223,24 @@ TEST_F(SchemasOverHttp, DoNotComeBetweenARequestAndItsRepetition) {
         << "a violation is no outcome that is kept";
 }
 
+TEST_F(SchemasOverHttp, DoNotHideFromARepetitionThatItsSessionHasEnded) {
+    const std::string session = desk.post("/v1/sessions")->json()["id"];
+    const std::string lasting = R"({"put":{"key":"app/a","value":1}})";
+    const std::string ephemeral =
+        R"({"put":{"key":"app/b","value":1,"session":")" + session + "\"}}";
+    const auto transact = [&](const std::string& puts, const std::string& key) {
+        return desk.post("/v1/transactions", R"({"then":[)" + puts + "]}",
+                         {{"idempotency-key", key}});
+    };
+    ASSERT_EQ(transact(ephemeral, "first")->status(), 200U);
+    ASSERT_EQ(transact(lasting + ',' + ephemeral, "second")->status(), 200U);
+    desk.remove("/v1/sessions/" + session);
+    desk.put("/v1/schemas/app/?force=true", R"({"type":"string"})");
+
+    EXPECT_EQ(transact(ephemeral, "first")->code(), "session-not-found");
+    EXPECT_EQ(transact(lasting + ',' + ephemeral, "second")->code(), "session-not-found");
+}
+
 TEST_F(SchemasOverHttp, HoldEveryPutOfATransaction) {
     desk.put("/v1/schemas/app/", ports);
     const auto transact = [&](const std::string& port, Desk::Headers headers = {}) {
