@@ -46,11 +46,11 @@ extern "C" void end_for_a_damaged_file(int) {
     persistence::end_process(std::string_view(last_line.data()));
 }
 
-void watch_for_damage(const fs::path& folder) {
+void watch_for_damage(const std::string& folder) {
     std::snprintf(last_line.data(), last_line.size(),
                   "gaveld: recover: a page of %s cannot be read: its disk fails, or a file is "
                   "damaged; leave that directory out\n",
-                  one_line(folder.string()).c_str());
+                  one_line(folder).c_str());
     for (const int signal : {SIGBUS, SIGSEGV}) std::signal(signal, end_for_a_damaged_file);
 }
 
@@ -184,9 +184,12 @@ int print(const RecoverOptions& options, const Told& report) {
 int look_and_make(const RecoverOptions& options) {
     std::vector<Witness> witnesses;
     for (const auto& folder : options.data_dirs) {
-        watch_for_damage(folder);
+        watch_for_damage(folder.string());
         witnesses.push_back(examine(folder));
     }
+    // Any of them may be read again from here on.
+    if (witnesses.size() > 1)
+        watch_for_damage("one of the directories (give each alone to find it)");
     cross_examine(witnesses);
     const auto recovery =
         recover_from(witnesses, options.fill_gaps, given_out(options), options.skipped_slots);

@@ -5,6 +5,7 @@
 #include "daemon/bootstrap.h"
 #include "daemon/recover/recover.h"
 #include "daemon/recover/recovery.h"
+#include "persistence/folder.h"
 
 namespace gavel::daemon {
 namespace {
@@ -19,6 +20,18 @@ struct Texts {
     std::string accept_loss{};
     std::string skip_slots{};
 };
+
+// By the folders themselves, since links and mounts give one folder many names.
+bool lies_within(const std::filesystem::path& inner, const std::filesystem::path& outer) {
+    std::error_code ignored;  // A folder that is not there holds nothing.
+    auto above = std::filesystem::weakly_canonical(
+        std::filesystem::absolute(persistence::plain(inner), ignored), ignored);
+    while (above.has_relative_path()) {
+        above = above.parent_path();
+        if (std::filesystem::equivalent(above, persistence::plain(outer), ignored)) return true;
+    }
+    return false;
+}
 
 std::optional<ConfigError> check(const RecoverOptions& options) {
     if (options.data_dirs.empty() != options.backup.has_value()) {
@@ -35,6 +48,12 @@ std::optional<ConfigError> check(const RecoverOptions& options) {
     const bool nameless = std::ranges::any_of(options.data_dirs, &std::filesystem::path::empty);
     if (nameless || (options.make_cluster && options.make_cluster->empty())) {
         return ConfigError{"a directory has no name"};
+    }
+    for (const auto& given : options.data_dirs) {
+        if (options.make_cluster && lies_within(*options.make_cluster, given)) {
+            return ConfigError{"--make-cluster: that lies within " + given.string() +
+                               ", which must not change; name a directory beside it"};
+        }
     }
     if (options.name && !is_member_name(*options.name)) {
         return ConfigError{"--name: '" + *options.name +

@@ -191,8 +191,7 @@ std::string made_text(const Report& report, const Recovery& recovery) {
             "answered\n      last. No session is known, but those who are lost may have granted "
             "locks.\n";
     }
-    text += "    - Start it:\n      gaveld --data-dir " + folder + " --peer-listen " +
-            made.peer_address + " --listen HOST:PORT\n" +
+    text += how_to_start(folder, made) +
             "    - Let others join it, each with an empty directory (gaveld --join).\n"
             "    - Start none of the old members again. Keep their directories until all is "
             "well.\n";
@@ -290,6 +289,13 @@ json part_json(const Recovery& recovery, const Report& report) {
 }
 
 }  // namespace
+
+std::string how_to_start(const std::string& folder, const persistence::Identity& made) {
+    const auto address = parse_address(made.peer_address);
+    const bool is_open = address && !is_loopback(*address);
+    return "    - Start it:\n      gaveld --data-dir " + folder + " --peer-listen " +
+           made.peer_address + " --listen HOST:PORT" + (is_open ? " --insecure-listen\n" : "\n");
+}
 
 std::string names_of(const std::vector<Member>& members) {
     std::string text;

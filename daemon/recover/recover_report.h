@@ -23,6 +23,9 @@ Balance balance_of(const Recovery& recovery);
 std::string keys_kept(const statemachine::Machine& state);
 std::string sessions_left_behind(const statemachine::Machine& state);
 
+// The advice to start a member that was made, with its command.
+std::string how_to_start(const std::string& folder, const persistence::Identity& made);
+
 // 1 (n1), 2 (n2)
 std::string names_of(const std::vector<statemachine::Member>& members);
 // Of the sessions that the state has; 0: there is none.

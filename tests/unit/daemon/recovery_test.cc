@@ -812,6 +812,29 @@ TEST(RecoverOptionsTest, TakeAPaddedRevisionAsDecimal) {
     EXPECT_EQ(parsed->above, 100U);
 }
 
+TEST_F(RecoverCommand, MakesNothingWithinAGivenDirectory) {
+    const auto known = leave({.chosen = 4, .executed = 3});
+    fs::create_directory_symlink(known, scratch.path() / "link");
+
+    for (const auto& within : {known / "new", known / "a/b/", scratch.path() / "link/new"}) {
+        fresh = within;
+        const Outcome outcome = run(making(known));
+
+        EXPECT_EQ(outcome.code, 2) << within;
+        EXPECT_THAT(outcome.err, HasSubstr("lies within " + known.string()));
+        EXPECT_FALSE(fs::exists(within));
+    }
+    fresh = known / ".." / "beside";
+    EXPECT_EQ(run(making(known)).code, 0);
+}
+
+TEST(RecoverReport, GivesAStartCommandThatIsAllowedToListen) {
+    EXPECT_THAT(how_to_start("new", {.peer_address = "10.0.0.1:7500"}),
+                HasSubstr(" --listen HOST:PORT --insecure-listen\n"));
+    EXPECT_THAT(how_to_start("new", {.peer_address = "127.0.0.1:7500"}),
+                HasSubstr(" --listen HOST:PORT\n"));
+}
+
 TEST(RecoverOptionsTest, AreRefusedInOneLine) {
     const auto error_of = [](const std::vector<std::string>& arguments) {
         const auto parsed = parse_recover_options(arguments);
