@@ -40,10 +40,14 @@ std::vector<Address> addresses_to_bind(const Address& given) {
     }
 }
 
-Result<void, ConfigError> can_listen(const std::vector<Address>& addresses) {
+Result<void, ConfigError> can_listen(const std::vector<std::vector<Address>>& listeners) {
     boost::asio::io_context io(1);
-    const auto listeners = net::listen_on(io, addresses);
-    if (!listeners) return listeners.error();
+    std::vector<net::Listeners> held;
+    for (const auto& addresses : listeners) {
+        auto one = net::listen_on(io, addresses);
+        if (!one) return one.error();
+        held.push_back(std::move(*one));
+    }
     return {};
 }
 

@@ -12,8 +12,9 @@ namespace gavel::daemon {
 // Waits until a name leads to this machine. Empty: the process was asked to stop meanwhile.
 std::vector<Address> addresses_to_bind(const Address& given);
 
-// Whether somebody could listen there now. To be asked before anything is created on the disk.
-Result<void, ConfigError> can_listen(const std::vector<Address>& addresses);
+// Whether all these listeners could listen at once now, each on its addresses. To be asked before
+// anything is created on the disk.
+Result<void, ConfigError> can_listen(const std::vector<std::vector<Address>>& listeners);
 
 // Logs why others may not reach that listener.
 void warn_of_listener(std::string_view option, const Address& given,

@@ -18,7 +18,7 @@ std::string one_line(std::string text) {
 
 }  // namespace
 
-void ready(const std::string& text) { tell_systemd("READY=1\nSTATUS=" + one_line(text)); }
+void ready() { tell_systemd("READY=1"); }
 
 void status(const std::string& text) { tell_systemd("STATUS=" + one_line(text)); }
 

@@ -8,8 +8,8 @@
 // nothing. Any thread may call.
 namespace gavel::daemon::notify {
 
-// Recovered and listening. Not: elected.
-void ready(const std::string& status);
+// Recovered and listening. Not: elected. The status stays, for it is told only when it changes.
+void ready();
 // One line about what goes on, for `systemctl status`.
 void status(const std::string& text);
 void reloading();

@@ -133,6 +133,9 @@ Result<GivenTexts, ConfigError> read_file(const std::string& path) {
     toml::table table;
     std::error_code unknown;
     if (std::filesystem::is_directory(path, unknown)) return ConfigError{path + ": is a directory"};
+    if (std::filesystem::is_fifo(path, unknown)) {
+        return ConfigError{path + ": is a pipe; a file is needed, for SIGHUP reads it again"};
+    }
     try {
         table = toml::parse_file(path);
     } catch (const toml::parse_error& error) {
@@ -212,7 +215,10 @@ std::string render_config(const Options& options, const GivenTexts& given, const
         const std::string text = setting.show(options);
         const auto found = given.find(setting.name);
         const std::string value = setting.is_switch() ? text : toml_string(text);
-        out << (text.empty() ? "# " : "") << std::left << std::setw(44)
+        // A member that joins or has its directory gets these from there, not from the default.
+        const bool is_open =
+            found == given.end() && (setting.name == "name" || setting.name == "alpha");
+        out << (text.empty() || is_open ? "# " : "") << std::left << std::setw(44)
             << setting.name + " = " + value << "  # "
             << (found == given.end() ? "default" : found->second.where) << '\n';
     }

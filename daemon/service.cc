@@ -158,9 +158,10 @@ using StorageResult = Result<persistence::LogStore, persistence::StorageError>;
 Result<Newcomer, ConfigError> newcomer_for(const Options& options) {
     if (!options.join.empty()) return join_cluster(options);
     if (is_joining(options.data_dir)) {
-        return ConfigError{options.data_dir.string() +
-                           ": a start of this member that was to join a cluster was cut short; "
-                           "give it --join again, or use an empty directory"};
+        return ConfigError{
+            options.data_dir.string() +
+            ": a start of this member that was to join a cluster was cut short or refused; "
+            "give it --join again, or use an empty directory"};
     }
     const auto identity = new_identity(options, random_number());
     if (!identity) return identity.error();
@@ -240,7 +241,7 @@ void reload(const ReadOptionsAgain& read_again) {
     } else {
         log::warning("not reloaded", {{"reason", again.error().what}});
     }
-    notify::ready("reloaded");
+    notify::ready();
 }
 
 sigset_t handled_signals() {
@@ -285,9 +286,9 @@ int run_service(Options options, const ReadOptionsAgain& read_again) {
 
     const auto for_clients = addresses_to_bind(options.listen);
     const auto for_peers = addresses_to_bind(options.peer_listen);
-    for (const auto& addresses : {for_clients, for_peers}) {
-        if (addresses.empty()) return 0;
-        if (const auto free = can_listen(addresses); !free) return refuse(free.error().what);
+    if (for_clients.empty() || for_peers.empty()) return 0;
+    if (const auto free = can_listen({for_clients, for_peers}); !free) {
+        return refuse(free.error().what);
     }
     auto node = open_node(options, for_peers);
     if (!node) return refuse(node.error().what);
@@ -312,7 +313,7 @@ int run_service(Options options, const ReadOptionsAgain& read_again) {
     warn_of_a_small_map("--state-map-size", options.state_map_bytes, state_map_bytes_advised);
     warn_of_listener("--listen", options.listen, for_clients);
     warn_of_listener("--peer-listen", options.peer_listen, for_peers);
-    notify::ready("serving");
+    notify::ready();
 
     wait_for_the_end(read_again);
     notify::stopping();

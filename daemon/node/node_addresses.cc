@@ -52,15 +52,17 @@ void Node::Impl::note_address(const proto::Hello& hello) {
 }
 
 void Node::Impl::tend_addresses() {
-    if (!core_ || Clock::now() < tend_at_) return;
+    if (Clock::now() < tend_at_) return;
     tend_at_ = Clock::now() + tend_interval;
+    // Also before there is a core or a state: a member that nobody reaches gets neither.
+    if (!has_left_) peers_->complain_of_one_way_links();
+    if (!core_) return;
     for (const auto& [member, hello] : std::exchange(unproved_, {})) note_address(hello);
     book_.follow(globals(), wall_now());
     if (Clock::now() >= call_at_ && !lacks_state() && !has_left_) {
         call_at_ = Clock::now() + call_interval;
         for (const auto& [member, address] : book_.to_call_on(globals()))
             peers_->call_on({member}, address);
-        peers_->complain_of_one_way_links();
     }
     const auto text = std::make_shared<std::string>(book_.text());
     if (*text == kept_addresses_ || cannot_write() || std::exchange(keeps_addresses_, true)) return;

@@ -63,7 +63,14 @@ void AcceptedPeer::on_frame(const Frame& frame) {
 void AcceptedPeer::on_hello(const Frame& frame) {
     auto hello = proto::decode_hello(frame.payload);
     if (hello.has_error()) return refuse("a malformed hello");
-    if (const auto reason = handshake_.refuse(*hello)) return refuse(*reason);
+    if (const auto reason = handshake_.refuse(*hello)) {
+        // The hello of a start that has ended may have waited here while a later one was met.
+        const bool is_late =
+            reason->farewell == proto::Farewell::Why::set_back && connection_->has_hung_up();
+        if (!is_late) return refuse(*reason);
+        connection_->close();
+        return gone();
+    }
 
     deadline_.cancel();
     member_ = {hello->member};

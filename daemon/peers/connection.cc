@@ -2,6 +2,7 @@
 
 #include <linux/sockios.h>
 #include <netinet/tcp.h>
+#include <poll.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 
@@ -48,6 +49,11 @@ void Connection::break_if_stalled(std::chrono::milliseconds patience) {
         self->socket_.set_option(boost::asio::socket_base::linger(true, 0), ignored);
         self->broken("nothing gets through");
     });
+}
+
+bool Connection::has_hung_up() {
+    pollfd socket{.fd = socket_.native_handle(), .events = POLLRDHUP, .revents = 0};
+    return ::poll(&socket, 1, 0) > 0;
 }
 
 bool Connection::is_stalled(std::chrono::milliseconds patience) {

@@ -35,6 +35,9 @@ public:
     // would try at growing intervals, long after a cut has healed. A slow line is no stall.
     void break_if_stalled(std::chrono::milliseconds patience);
 
+    // The other side has closed its end, whatever is still to be read.
+    bool has_hung_up();
+
     // One write at a time: not while writing().
     void write(FrameKind kind, std::vector<std::string> pieces);
     bool writing() const { return !header_.empty(); }

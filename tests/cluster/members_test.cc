@@ -103,6 +103,17 @@ TEST_F(ClusterMembers, JoinThroughAnyMemberAndVoteOnceTheyHaveCaughtUp) {
 const std::map<int, std::string> with_a_learner{
     {1, "voter"}, {2, "voter"}, {3, "voter"}, {4, "learner"}};
 
+TEST_F(ClusterMembers, SayAsNewcomersThatNobodyDialsBack) {
+    const std::size_t fourth = cluster.prepare_to_join(0, "learner");
+    auto arguments = cluster.arguments(fourth);
+    arguments.push_back("--peer-advertise=127.0.0.1:" + std::to_string(free_port()));
+
+    const Process newcomer(arguments, (cluster.folder() / "n4.log").string());
+
+    EXPECT_TRUE(eventually(
+        [&] { return cluster.log(fourth).find("does not dial back") != std::string::npos; }));
+}
+
 TEST_F(ClusterMembers, KeepTheirNumberOverAStartThatWasCutShort) {
     const std::size_t fourth = cluster.prepare_to_join(0, "learner");
     // It registers, and then has no room for its log.

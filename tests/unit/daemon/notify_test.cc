@@ -47,8 +47,8 @@ private:
 TEST_F(Notify, TellsTheServiceManagerOfEachStage) {
     notify::extend_timeout(5s);
     EXPECT_EQ(heard(), "EXTEND_TIMEOUT_USEC=5000000");
-    notify::ready("serving");
-    EXPECT_EQ(heard(), "READY=1\nSTATUS=serving");
+    notify::ready();
+    EXPECT_EQ(heard(), "READY=1") << "the status is another thread's to tell";
     notify::status("leader of 3");
     EXPECT_EQ(heard(), "STATUS=leader of 3");
     notify::reloading();
@@ -78,7 +78,7 @@ TEST_F(Notify, SaysHowOftenTheWatchdogWantsToHear) {
 TEST_F(Notify, DoesNothingWithoutAServiceManager) {
     ::unsetenv("NOTIFY_SOCKET");
 
-    notify::ready("serving");
+    notify::ready();
 
     EXPECT_EQ(heard(), "nothing");
 }

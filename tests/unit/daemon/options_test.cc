@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <unistd.h>
 
+#include <array>
 #include <fstream>
 
 #include "daemon/settings.h"
@@ -113,6 +114,26 @@ TEST(Options, ShowWhereEachValueCameFrom) {
     EXPECT_THAT(printed, testing::ContainsRegex("alpha = .64. +# GAVELD_ALPHA\n"));
     EXPECT_THAT(printed, HasSubstr("# " + file.path() + ":2: heartbeat\n"));
     EXPECT_THAT(printed, testing::ContainsRegex("listen = .127.0.0.1:7400. +# default\n"));
+}
+
+TEST(Options, PrintNoNameThatWasNotGiven) {
+    const ConfigFile file(
+        parse({"--initial-cluster=n1=127.0.0.1:7500", "--print-config"})->print.value());
+
+    const auto again = parse({"--config", file.path()});
+
+    EXPECT_EQ(again->options.name, std::nullopt);
+    EXPECT_EQ(again->options.alpha, std::nullopt);
+}
+
+TEST(Options, NameTheCauseOfAnEmptyDirectoryAndOfAPipe) {
+    std::array<int, 2> ends{};
+    ASSERT_EQ(::pipe(ends.data()), 0);
+
+    EXPECT_THAT(error_of({"--data-dir", ""}), HasSubstr("'' is not right: a path"));
+    EXPECT_THAT(error_of({"--config", "/dev/fd/" + std::to_string(ends[0])}),
+                HasSubstr("is a pipe"));
+    for (const int end : ends) ::close(end);
 }
 
 TEST(Options, PrintAFileThatIsReadBackToTheSame) {

@@ -590,12 +590,36 @@ TEST_F(PeersTest, SayInOneLineThatAPortIsTaken) {
 TEST_F(PeersTest, FindOutBeforehandWhetherAPortIsTaken) {
     std::optional<tcp::acceptor> taken(std::in_place, io,
                                        tcp::endpoint(boost::asio::ip::address_v4::loopback(), 0));
-    const Address address = at(taken->local_endpoint().port());
+    const std::vector address{at(taken->local_endpoint().port())};
 
     EXPECT_THAT(can_listen({address}).error().what, HasSubstr("Address already in use"));
     taken.reset();
     EXPECT_TRUE(can_listen({address}).has_value());
     EXPECT_TRUE(can_listen({address}).has_value()) << "and it is let go again";
+    EXPECT_FALSE(can_listen({address, address}).has_value()) << "but not to two listeners";
+}
+
+// It may have waited in the backlog of a frozen member, which has met a later start since.
+TEST_F(PeersTest, CallNobodySetBackByTheHelloOfOneThatHasHungUp) {
+    const std::uint16_t port = free_port();
+    Peer member(io, m1, {});
+    member.refusal = {.reason = "set back in time", .farewell = proto::Farewell::Why::set_back};
+    ASSERT_TRUE(member.peers->listen({at(port)}));
+    member.peers->start();
+    const auto log_of_a_hello = [&](bool hangs_up) {
+        tcp::socket caller(io);
+        caller.connect({boost::asio::ip::address_v4::loopback(), port});
+        boost::asio::write(caller, boost::asio::buffer(encode_frame(FrameKind::hello,
+                                                                    proto::encode(hello_of(m2)))));
+        if (hangs_up) caller.close();
+        testing::internal::CaptureStderr();
+        const int before = member.hellos;
+        EXPECT_TRUE(until([&] { return member.hellos > before; }));
+        return testing::internal::GetCapturedStderr();
+    };
+
+    EXPECT_THAT(log_of_a_hello(true), IsEmpty());
+    EXPECT_THAT(log_of_a_hello(false), HasSubstr("set back in time"));
 }
 
 TEST_F(PeersTest, AreSilentOnceStopped) {
