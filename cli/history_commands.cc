@@ -98,7 +98,8 @@ int diff(const Context& context, DiffOptions options) {
     }
     context.out << "--- " << side(from, options.key, text_of(*answer, "from_revision")) << "\n+++ "
                 << side(to, options.key, text_of(*answer, "to_revision")) << '\n';
-    // The same text under another type, or the same JSON written otherwise, or bytes.
+    // No line differs where an empty value came or went. Nor does one for the same text under
+    // another type, for the same JSON written otherwise, or for bytes.
     const char* const unseen = from.is_null() || to.is_null()
                                    ? "the value is empty\n"
                                    : "the bytes or the content type differ\n";

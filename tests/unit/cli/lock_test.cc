@@ -370,6 +370,30 @@ TEST_F(Lock, TimesOutAlikeWhenThereIsNoSessionToWaitWith) {
     EXPECT_EQ(untold.err, "gavel: timed out after 200ms waiting for deploy: no member answered\n");
 }
 
+TEST_F(Lock, GivesNoRefusalOfAnotherServerAsTheReasonOfATimeout) {
+    const FakeReply foreign{.status = 404, .is_member = false};
+    FakeMember member([&](const FakeRequest& request) -> std::optional<FakeReply> {
+        if (request.method == "PUT") return foreign;
+        return std::nullopt;
+    });
+
+    const auto ran =
+        lock({member.endpoint(), test::closed_endpoint()}, "exit 0", {"--timeout", "200ms"});
+
+    EXPECT_EQ(ran.err, "gavel: timed out after 200ms waiting for deploy: no member answered\n");
+}
+
+TEST_F(Lock, DoesNotTakeAnotherServers404ForTheEndOfItsSession) {
+    FakeMember member([](const FakeRequest& request) -> std::optional<FakeReply> {
+        if (request.method == "DELETE") return FakeReply{.status = 404, .is_member = false};
+        return std::nullopt;
+    });
+
+    const auto ran = lock({member.endpoint()}, "exit 0");
+
+    EXPECT_THAT(ran.err, HasSubstr("could not end session"));
+}
+
 TEST_F(Lock, DoesNotSpendAllItsTimeOnOneSilentMember) {
     FakeServer silent([](const FakeRequest&) { return FakeReply{.silent = true}; });
     FakeMember member;

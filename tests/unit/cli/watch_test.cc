@@ -383,7 +383,9 @@ TEST_F(Watch, GoesOnPastAnEndpointWhereAnotherServerAnswers) {
                          {first.endpoint(), other.endpoint(), third.endpoint()});
 
     EXPECT_EQ(ran.out, "one\ntwo\n") << ran.err;
-    EXPECT_EQ(run({"watch", ""}, {other.endpoint(), test::closed_endpoint()}).code, exit_error);
+    const auto unserved = run({"watch", ""}, {other.endpoint(), test::closed_endpoint()});
+    EXPECT_EQ(unserved.code, exit_error);
+    EXPECT_THAT(unserved.err, testing::HasSubstr("http-404"));
 }
 
 TEST_F(Watch, EndsWhenItsOutputCannotBeWritten) {
