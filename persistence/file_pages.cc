@@ -62,14 +62,15 @@ public:
         const std::string other = read(page_bytes_, meta_end);
         const std::uint64_t first = number(meta, transaction);
         const std::uint64_t second = number(other, transaction);
-        commits_apart_ = std::max(first, second) - std::min(first, second);
+        // The first two pages take the commits in turn. In a new file both have none.
+        has_commits_in_turn_ =
+            first + 1 == second || second + 1 == first || (first == 0 && second == 0);
         if (second > first) meta = other;
         free_root_ = number(meta, root_of_free);
         end_ = number(meta, last_page) + 1;
     }
 
-    // The first two pages take the commits in turn. In a new file both have none.
-    bool has_commits_in_turn() const { return commits_apart_ <= 1; }
+    bool has_commits_in_turn() const { return has_commits_in_turn_; }
 
     bool lacks_only_free_ones() {
         const std::uint64_t there = bytes_ / page_bytes_;
@@ -125,7 +126,7 @@ private:
     std::ifstream file_;
     std::uint64_t bytes_{};
     std::uint64_t page_bytes_{};
-    std::uint64_t commits_apart_{};
+    bool has_commits_in_turn_{};
     std::uint64_t free_root_{};
     std::uint64_t end_{};  // One more than the last page that was ever taken.
     std::uint64_t visited_{};

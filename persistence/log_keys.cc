@@ -43,6 +43,9 @@ bool has_sound_keys(const Transaction& transaction, const RecordTable& log, paxo
         const std::uint64_t slot = IntegerKey::number_of(item->key);
         const std::uint64_t after = next ? IntegerKey::number_of(next->key) : UINT64_MAX;
         if (after <= slot) return false;
+        // The pages above the entries have keys, too, by which every search goes.
+        const auto found = transaction.find(log.handle(), item->key);
+        if (!found || found->data() != item->value.data()) return false;
         // Between its two neighbours an entry has no other place, so most need not be read.
         const bool is_pinned = slot == before + 1 && after == slot + 1;
         if (!is_pinned && !log.open(transaction, *item, room)) {

@@ -211,6 +211,7 @@ struct LogStore::Impl {
     std::atomic<std::uint64_t> cut;
     std::atomic<std::uint64_t> bytes_used{};
     std::atomic<std::uint64_t> executed{};  // By the durable state, as settle() was last told.
+    std::atomic<std::uint64_t> settled_through{};  // The same, once that settle() has ended.
 };
 
 // Opening.
@@ -302,6 +303,7 @@ void LogStore::settle(Slot executed) {
     // Of what the state executed every record was durable before the state was, so all of them
     // stand in the tables now; the one that says how far they are chosen may come much later.
     impl_->raise_chosen_prefix(executed);
+    impl_->settled_through = executed.number;
 }
 
 bool LogStore::wants_to_settle() const { return impl_->half_full; }
@@ -490,6 +492,7 @@ std::vector<paxos::Value> LogStore::read_chosen(Slot from, std::size_t max_bytes
 }
 
 bool LogStore::is_damaged(Slot slot) const {
+    if (slot.number <= impl_->settled_through && read_chosen(slot, 0).empty()) return true;
     return or_end_process([&] { return impl_->tables.is_damaged(slot); });
 }
 

@@ -76,7 +76,8 @@ public:
     // Chosen values from `from` on: consecutive, at most `max_bytes` (one value at least). None of
     // what has not settled, or is not known to be chosen yet: settle() changes that.
     std::vector<paxos::Value> read_chosen(paxos::Slot from, std::size_t max_bytes) const;
-    // There is an entry of that slot, and it cannot be read. No settle() changes that.
+    // The entry of that slot cannot be read, or cannot be found though it has settled. No settle()
+    // changes that.
     bool is_damaged(paxos::Slot slot) const;
     // Removes the entries up to `through`, which the durable state must hold, some at a time.
     // Durable when it returns. Once it is asked to `stop`, it ends with the step under way.

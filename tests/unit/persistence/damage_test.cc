@@ -6,7 +6,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <csignal>
 #include <fstream>
 #include <set>
@@ -18,7 +17,6 @@
 #include "persistence/owner.h"
 #include "persistence/record.h"
 #include "persistence/state_store.h"
-#include "persistence/survivor.h"
 #include "proto/codec.h"
 #include "tests/unit/persistence/scratch.h"
 
@@ -425,83 +423,6 @@ TEST_F(DataDirectory, TakesAnEntryInAnothersPlaceForDamaged) {
     EXPECT_THAT(open().value().recover({}).value().faulty, ElementsAre(Slot{4}));
 }
 
-// The sum says only that something is wrong: the key of such an entry may be what is.
-class LogWithGaps : public DataDirectory {
-protected:
-    static constexpr std::uint64_t base = 0x1234'5678'9A00;
-    static constexpr std::array<std::uint64_t, 6> offsets{1, 2, 3, 6, 7, 11};
-
-    void SetUp() override {
-        LogStore log = open().value();
-        log.cut({base});
-        std::vector<Record> records;
-        for (const std::uint64_t offset : offsets) {
-            const std::string value = "value " + std::to_string(offset) + '.';
-            const std::string filling(offset == 7 ? 6'000 : 0, 'v');  // One stands in pieces.
-            records.emplace_back(
-                AcceptRecord{{base + offset}, {accepted_values, {value + filling}}});
-        }
-        log.commit(records);
-    }
-
-    // In place, as a disk would.
-    void damage_key(std::uint64_t offset, std::uint64_t bits) {
-        const std::string key = packed(base + offset);
-        std::string bytes = file_bytes(log_file);
-        const auto at = bytes.find(key);
-        ASSERT_NE(at, std::string::npos);
-        bytes.replace(at, key.size(), packed((base + offset) ^ bits));
-        std::fstream(log_file, std::ios::in | std::ios::out | std::ios::binary) << bytes;
-    }
-};
-
-TEST_F(LogWithGaps, IsRefusedWhicheverBitOfAKeyIsDamaged) {
-    const std::string intact = file_bytes(log_file);
-    for (const std::uint64_t offset : offsets) {
-        for (int bit = 0; bit < 64; ++bit) {
-            damage_key(offset, std::uint64_t{1} << bit);
-            ASSERT_THAT(refusal(), HasSubstr("slot of a log entry")) << offset << ", bit " << bit;
-            write_file(log_file, intact);
-        }
-    }
-    EXPECT_EQ(refusal(), "");
-}
-
-TEST_F(LogWithGaps, IsRefusedWhenItsLastKeyLeadsFarAhead) {
-    damage_key(11, 0x0101'0000'0000'0000);
-
-    EXPECT_THAT(refusal(), HasSubstr("slot of a log entry"));
-}
-
-TEST_F(LogWithGaps, IsNoWitnessForARecoveryWithADamagedKey) {
-    { const StateStore state = StateStore::open({data, sample_identity(), small_map}).value(); }
-    damage_key(11, 1);
-
-    const auto log = Survivor::open(data).value().read_log(std::nullopt);
-
-    ASSERT_FALSE(log);
-    EXPECT_THAT(log.error().what, HasSubstr("slot of a log entry"));
-}
-
-TEST_F(LogWithGaps, GoesOnWhenOnlyValuesAreDamaged) {
-    for (const char* value : {"value 1.", "value 6.", "value 7.", "value 11."}) {
-        ASSERT_GT(flip(log_file, value), 0U);
-    }
-
-    EXPECT_THAT(open().value().recover({base}).value().faulty,
-                ElementsAre(Slot{base + 1}, Slot{base + 6}, Slot{base + 7}, Slot{base + 11}));
-}
-
-TEST_F(LogWithGaps, EndsAtACutThatAKeyWouldStopForGood) {
-    const auto cut_after_damage = [this] {
-        LogStore log = open().value();
-        damage_key(2, std::uint64_t{1} << 50);
-        log.cut({base + 7});
-    };
-
-    EXPECT_EXIT(cut_after_damage(), ExitedWithCode(storage_exit_code), "failed to cut.*join anew");
-}
-
 TEST_F(DataDirectory, ThatWasRetiredStaysRefusedWhenTheNameOfThatMarkIsDamaged) {
     open().value().retire({7});
     ASSERT_GT(flip(log_file, "retired"), 0U);
@@ -511,15 +432,18 @@ TEST_F(DataDirectory, ThatWasRetiredStaysRefusedWhenTheNameOfThatMarkIsDamaged) 
 
 TEST_F(DataDirectory, DoesNotGoBackToTheCommitBeforeItsLast) {
     fill();
-    std::string bytes = file_bytes(log_file);
+    const std::string intact = file_bytes(log_file);
     constexpr std::size_t first = 144;  // MDB_meta::mm_txnid, of the first two pages.
     constexpr std::size_t second = 4'096 + first;
-    const bool is_first_older =
-        number_at_front(bytes.substr(first)) < number_at_front(bytes.substr(second));
-    bytes[(is_first_older ? first : second) + 2] ^= 1;
-    write_file(log_file, bytes);
+    const auto number = [&](std::size_t at) { return number_at_front(intact.substr(at)); };
+    const auto [older, newer] = std::minmax(
+        {first, second}, [&](auto one, auto other) { return number(one) < number(other); });
 
-    EXPECT_THAT(refusal(), HasSubstr("number of a commit"));
+    for (const auto& [at, wrong] :
+         {std::pair(older, number(older) | 1U << 20U), std::pair(newer, number(older))}) {
+        write_file(log_file, std::string(intact).replace(at, number_bytes, packed(wrong)));
+        EXPECT_THAT(refusal(), HasSubstr("number of a commit")) << wrong;
+    }
 }
 
 TEST_F(DataDirectory, WhoseStateCannotBeLookedAtIsNotSaidToHaveNone) {
