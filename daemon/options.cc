@@ -176,7 +176,8 @@ std::filesystem::path standard_data_dir(const Environment& environment) {
 
 Result<void, ConfigError> check_together(const Options& options) {
     if (options.data_dir.empty()) {
-        return ConfigError{"--data-dir: needed, for there is neither STATE_DIRECTORY nor HOME"};
+        return ConfigError{
+            "--data-dir: needed; it was given empty, or there is neither STATE_DIRECTORY nor HOME"};
     }
     if (options.protocol.election_timeout_ms < 2 * options.protocol.heartbeat_ms) {
         return ConfigError{"--election-timeout: at least twice --heartbeat, or no leader lasts"};

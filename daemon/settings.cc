@@ -294,7 +294,7 @@ Error set_advertise(Options& options, const std::string& text) {
 }
 
 Error set_data_dir(Options& options, const std::string& text) {
-    if (text.empty() || text.find('\0') != std::string::npos) return "a path";
+    if (text.find('\0') != std::string::npos) return "a path";
     options.data_dir = text;
     return std::nullopt;
 }

@@ -22,6 +22,7 @@ using Node = JsonSchema::Node;
 using Reason = JsonSchema::Reason;
 
 constexpr std::uint64_t effort_per_byte = 4;  // To read the value.
+constexpr std::uint64_t looks_to_begin = 3;   // A search takes memory first.
 constexpr unsigned deep_max = 512;
 
 struct EffortSpent {
@@ -204,7 +205,7 @@ private:
     bool is_found(const Pattern& pattern, const std::string& text) {
         const auto [is_found, looks] = pattern.search(text, effort_.left / 2);
         // Never more than 705a2b5 asks, so what fits there fits here.
-        spend(2 * std::min(looks, (text.size() + 1) * pattern.price()));
+        spend(2 * std::min(looks + looks_to_begin, (text.size() + 1) * pattern.price()));
         return is_found;
     }
 

@@ -130,7 +130,7 @@ TEST(Options, NameTheCauseOfAnEmptyDirectoryAndOfAPipe) {
     std::array<int, 2> ends{};
     ASSERT_EQ(::pipe(ends.data()), 0);
 
-    EXPECT_THAT(error_of({"--data-dir", ""}), HasSubstr("'' is not right: a path"));
+    EXPECT_THAT(error_of({"--data-dir", ""}), HasSubstr("given empty"));
     EXPECT_THAT(error_of({"--config", "/dev/fd/" + std::to_string(ends[0])}),
                 HasSubstr("is a pipe"));
     for (const int end : ends) ::close(end);
