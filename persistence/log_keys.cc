@@ -36,16 +36,12 @@ bool is_of_another_key(const Transaction& transaction, const RecordTable& log,
 bool has_sound_keys(const Transaction& transaction, const RecordTable& log, paxos::Slot cut) {
     Cursor cursor(transaction, log.handle());
     std::uint64_t before = cut.number;
-    std::uint64_t entries = 0;
     std::string room;
-    for (auto item = cursor.first(); item; ++entries) {
+    for (auto item = cursor.first(); item;) {
         const auto next = cursor.next();
         const std::uint64_t slot = IntegerKey::number_of(item->key);
         const std::uint64_t after = next ? IntegerKey::number_of(next->key) : UINT64_MAX;
         if (after <= slot) return false;
-        // The pages above the entries have keys, too, by which every search goes.
-        const auto found = transaction.find(log.handle(), item->key);
-        if (!found || found->data() != item->value.data()) return false;
         // Between its two neighbours an entry has no other place, so most need not be read.
         const bool is_pinned = slot == before + 1 && after == slot + 1;
         if (!is_pinned && !log.open(transaction, *item, room)) {
@@ -55,7 +51,7 @@ bool has_sound_keys(const Transaction& transaction, const RecordTable& log, paxo
         before = slot;
         item = next;
     }
-    return entries == transaction.entries_of(log.handle());
+    return true;
 }
 
 }  // namespace gavel::persistence

@@ -7,6 +7,7 @@
 #include "base/invariant.h"
 #include "persistence/log_keys.h"
 #include "persistence/owner.h"
+#include "persistence/search_check.h"
 #include "proto/codec.h"
 
 namespace gavel::persistence {
@@ -40,10 +41,12 @@ std::optional<StorageError> LogTables::Handles::doubt_of_keys(const lmdb::Enviro
                                                               const Identity& owner,
                                                               Slot cut) const {
     const RecordTable entries(environment, log, pieces, owner_of(owner), "log");
-    if (has_sound_keys(transaction, entries, cut)) return std::nullopt;
+    const bool is_sound = is_searchable(transaction, log) && is_searchable(transaction, pieces) &&
+                          has_sound_keys(transaction, entries, cut);
+    if (is_sound) return std::nullopt;
     return StorageError{
-        "the slot of a log entry is damaged, or the entry is lost: this member can no longer keep "
-        "its word; remove it and let it join anew, empty"};
+        "the slot of a log entry is damaged, or a key that leads to it: this member can no longer "
+        "keep its word; remove it and let it join anew, empty"};
 }
 
 void LogTables::make(Transaction& transaction, const Identity& owner, std::uint64_t settled) {
@@ -258,10 +261,8 @@ Result<paxos::Durable, StorageError> LogTables::read_above(Slot applied) const {
                        .chosen_prefix = marks->chosen_prefix,
                        .cut = marks->cut};
     lmdb::Cursor cursor(transaction, tables_.log);
-    // No seek: a damaged key in a page above the entries could lead it past some.
-    for (auto item = cursor.first(); item; item = cursor.next()) {
+    for (auto item = cursor.seek(key_of(applied.next()).view()); item; item = cursor.next()) {
         const Slot slot = slot_of(item->key);
-        if (slot <= applied) continue;
         if (auto entry = opened(transaction, *item)) {
             log.log.emplace_hint(log.log.end(), slot, std::move(*entry));
         } else {

@@ -5,6 +5,7 @@
 #include <charconv>
 
 #include "persistence/owner.h"
+#include "persistence/search_check.h"
 
 namespace gavel::persistence {
 namespace {
@@ -51,7 +52,8 @@ Result<Marks, StorageError> MarkTable::read(const lmdb::Transaction& transaction
     if (!direct) return unreadable("batches beside the journal");
     const auto known_runs = runs(transaction);
     if (!known_runs) return unreadable("latest runs");
-    if (has_stray_key(transaction)) return unreadable("name of a mark");
+    if (has_stray_key(transaction) || !is_searchable(transaction, meta_))
+        return unreadable("name of a mark");
     Marks marks{.promised = *highest_promise,
                 .attempted = paxos::Ballot::from_number(*attempted),
                 .chosen_prefix = {*prefix},

@@ -13,6 +13,7 @@
 #include "persistence/owner.h"
 #include "persistence/record.h"
 #include "persistence/record_table.h"
+#include "persistence/search_check.h"
 #include "proto/codec.h"
 
 namespace gavel::persistence {
@@ -284,6 +285,11 @@ Result<std::optional<Globals>, StorageError> StateStore::load(
         for (const auto& each : row_tables) {
             if (const auto error = impl_->read_rows(transaction, each.table, row)) return *error;
         }
+        // Or later commits would put rows beside those that they are to replace.
+        const auto is_sound = [&](MDB_dbi table) { return is_searchable(transaction, table); };
+        if (!std::ranges::all_of(impl_->tables.rows, is_sound) || !is_sound(impl_->tables.pieces)) {
+            throw DiskError{"find a row", MDB_CORRUPTED};
+        }
         return globals;
     } catch (const DiskError& error) {
         return StorageError{explain(state_environment, error)};
@@ -427,7 +433,7 @@ Result<StateReader::Piece, StorageError> StateReader::read(const statemachine::R
             const Table table = row_tables[i].table;
             if (table < after.table) continue;
             lmdb::Cursor cursor(impl_->transaction, store.tables.rows[i]);
-            auto item = table == after.table ? cursor.seek(after.key) : cursor.first();
+            auto item = table == after.table ? seek_surely(cursor, after.key) : cursor.first();
             if (item && table == after.table && item->key == after.key) item = cursor.next();
             for (; item; item = cursor.next()) {
                 if (held >= bytes) return piece;

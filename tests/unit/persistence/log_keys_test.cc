@@ -112,6 +112,17 @@ TEST_F(LogWithGaps, IsRefusedWhenItsLastKeyLeadsFarAhead) {
     EXPECT_THAT(refusal(), HasSubstr("slot of a log entry"));
 }
 
+// The next pieces would get the numbers of those that are there.
+TEST_F(LogWithGaps, IsRefusedWhenTheKeyOfItsLastPieceIsTooLow) {
+    const std::string node =
+        std::string("\x08\0", 2) + packed(2);  // The key's length, and the key.
+    const auto at = file_bytes(log_file).find(node + "vvv");
+    ASSERT_NE(at, std::string::npos);
+    write_key(at + 2, 0);
+
+    EXPECT_THAT(refusal(), HasSubstr("slot of a log entry"));
+}
+
 TEST_F(LogWithGaps, IsNoWitnessForARecoveryWithADamagedKey) {
     { const StateStore state = StateStore::open({data, sample_identity(), small_map}).value(); }
     damage_key(11, 1);

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <atomic>
+#include <fstream>
 #include <map>
 #include <set>
 #include <thread>
@@ -207,6 +208,27 @@ TEST_F(State, IsHandedOnInPiecesAsItWasAtOneSlot) {
     EXPECT_EQ(read_all(*reader, 10'000), then);
     EXPECT_EQ(read_all(*reader, 10 << 20), then) << "all at once";
     EXPECT_NE(rows_of(state), then);
+}
+
+// A page above the rows holds the first key of each of their pages, and no sum covers it.
+TEST_F(State, IsNeitherHandedOnInPartNorLoadedWhenASearchGoesAstray) {
+    StateStore state = store();
+    std::vector<Row> rows;
+    for (int i = 10; i < 60; ++i)
+        rows.push_back(key_row("key-" + std::to_string(i), std::string(900, 'v')));
+    state.commit(rows, {.applied = 5});
+    const auto file = folder.path() / "state" / "data.mdb";
+    const std::string bytes = file_bytes(file);
+    constexpr std::size_t page = 4'096;
+    constexpr std::size_t flags = 10;  // In the page's head.
+    std::size_t branch = 2 * page;
+    while (bytes.at(branch + flags) != 1) branch += page;
+    const auto separator = branch + bytes.substr(branch, page).rfind("key-");
+    std::fstream(file, std::ios::in | std::ios::out).seekp(static_cast<std::streamoff>(separator))
+        << 'K';
+
+    EXPECT_FALSE(state.snapshot().value()->read({Table::keys, "key-10"}, 1 << 20));
+    EXPECT_FALSE(state.load([](const Row&) {}));
 }
 
 TEST_F(State, IsHandedOnTableByTableInTheirOrder) {
