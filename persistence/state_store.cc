@@ -62,6 +62,18 @@ struct Tables {
     bool operator==(const Tables&) const = default;
 };
 
+// `replaced` need not be there, so it would vanish under a damaged key.
+bool has_stray_key(const Transaction& transaction, const RecordTable& meta) {
+    lmdb::Cursor cursor(transaction, meta.handle());
+    std::string room;
+    for (auto item = cursor.first(); item; item = cursor.next()) {
+        const bool is_known =
+            item->key == globals_key || item->key == replaced_key || is_key_of_owner(item->key);
+        if (!is_known && !meta.open(transaction, *item, room)) return true;
+    }
+    return false;
+}
+
 Tables open_tables(Transaction& transaction, unsigned flags) {
     Tables tables{.meta = transaction.table("meta", flags),
                   .pieces = RecordTable::open_pieces(transaction, flags)};
@@ -280,6 +292,7 @@ Result<std::optional<Globals>, StorageError> StateStore::load(
     const std::function<void(Row)>& row) const {
     try {
         const Transaction transaction(impl_->environment, Transaction::Kind::read);
+        if (has_stray_key(transaction, impl_->meta)) throw DiskError{"find a row", MDB_CORRUPTED};
         auto globals = impl_->read_globals(transaction);
         if (!globals || !*globals) return globals;
         for (const auto& each : row_tables) {

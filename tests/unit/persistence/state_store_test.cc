@@ -231,6 +231,13 @@ TEST_F(State, IsNeitherHandedOnInPartNorLoadedWhenASearchGoesAstray) {
     EXPECT_FALSE(state.load([](const Row&) {}));
 }
 
+TEST_F(State, DoesNotForgetThatItWasReplacedWhenTheKeyOfThatIsDamaged) {
+    store().replace({}, {.applied = 5});
+    ASSERT_GT(flip(folder.path() / "state" / "data.mdb", "replaced"), 0U);
+
+    EXPECT_FALSE(store().load([](const Row&) {}));
+}
+
 TEST_F(State, IsHandedOnTableByTableInTheirOrder) {
     const std::vector<Row> rows = {
         {{Table::schemas, "/a"},
