@@ -514,35 +514,39 @@ TEST_F(Lock, KeepsItsSessionAliveThroughAnotherMember) {
     EXPECT_EQ(ran.code, exit_success);
 }
 
-// Standard error that tells when a word was said.
+// Standard error that tells all that was said, each time there is more.
 class Listener : public std::stringbuf {
 public:
-    explicit Listener(std::string word) : word_(std::move(word)) {}
-    bool heard() const { return heard_; }
+    explicit Listener(std::function<void(const std::string&)> on_text)
+        : on_text_(std::move(on_text)) {}
 
 private:
     int sync() override {
-        if (str().find(word_) != std::string::npos) heard_ = true;
+        on_text_(str());
         return 0;
     }
 
-    std::string word_;
-    std::atomic<bool> heard_{false};
+    std::function<void(const std::string&)> on_text_;
 };
 
 TEST_F(Lock, TellsWhenItIsInJeopardyAndWhenItIsSafeAgain) {
-    Listener listener("jeopardy");
+    std::atomic<bool> is_in_jeopardy = false;
+    Listener listener([&](const std::string& text) {
+        if (text.find("jeopardy") != std::string::npos) is_in_jeopardy = true;
+        // Only now: a command that ends before the confirmation arrives leaves nothing to tell.
+        if (text.find("safe again") != std::string::npos) say();
+    });
     FakeMember member([&](const FakeRequest& request) -> std::optional<FakeReply> {
-        if (is_keepalive(request) && !listener.heard()) return FakeReply{.hang_up = true};
-        if (is_keepalive(request)) say();
+        if (is_keepalive(request) && !is_in_jeopardy) return FakeReply{.hang_up = true};
         return std::nullopt;
     });
     std::ostringstream out;
     std::ostream err(&listener);
 
-    const int code = run_gavel({"lock", "deploy", "--ttl", "6s", "--", "sh", "-c",
-                                "while ! test -s " + file_ + "; do sleep 0.02; done"},
-                               {.out = out, .err = err, .endpoints = member.endpoint().url()});
+    const int code = run_gavel(
+        {"lock", "deploy", "--ttl", "6s", "--", "sh", "-c",
+         "for i in $(seq 1500); do test -s " + file_ + " && exit; sleep 0.02; done; exit 1"},
+        {.out = out, .err = err, .endpoints = member.endpoint().url()});
 
     EXPECT_EQ(code, exit_success);
     EXPECT_THAT(
