@@ -240,6 +240,13 @@ public:
                static_cast<std::uint64_t>(stat.ms_psize);
     }
 
+    // In the order of that table.
+    bool is_before(MDB_dbi table, std::string_view one, std::string_view other) const {
+        const MDB_val first = value_of(one);
+        const MDB_val second = value_of(other);
+        return mdb_cmp(get(), table, &first, &second) < 0;
+    }
+
     // As LMDB counted them when it wrote them.
     std::uint64_t entries_of(MDB_dbi table) const {
         MDB_stat stat{};

@@ -41,7 +41,6 @@ bool has_sound_keys(const Transaction& transaction, const RecordTable& log, paxo
         const auto next = cursor.next();
         const std::uint64_t slot = IntegerKey::number_of(item->key);
         const std::uint64_t after = next ? IntegerKey::number_of(next->key) : UINT64_MAX;
-        if (after <= slot) return false;
         // Between its two neighbours an entry has no other place, so most need not be read.
         const bool is_pinned = slot == before + 1 && after == slot + 1;
         if (!is_pinned && !log.open(transaction, *item, room)) {
