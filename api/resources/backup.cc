@@ -66,13 +66,17 @@ private:
     bool was_last_{};
 };
 
+void refuse_backup(const CallPtr& call, Failure failure) {
+    respond(call, to_problem(failure, false));
+}
+
 void copy(const CallPtr& call, statemachine::Revision least, std::chrono::milliseconds timeout,
           std::shared_ptr<void> place) {
     auto& mailbox = call->services.mailbox;
     call->services.gateway.backup(least, timeout, [call, &mailbox, place](BackupResult result) {
         mailbox.post([call, place, result = std::move(result)] {
             if (const auto* failure = std::get_if<Failure>(&result)) {
-                return respond(call, to_problem(*failure, false));
+                return refuse_backup(call, *failure);
             }
             std::make_shared<Copy>(call, std::get<std::shared_ptr<Backup>>(result), place)->start();
         });
@@ -86,19 +90,28 @@ void copy(const CallPtr& call, statemachine::Revision least, std::chrono::millis
 void get_backup(const CallPtr& call) {
     const auto options = read_options(*call);
     if (!options) return respond(call, options.error());
-    if (call->request.method == Method::head) return call->respond(head());
+    const bool needs_read = !options->stale || options->min_revision != 0;
+    const auto applied_of = [](const statemachine::Machine& state) { return state.applied(); };
+    if (call->request.method == Method::head) {
+        // It needs a leader where GET does, but makes no copy.
+        if (!needs_read) return call->respond(head());
+        return query(
+            call, *options, applied_of,
+            [](const CallPtr& back, statemachine::Revision, std::uint64_t) {
+                back->respond(head());
+            },
+            refuse_backup);
+    }
     auto place = call->services.backups.take();
     if (place == nullptr) {
         return respond(call, {ProblemCode::overloaded, "as many backups as may be are under way"});
     }
-    if (options->stale && options->min_revision == 0) {
-        return copy(call, 0, options->timeout, std::move(place));
-    }
+    if (!needs_read) return copy(call, 0, options->timeout, std::move(place));
     query(
-        call, *options, [](const statemachine::Machine& state) { return state.applied(); },
+        call, *options, applied_of,
         [place, timeout = options->timeout](const CallPtr& back, statemachine::Revision applied,
                                             std::uint64_t) { copy(back, applied, timeout, place); },
-        [](const CallPtr& back, Failure failure) { respond(back, to_problem(failure, false)); });
+        refuse_backup);
 }
 
 }  // namespace gavel::api

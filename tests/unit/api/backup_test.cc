@@ -88,5 +88,14 @@ TEST(BackupResource, HasAHeadOfItsOwn) {
     EXPECT_TRUE(desk.gateway.backups_asked.empty());
 }
 
+TEST(BackupResource, HasAHeadThatNeedsALeaderWhereTheBackupDoes) {
+    Desk desk;
+    desk.gateway.failure = Failure{Failure::Kind::no_leader};
+
+    EXPECT_EQ(desk.ask(Method::head, "/v1/backup")->status(), 503U);
+    EXPECT_EQ(desk.ask(Method::head, "/v1/backup?consistency=stale")->status(), 200U);
+    EXPECT_TRUE(desk.gateway.backups_asked.empty());
+}
+
 }  // namespace
 }  // namespace gavel::api
