@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <random>
 #include <set>
+#include <span>
 
 #include "base/hash.h"
 #include "base/hex.h"
@@ -42,6 +43,18 @@ Result<InitialMember, ConfigError> own_entry(const Options& options,
     const auto found = std::ranges::find(members, *options.name, &InitialMember::name);
     if (found != members.end()) return *found;
     return ConfigError{"--initial-cluster does not name this member, '" + *options.name + "'"};
+}
+
+// The cluster's id and its first state are made from the list, so all founders need one spelling.
+std::vector<InitialMember> in_lower_case(std::vector<InitialMember> members) {
+    for (InitialMember& member : members) {
+        std::string& host = member.peer_address.host;
+        // The name of an interface, behind '%', has case.
+        for (char& c : std::span(host).first(std::min(host.size(), host.find('%')))) {
+            if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
+        }
+    }
+    return members;
 }
 
 std::string made_with(const std::string& option, const std::string& kept,
@@ -141,9 +154,10 @@ Result<Address, ConfigError> own_peer_address(const Options& options) {
 
 Result<persistence::Identity, ConfigError> new_identity(const Options& options,
                                                         std::uint64_t incarnation) {
-    const auto members = initial_members(options);
-    if (members.has_error()) return members.error();
-    const auto own = own_entry(options, *members);
+    const auto given = initial_members(options);
+    if (given.has_error()) return given.error();
+    const auto members = in_lower_case(*given);
+    const auto own = own_entry(options, members);
     if (own.has_error()) return own.error();
     if (options.peer_advertise && own->peer_address != *options.peer_advertise) {
         return ConfigError{"--peer-advertise " + to_string(*options.peer_advertise) +
@@ -151,13 +165,13 @@ Result<persistence::Identity, ConfigError> new_identity(const Options& options,
     }
     const std::uint64_t alpha = options.alpha.value_or(alpha_default);
     return persistence::Identity{
-        .cluster_id = cluster_id(*members, alpha, options.cluster_token.value_or("")),
+        .cluster_id = cluster_id(members, alpha, options.cluster_token.value_or("")),
         .name = own->name,
         .member = own->id.number,
         .incarnation = incarnation,
         .alpha = alpha,
         .format_level = proto::format_level,
-        .initial_cluster = to_string(*members),
+        .initial_cluster = to_string(members),
         .peer_address = to_string(own->peer_address)};
 }
 

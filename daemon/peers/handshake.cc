@@ -53,9 +53,11 @@ std::string Handshake::explain(std::string_view refusal) const {
         return text + "; the lists agree, so --alpha or --cluster-token differs";
     text += "; this member's directory was made with " + initial_cluster_;
     if (!same_host(theirs, initial_cluster_)) return text;
+    // Both sides log this, so it must not say "this member".
     return text +
-           "; they differ only in case, but a cluster's id is made from the list as it is written: "
-           "start the founders with one list and empty directories";
+           "; they differ only in case, so an older gaveld made the directory with the capitals: "
+           "if the founder with the other list has lost its directory, remove it and let it join "
+           "anew, empty";
 }
 
 void Handshake::say_no(Connection& connection, proto::Refusal refusal) const {

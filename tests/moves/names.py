@@ -141,6 +141,16 @@ def test_a_listener_binds_all_addresses_of_its_name_and_answers_to_it(run: Run) 
         assert member.log().count('only this machine reaches it') == 1
 
 
+def test_the_listener_for_members_binds_all_addresses_of_its_name(run: Run) -> None:
+    with Fleet(run, 1, peer_listen='both.test:7500') as fleet:
+        member = fleet.members[0]
+        fleet.name_server.names['both.test'] = ['127.0.0.2', member.host.address]
+        member.start()
+        member.write()
+        shown = subprocess.run([*member.host.enter, 'ss', '-Hltn'], capture_output=True, text=True).stdout
+        assert '127.0.0.2:7500' in shown and f'{member.host.address}:7500' in shown, shown
+
+
 def test_a_listener_waits_until_its_name_leads_to_it(run: Run) -> None:
     with Fleet(run, 1, listen='late.test:7400') as fleet:
         member = fleet.members[0]
@@ -154,8 +164,11 @@ def test_a_listener_waits_until_its_name_leads_to_it(run: Run) -> None:
 
 def test_names_compare_without_case(run: Run) -> None:
     with Fleet(run, by_name=True, cluster_token='live') as fleet:
-        for member in fleet.members:
-            member.options['initial-cluster'] = member.options['initial-cluster'].replace('test', 'Test')
+        for member, spelling in zip(fleet.members, ('Test', 'TEST', 'test')):
+            member.options['initial-cluster'] = member.options['initial-cluster'].replace('test', spelling)
+        fleet.start()
+        fleet.members[0].write()
+        fleet.stop()
         fleet.start()
         fleet.stop()
         fleet.tell_all('initial-cluster')
@@ -167,8 +180,8 @@ def test_names_compare_without_case(run: Run) -> None:
 def test_founders_show_the_lists_in_which_they_differ(run: Run) -> None:
     with Fleet(run, 2, by_name=True) as fleet:
         first, second = fleet.members
-        second.options['initial-cluster'] = 'n1=N1.test:7500,n2=n2.test:7500'
+        second.options['initial-cluster'] = 'n1=n1.test:7501,n2=n2.test:7500'
         first.start()
         second.start()
-        first.await_log('they differ only in case')
+        first.await_log("this member's directory was made with")
         assert all(each.options['initial-cluster'] in first.log() for each in fleet.members)

@@ -2,6 +2,7 @@
 
 #include <gmock/gmock.h>
 
+#include "daemon/peers/handshake.h"
 #include "proto/codec.h"
 
 namespace gavel::daemon {
@@ -56,6 +57,35 @@ TEST(ClusterId, IsTheSameInWhateverOrderTheMembersAreGiven) {
     EXPECT_EQ(a->cluster_id.size(), 32U);
     EXPECT_EQ(a->member, 1);
     EXPECT_EQ(b->member, 3);
+}
+
+TEST(ClusterId, AndTheFoundersDoNotDependOnTheCaseOfHosts) {
+    const auto a = new_identity(options_of("n1", "n1=localhost:7500,n2=[FE80::1%Lan]:7500"), 7);
+    const auto b = new_identity(options_of("n1", "n1=Localhost:7500,n2=[fe80::1%Lan]:7500"), 7);
+
+    EXPECT_EQ(a->cluster_id, b->cluster_id);
+    EXPECT_EQ(a->initial_cluster, b->initial_cluster);
+    EXPECT_EQ(b->initial_cluster, "n1=localhost:7500,n2=[fe80::1%Lan]:7500");
+    EXPECT_EQ(b->peer_address, "localhost:7500");
+}
+
+TEST(ClusterId, ThatAnOlderProgramMadeWithCapitalsIsKept) {
+    Options options = options_of("n1", "n1=Localhost:7500");
+    options.cluster_token = "live";
+    persistence::Identity kept = *new_identity(options, 7);
+    kept.initial_cluster = *options.initial_cluster;
+    kept.cluster_id = cluster_id(*parse_initial_cluster(kept.initial_cluster), kept.alpha, "live");
+
+    EXPECT_EQ(contradiction(options, kept), std::nullopt);
+    EXPECT_EQ(founders_of(kept).at(0).peer_address, "Localhost:7500");
+}
+
+TEST(ClusterId, ThatDiffersByTheCaseOfAHostIsExplained) {
+    const Handshake handshake({}, {}, {}, "n1=localhost:7500");
+
+    EXPECT_THAT(handshake.explain("another cluster, founded from n1=Localhost:7500"),
+                testing::AllOf(HasSubstr("they differ only in case"),
+                               HasSubstr("the founder with the other list")));
 }
 
 TEST(ClusterId, DependsOnMembersAlphaAndToken) {
