@@ -7,27 +7,33 @@
 
 #include <array>
 #include <cerrno>
+#include <fstream>
+#include <string_view>
 #include <system_error>
 #include <utility>
+
+#include "persistence/journal.h"
 
 namespace gavel::persistence {
 namespace {
 
 namespace fs = std::filesystem;
+using namespace std::string_view_literals;
 
 constexpr mode_t owner_only_file = 0600;
 constexpr mode_t owner_only_folder = 0700;
+constexpr std::size_t lock_bytes_max = 16;
 
 StorageError system_error(const fs::path& path, const char* what) {
     return {path.string() + ": " + what + ": " + std::generic_category().message(errno)};
 }
 
 std::string read_lock_holder(int file) {
-    std::array<char, 16> text{};
+    std::array<char, lock_bytes_max> text{};
     const ssize_t size = ::pread(file, text.data(), text.size(), 0);
     std::string pid(text.data(), size > 0 ? static_cast<std::size_t>(size) : 0);
     while (!pid.empty() && pid.back() == '\n') pid.pop_back();
-    return pid;
+    return pid.find_first_not_of("0123456789") == std::string::npos ? pid : "";
 }
 
 // Only a help for whoever finds the directory locked; the lock itself is the kernel's.
@@ -54,6 +60,37 @@ StorageError in_use(const fs::path& folder, int how, const std::string& process)
             (process.empty() ? "" : ", process " + process)};
 }
 
+// Whether something stands there that is no file of at most `most` bytes, all among `letters`. What
+// cannot be read is left to whoever opens it, who has the system's reason.
+bool holds_other_than(const fs::path& path, std::uintmax_t most, std::string_view letters) {
+    std::error_code error;
+    if (!fs::exists(path, error)) return false;
+    if (!fs::is_regular_file(path, error) || fs::file_size(path, error) > most) return true;
+    std::ifstream file(path, std::ios::binary);
+    std::string content(most, '\0');
+    file.read(content.data(), static_cast<std::streamsize>(most));
+    content.resize(static_cast<std::size_t>(file.gcount()));
+    return content.find_first_not_of(letters) != std::string::npos;
+}
+
+bool is_foreign_lock(const fs::path& path) {
+    return holds_other_than(path, lock_bytes_max, "0123456789\n\0"sv);
+}
+
+// A first start writes over `lock` and the journal, so they must be what an interrupted one may
+// leave: a process's number, and a journal that is whole or still blank. A power failure can leave
+// zeros in either.
+std::optional<std::string> foreign_namesake(const fs::path& folder) {
+    if (is_foreign_lock(folder / "lock")) return "lock";
+    const fs::path journal = folder / "log/journal";
+    std::error_code ignored;
+    if (fs::file_size(journal, ignored) != Journal::file_bytes &&
+        holds_other_than(journal, Journal::file_bytes, "\0"sv)) {
+        return "log/journal";
+    }
+    return std::nullopt;
+}
+
 }  // namespace
 
 Result<FolderLock, StorageError> FolderLock::take(const fs::path& folder) {
@@ -61,7 +98,8 @@ Result<FolderLock, StorageError> FolderLock::take(const fs::path& folder) {
     FolderLock lock(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, owner_only_file));
     if (lock.file_ < 0) return system_error(path, "cannot be opened for writing");
     if (auto error = lock.hold(folder, LOCK_EX)) return *error;
-    write_lock_holder(lock.file_);
+    // The directory may yet be refused as another program's.
+    if (!is_foreign_lock(path)) write_lock_holder(lock.file_);
     return lock;
 }
 
@@ -132,14 +170,17 @@ std::optional<StorageError> unfit_for_new_member(const fs::path& folder, bool ha
          it.increment(error)) {
         const std::string name = it->path().filename();
         // What an interrupted first start, a mount point or a shell may leave.
-        if (name == "lock" || name == "log" || name == "state" || name == "lost+found" ||
-            name.starts_with('.')) {
-            continue;
-        }
+        if (name == "lock" || name == "lost+found" || name.starts_with('.')) continue;
+        std::error_code ignored;
+        if ((name == "log" || name == "state") && !it->is_regular_file(ignored)) continue;
         return StorageError{folder.string() + ": not a Gavel data directory: it holds '" + name +
                             "'; use an empty directory"};
     }
     if (error) return StorageError{folder.string() + ": " + error.message()};
+    if (const auto name = foreign_namesake(folder)) {
+        return StorageError{folder.string() + ": not a Gavel data directory: its '" + *name +
+                            "' is another program's; use an empty directory"};
+    }
     return std::nullopt;
 }
 

@@ -20,7 +20,7 @@ namespace fs = std::filesystem;
 constexpr const char* file_name = "journal";
 // Number, length of the payload, sum.
 constexpr std::size_t header_bytes = 2 * number_bytes + Seal::bytes;
-constexpr std::size_t halves = 2;
+constexpr std::size_t halves = Journal::file_bytes / Journal::half_bytes;
 
 std::size_t in_blocks(std::size_t payload_bytes) {
     const std::size_t bytes = header_bytes + payload_bytes;
@@ -71,7 +71,7 @@ void Journal::make(const fs::path& folder) {
     // Written, not only reserved: a block written for the first time costs a change of the file
     // system's own records with its sync.
     const std::string zeros(1U << 20, '\0');
-    for (std::size_t at = 0; at < halves * half_bytes; at += zeros.size()) {
+    for (std::size_t at = 0; at < file_bytes; at += zeros.size()) {
         const ssize_t written =
             ::pwrite(file.get(), zeros.data(), zeros.size(), static_cast<off_t>(at));
         if (written < 0) fail("make the journal", errno);
@@ -95,7 +95,7 @@ Result<Journal, StorageError> Journal::open(const fs::path& folder, std::string_
     }
     struct stat found {};
     if (::fstat(file.get(), &found) != 0) fail("ask for the journal's size", errno);
-    if (static_cast<std::size_t>(found.st_size) != halves * half_bytes) {
+    if (static_cast<std::size_t>(found.st_size) != file_bytes) {
         return StorageError{path +
                             ": has another size than a journal: it was cut off or copied in "
                             "part; remove this member and let it join anew, empty"};
@@ -175,7 +175,7 @@ std::optional<Journal::Found> Journal::batch_at(std::string_view half) const {
 
 Result<std::vector<Journal::Batch>, StorageError> Journal::read(std::uint64_t after) {
     const std::string file =
-        read_around_damage(halves * half_bytes, [this](std::span<char> into, std::size_t at) {
+        read_around_damage(file_bytes, [this](std::span<char> into, std::size_t at) {
             const ssize_t got = ::pread(file_, into.data(), into.size(), static_cast<off_t>(at));
             return got < 0 ? -std::ptrdiff_t{errno} : std::ptrdiff_t{got};
         });

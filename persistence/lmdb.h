@@ -203,6 +203,17 @@ public:
         return table;
     }
 
+    // One that was made with these flags. They decide its order, and no sum covers them.
+    MDB_dbi own_table(const char* name, unsigned flags) {
+        const MDB_dbi opened = table(name, flags);
+        unsigned stored = 0;
+        check(mdb_dbi_flags(get(), opened, &stored), "ask for the kind of a table");
+        if (stored != (flags & ~unsigned{MDB_CREATE})) {
+            throw DiskError{"check the kind of a table", MDB_CORRUPTED};
+        }
+        return opened;
+    }
+
     std::optional<std::string_view> find(MDB_dbi table, std::string_view key) const {
         MDB_val wanted = value_of(key);
         MDB_val found{};

@@ -26,9 +26,9 @@ Slot slot_of(std::string_view key) { return {IntegerKey::number_of(key)}; }
 }  // namespace
 
 LogTables::Handles LogTables::Handles::open(Transaction& transaction, unsigned flags) {
-    return {.meta = transaction.table("meta", flags),
-            .promise = transaction.table("promise", flags),
-            .log = transaction.table("log", flags | MDB_INTEGERKEY),
+    return {.meta = transaction.own_table("meta", flags),
+            .promise = transaction.own_table("promise", flags),
+            .log = transaction.own_table("log", flags | MDB_INTEGERKEY),
             .pieces = RecordTable::open_pieces(transaction, flags)};
 }
 

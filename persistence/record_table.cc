@@ -33,7 +33,7 @@ struct RecordTable::Stub {
 };
 
 MDB_dbi RecordTable::open_pieces(Transaction& transaction, unsigned flags) {
-    return transaction.table("pieces", flags | MDB_INTEGERKEY);
+    return transaction.own_table("pieces", flags | MDB_INTEGERKEY);
 }
 
 RecordTable::RecordTable(const lmdb::Environment& environment, MDB_dbi table, MDB_dbi pieces,

@@ -75,10 +75,10 @@ bool has_stray_key(const Transaction& transaction, const RecordTable& meta) {
 }
 
 Tables open_tables(Transaction& transaction, unsigned flags) {
-    Tables tables{.meta = transaction.table("meta", flags),
+    Tables tables{.meta = transaction.own_table("meta", flags),
                   .pieces = RecordTable::open_pieces(transaction, flags)};
     for (std::size_t i = 0; i < row_tables.size(); ++i) {
-        tables.rows[i] = transaction.table(row_tables[i].name, flags);
+        tables.rows[i] = transaction.own_table(row_tables[i].name, flags);
     }
     return tables;
 }

@@ -150,6 +150,63 @@ TEST_F(DataDirectory, IsMadeInAnEmptyFolderOrWhereAFirstStartWasCutShort) {
     EXPECT_EQ(refusal(), "");
 }
 
+TEST_F(DataDirectory, IsMadeOverTheLockAndTheJournalOfAFirstStartThatWasCutShort) {
+    for (const std::string& journal :
+         {std::string(), std::string(5'000, '\0'), std::string(Journal::file_bytes, 'b')}) {
+        fs::remove_all(data);
+        fs::create_directories(data / "log");
+        write_file(data / "lock", "4194304\n");
+        write_file(data / "log/journal", journal);
+
+        EXPECT_EQ(refusal(), "") << journal.size();
+    }
+}
+
+TEST_F(DataDirectory, IsNotMadeOverForeignFilesThatHaveTheNamesOfItsOwn) {
+    for (const std::string name : {"lock", "log/journal"}) {
+        fs::remove_all(data);
+        fs::create_directories(data / "log");
+        write_file(data / name, "dear diary");
+
+        EXPECT_THAT(refusal(), HasSubstr("not a Gavel data directory: its '" + name + "'"));
+        EXPECT_EQ(file_bytes(data / name), "dear diary");
+        EXPECT_FALSE(fs::exists(log_file));
+    }
+}
+
+TEST_F(DataDirectory, ThatIsRefusedKeepsAForeignLockWhateverItsLogIs) {
+    for (const std::string& log : {std::string(), std::string(16'384, 'x')}) {
+        fs::remove_all(data);
+        fs::create_directories(data / "log");
+        write_file(log_file, log);
+        write_file(data / "lock", "dear diary");
+
+        EXPECT_THAT(refusal(), HasSubstr("not a Gavel data directory"));
+        EXPECT_EQ(file_bytes(data / "lock"), "dear diary");
+    }
+}
+
+TEST_F(DataDirectory, IsNotBegunBesideAFileNamedState) {
+    fs::create_directories(data);
+    write_file(data / "state", "of the union");
+
+    EXPECT_THAT(refusal(), HasSubstr("it holds 'state'"));
+    EXPECT_FALSE(fs::exists(data / "log"));
+}
+
+TEST_F(DataDirectory, WithATableOfAnotherKindIsRefused) {
+    fill();
+    {
+        const lmdb::Environment environment((data / "log").string(), small_map, 8);
+        lmdb::Transaction transaction(environment, lmdb::Transaction::Kind::write);
+        lmdb::check(mdb_drop(transaction.get(), transaction.table("pieces", 0), 1), "drop");
+        transaction.table("pieces", MDB_CREATE | MDB_INTEGERKEY | MDB_REVERSEKEY);
+        transaction.commit();
+    }
+
+    EXPECT_THAT(refusal(), AllOf(HasSubstr("the kind of a table"), HasSubstr("join anew")));
+}
+
 TEST_F(DataDirectory, IsNotMadeAnewBesideAState) {
     fs::create_directories(data / "state");
     write_file(data / "state" / "data.mdb", "something");
