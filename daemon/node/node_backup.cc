@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include "daemon/log.h"
+#include "daemon/node/checked_snapshot.h"
 #include "daemon/node/node_impl.h"
 #include "proto/codec.h"
 
@@ -64,7 +65,8 @@ void Node::Impl::serve_backups() {
                                       .member = identity_.member,
                                       .name = identity_.name,
                                       .applied = snapshot->applied()};
-            auto writer = std::make_shared<BackupWriter>(std::move(snapshot), header);
+            auto writer = std::make_shared<BackupWriter>(
+                std::make_unique<CheckedSnapshot>(std::move(snapshot)), header);
             std::erase_if(open_backups_, [](const auto& each) { return each.expired(); });
             open_backups_.push_back(writer);
             log::info("backup", {{"slot", header.applied}});

@@ -5,6 +5,7 @@
 
 #include <fstream>
 
+#include "daemon/node/checked_snapshot.h"
 #include "proto/codec.h"
 #include "statemachine/row_hash.h"
 #include "tests/unit/core/old_reader.h"
@@ -20,6 +21,8 @@ using testing::HasSubstr;
 class Rows final : public core::SnapshotReader {
 public:
     explicit Rows(const Machine& state) : rows_(state.rows()), globals_(state.globals()) {}
+    Rows(std::vector<statemachine::Row> rows, statemachine::Globals globals)
+        : rows_(std::move(rows)), globals_(std::move(globals)) {}
 
     std::uint64_t applied() const override { return globals_.applied; }
     std::optional<proto::SnapshotChunk> read(const statemachine::RowKey& after) override {
@@ -102,6 +105,25 @@ protected:
     std::string file_;
     int pieces_ = 0;
 };
+
+TEST_F(BackupOfAMember, EndsOnlyIfItsRowsAreThoseOfItsState) {
+    const auto latest = after_rules_and_a_lock();
+    const auto trouble_with = [&](std::vector<statemachine::Row> rows) {
+        auto stored = std::make_unique<Rows>(std::move(rows), state_.globals());
+        return trouble(write(latest, std::make_unique<CheckedSnapshot>(std::move(stored))));
+    };
+    auto lacking = state_.rows();
+    lacking.erase(lacking.begin() + 3);
+    auto stale = state_.rows();
+    std::swap(stale[3].value, stale[4].value);
+    auto disordered = state_.rows();
+    std::swap(disordered[2], disordered[3]);
+
+    EXPECT_EQ(trouble_with(state_.rows()), "");
+    for (const auto& rows : {lacking, stale, disordered}) {
+        EXPECT_THAT(trouble_with(rows), HasSubstr("its end is missing"));
+    }
+}
 
 TEST_F(BackupOfAMember, IsReadBackToTheSameState) {
     const auto backup = read(write(header()));

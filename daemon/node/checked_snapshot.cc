@@ -1,0 +1,39 @@
+#include "daemon/node/checked_snapshot.h"
+
+#include <utility>
+
+#include "daemon/log.h"
+#include "proto/codec.h"
+#include "statemachine/row_hash.h"
+
+namespace gavel::daemon {
+
+CheckedSnapshot::CheckedSnapshot(std::unique_ptr<core::SnapshotReader> snapshot)
+    : snapshot_(std::move(snapshot)) {}
+
+std::uint64_t CheckedSnapshot::applied() const { return snapshot_->applied(); }
+
+std::optional<proto::SnapshotChunk> CheckedSnapshot::read(const statemachine::RowKey& after) {
+    auto chunk = snapshot_->read(after);
+    if (!chunk || take(*chunk)) return chunk;
+    log::error("the state cannot be handed on",
+               {{"reason",
+                 "its rows on the disk are not those that its hash names: remove this member and "
+                 "let it join anew, empty"}});
+    return std::nullopt;
+}
+
+bool CheckedSnapshot::take(const proto::SnapshotChunk& chunk) {
+    for (const auto& row : chunk.rows) {
+        const auto value = proto::decode_row(row.key.table, row.value);
+        // Keys that fall could lead the reader in a circle.
+        if (!value || !(last_ < row.key)) return false;
+        last_ = row.key;
+        rows_hash_ += statemachine::row_hash(row.key, *value);
+    }
+    if (chunk.globals.empty()) return true;
+    const auto globals = proto::decode_globals(chunk.globals);
+    return globals && globals->rows_hash == rows_hash_;
+}
+
+}  // namespace gavel::daemon
