@@ -191,7 +191,7 @@ private:
         // Whoever stops us stops the keep-alives: the command must not go on without them.
         SignalQueue signals({SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2, SIGCONT, SIGCHLD,
                              SIGPIPE, SIGTTOU, SIGTTIN, SIGTSTP},
-                            SignalQueue::Hangup::is_passed_on);
+                            SignalQueue::Ignored::is_passed_on);
         keeper_->look_out_with(lookout_.emplace(options_.name, session_, token));
         const int code = run_child(token, signals);
         if (!leave() || code == exit_lock_lost || !complaint_.empty()) return code;

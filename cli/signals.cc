@@ -22,16 +22,14 @@ constexpr std::array ending_signals{SIGINT, SIGTERM, SIGHUP, SIGQUIT};
 thread_local int queues = 0;
 thread_local bool took_an_ending_signal = false;
 
-bool is_nohup(int signal) { return signal == SIGHUP && is_ignored(SIGHUP); }
-
 }  // namespace
 
-SignalQueue::SignalQueue(std::initializer_list<int> signals, Hangup hangup) {
+SignalQueue::SignalQueue(std::initializer_list<int> signals, Ignored ignored) {
     ++queues;
     sigemptyset(&signals_);
     for (const int signal : signals) {
-        // nohup(1) has it so. A signal that is blocked waits all the same.
-        if (hangup == Hangup::ends_us && is_nohup(signal)) continue;
+        // A signal that is blocked waits though it is ignored.
+        if (ignored == Ignored::is_left_alone && stays_ignored(signal)) continue;
         sigaddset(&signals_, signal);
     }
     invariant(pthread_sigmask(SIG_BLOCK, &signals_, &before_) == 0, "signals can be blocked");
@@ -60,7 +58,7 @@ std::optional<int> SignalQueue::take() {
     if (info.ssi_signo == SIGINT)
         last_interrupt = info.ssi_code == SI_KERNEL ? Interrupt::typed : Interrupt::sent;
     const auto signal = static_cast<int>(info.ssi_signo);
-    if (std::ranges::count(ending_signals, signal) > 0 && !is_nohup(signal))
+    if (std::ranges::count(ending_signals, signal) > 0 && !stays_ignored(signal))
         took_an_ending_signal = true;
     return signal;
 }
@@ -72,13 +70,19 @@ bool is_told_to_end() {
     sigset_t waiting;
     if (queues == 0 || ::sigpending(&waiting) != 0) return false;
     return std::ranges::any_of(ending_signals, [&waiting](int signal) {
-        return sigismember(&waiting, signal) == 1 && !is_nohup(signal);
+        return sigismember(&waiting, signal) == 1 && !stays_ignored(signal);
     });
 }
 
 bool is_ignored(int signal) {
     struct sigaction action {};
     return ::sigaction(signal, nullptr, &action) == 0 && action.sa_handler == SIG_IGN;
+}
+
+// A shell ignores INT and QUIT unasked for what a script starts with `&`, and scripts end such a
+// gavel with `kill -INT`. So only HUP and TERM show by being ignored that somebody wants it so.
+bool stays_ignored(int signal) {
+    return (signal == SIGHUP || signal == SIGTERM) && is_ignored(signal);
 }
 
 void let_in(int signal) {

@@ -11,11 +11,12 @@ namespace gavel::cli {
 // in this thread and in those it starts; each arrives here instead.
 class SignalQueue {
 public:
-    // What HUP is for, if it is among them. Under nohup it does not end us; a command that we pass
-    // it on to may have a use for it all the same.
-    enum class Hangup { ends_us, is_passed_on };
+    // What becomes of a HUP or TERM that whoever started us has ignored, as nohup does. It does not
+    // end us; a command that we pass it on to may have a use for it all the same.
+    enum class Ignored { is_left_alone, is_passed_on };
 
-    explicit SignalQueue(std::initializer_list<int> signals, Hangup hangup = Hangup::ends_us);
+    explicit SignalQueue(std::initializer_list<int> signals,
+                         Ignored ignored = Ignored::is_left_alone);
     ~SignalQueue();
     SignalQueue(const SignalQueue&) = delete;
     SignalQueue& operator=(const SignalQueue&) = delete;
@@ -39,6 +40,8 @@ bool are_signals_held_back();
 bool is_told_to_end();
 
 bool is_ignored(int signal);
+// Whoever started us has ignored it, and it does not end us.
+bool stays_ignored(int signal);
 // Ours are blocked, to be polled for: lets one that waits do what it does to anybody.
 void let_in(int signal);
 

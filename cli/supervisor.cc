@@ -137,7 +137,7 @@ private:
             child_.signal(SIGCONT);
         } else if (signal == SIGINT || signal == SIGQUIT || signal == SIGTERM) {
             child_.signal(SIGTERM);  // A shell makes what it starts with & deaf to the other two.
-            cut_short_ = exit_by_signal(signal);
+            if (!stays_ignored(signal)) cut_short_ = exit_by_signal(signal);
         } else if (signal == SIGHUP || signal == SIGUSR1 || signal == SIGUSR2) {
             child_.signal(signal);
         }

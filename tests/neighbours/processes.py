@@ -4,6 +4,7 @@ import signal
 import socket
 import subprocess
 import sys
+from pathlib import Path
 
 from asking import await_that
 from desk import Desk, lives
@@ -116,6 +117,57 @@ def test_an_interrupt_that_a_program_sends_is_an_exit_code(run: Run) -> None:
         desk.pid_in('command')
         holder.send_signal(signal.SIGINT)
         assert holder.wait(20) == 130
+
+
+def test_a_hangup_or_term_that_was_ignored_at_the_start_stays_ignored(run: Run) -> None:
+    with Desk(run) as desk:
+        holder = desk.start('gavel', 'lock', 'a', '--', 'sh', '-c', 'echo $$ >command; exec sleep 60')
+        desk.pid_in('command')
+        assert desk.ask('PUT', '/v1/config/k', b'first').ok
+        deaf = 'env', '--ignore-signal=HUP,TERM,INT', 'gavel'
+        waiter = desk.start(*deaf, 'lock', 'a', '--', 'sh', '-c', 'exit 7')
+        watcher = desk.start(*deaf, '-o', 'jsonl', 'watch', '--snapshot', 'k')
+        await_that('it waits', lambda: bool(desk.ask('GET', '/v1/locks/a').json().get('queue')))
+        assert watcher.stdout and any(b'first' in line for line in watcher.stdout)
+
+        for process in waiter, watcher:
+            process.send_signal(signal.SIGHUP)
+            process.send_signal(signal.SIGTERM)
+
+        assert desk.ask('PUT', '/v1/config/k', b'second').ok
+        assert any(b'second' in line for line in watcher.stdout)
+        holder.terminate()
+        assert waiter.wait(20) == 7
+        watcher.send_signal(signal.SIGINT)
+        assert watcher.wait(20) == 130
+
+
+def test_an_ignored_term_leaves_the_exit_code_of_a_command_that_has_ended(run: Run) -> None:
+    with Desk(run) as desk:
+        holder = desk.start('env', '--ignore-signal=TERM', 'gavel', 'lock', 'a', '--', 'sh', '-c',
+                            '(trap "exit" USR1; while :; do sleep 0.1; done) & exit 7')
+        assert holder.stdout and b'the lock is kept' in holder.stdout.readline()
+        holder.send_signal(signal.SIGTERM)
+        status = Path(f'/proc/{holder.pid}/status')
+        await_that('gavel has taken it', lambda: 'ShdPnd:\t0000000000000000' in status.read_text())
+        holder.send_signal(signal.SIGUSR1)
+        assert holder.wait(20) == 7
+
+
+def test_files_that_windows_saves_are_read_as_the_same_text(run: Run) -> None:
+    with Desk(run) as desk:
+        for number, encoding in enumerate(('utf-8-sig', 'utf-16')):
+            (desk.folder / 'schema.json').write_text('{"enum":\r\n["grün"]}\r\n', encoding)
+            (desk.folder / 'put.json').write_text(
+                f'{{"then":[{{"put":{{"key":"text{number}","value":"grün"}}}}]}}\r\n', encoding)
+
+            assert desk.run('gavel', 'schema', 'set', f'{number}/', 'schema.json')[0] == 0
+            assert desk.run('gavel', 'txn', 'put.json')[0] == 0
+
+            assert desk.run('gavel', '-o', 'value', 'get', f'text{number}')[1].strip() == 'grün'.encode()
+            for value, fits in ('"grün"', True), ('"rot"', False):
+                code = desk.run('gavel', 'put', f'{number}/a', value, '--content-type=application/json')[0]
+                assert (code == 0) == fits
 
 
 def test_a_put_without_any_value_says_that_it_empties_the_key(run: Run) -> None:

@@ -24,7 +24,7 @@ TEST(SignalQueue, LeavesAHangUpAloneThatIsIgnored) {
         ::raise(SIGHUP);
         EXPECT_EQ(queue.take(), std::nullopt);
 
-        SignalQueue passing({SIGHUP}, SignalQueue::Hangup::is_passed_on);
+        SignalQueue passing({SIGHUP}, SignalQueue::Ignored::is_passed_on);
         ::raise(SIGHUP);
         EXPECT_EQ(passing.take(), SIGHUP);
     }
