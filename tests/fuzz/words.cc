@@ -14,6 +14,9 @@
 #include "cli/duration.h"
 #include "cli/endpoint.h"
 #include "cli/rfc3339.h"
+#include "core/roster.h"
+#include "daemon/bootstrap.h"
+#include "daemon/undecodable.h"
 #include "tests/fuzz/target.h"
 
 namespace gavel::fuzz {
@@ -83,11 +86,27 @@ void read_addresses(std::string_view text) {
     }
 }
 
+void read_lists(std::string_view text) {
+    if (const auto founders = daemon::parse_initial_cluster(text)) {
+        const auto again = daemon::parse_initial_cluster(to_string(*founders));
+        demand(again && *again == *founders && founders->size() <= 7, "founders survive");
+    }
+    if (const auto contacts = core::parse_contacts(text)) {
+        const auto again = core::parse_contacts(core::contacts_text(*contacts));
+        demand(again && *again == *contacts, "contacts survive");
+    }
+    if (const auto slots = daemon::parse_slots(text)) {
+        demand(daemon::parse_slots(daemon::to_string(*slots)) == slots, "slots survive");
+        demand(slots->size() <= daemon::skipped_slots_max, "slots are bounded");
+    }
+}
+
 void read_words(std::string_view text) {
     read_times(text);
     read_names(text);
     read_numbers(text);
     read_addresses(text);
+    read_lists(text);
 }
 
 Inputs some_words() {
@@ -102,6 +121,9 @@ Inputs some_words() {
             "W/\"1\", \"2\"",
             "YWJjZA==",
             "http://host.example:7400/",
+            "n1=a.example:7500,n2=[::1]:7500",
+            "1=a.example:7500,2=10.0.0.2:7500",
+            "6248774461046,7",
             "[::1]:7500"};
 }
 
@@ -110,6 +132,8 @@ Inputs extreme_words() {
     for (const char* piece : {"9", "1s", "%41", "a/", "key=&", ",", "\"1\",", "[", ":", " "}) {
         texts.push_back(repeated(piece, mib / 8));
     }
+    texts.push_back(numbered("1", ",", 20'000) + "1");
+    texts.push_back(numbered("1=host", ":1,", 20'000) + "1=host:1");
     return texts;
 }
 
