@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# operating.md: Under systemd, Logs.
+# operating.md: Under systemd, Logs. recovery.md: the slots to skip, under systemd.
 
 # usage: property N NAME
 property() { on "$1" "systemctl show --value -p $2 gaveld"; }
@@ -11,6 +11,9 @@ other=$((first % 3 + 1))
 
 command=$(from_page operating.md '$ journalctl' | sed -n 's/^\$ //p')
 eventually on "$first" "$command | grep -q '^role role=leader leader=$first ballot='"
+
+# jemalloc reads it; where the sandbox hides it, jemalloc maps freed memory anew.
+on 1 "cat /proc/$(property 1 MainPID)/root/proc/sys/vm/overcommit_memory" >/dev/null
 
 on "$first" 'systemctl stop gaveld'
 expect 'success 0' "$(property "$first" Result) $(property "$first" ExecMainStatus)"
@@ -24,6 +27,10 @@ on 1 'echo "log-level = \"warning\"" >/etc/gaveld.toml
     echo "log-level = \"info\"" >/etc/gaveld.toml
     systemctl reload gaveld'
 eventually on 1 'journalctl -u gaveld -o cat | grep ^reloaded' >/dev/null
+
+on 1 'echo GAVELD_SKIP_SLOTS=2,3 >>/etc/default/gaveld; systemctl restart gaveld'
+eventually on 1 'journalctl -u gaveld -o cat | grep -c "nothing to skip" | grep -qx 2'
+await_ready 1
 
 # The watchdog's signal reaches a stopped process only when it goes on.
 on 2 'systemctl kill --signal=STOP gaveld'

@@ -262,6 +262,15 @@ TEST(KeyResource, IsNotThereForARepeatOnceItsSessionHasEnded) {
     EXPECT_EQ(desk.put(target, "1", key)->code(), "session-not-found");
 }
 
+TEST(KeyResource, TakesTheQuotesOfAnIdempotencyKeyAsAPartOfIt) {
+    Desk desk;
+    EXPECT_EQ(desk.put("/v1/config/a", "1", {{"idempotency-key", "x"}})->json()["revision"], 1);
+
+    const auto quoted = desk.put("/v1/config/a", "1", {{"idempotency-key", "\"x\""}});
+
+    EXPECT_EQ(quoted->json()["revision"], 2);
+}
+
 TEST(KeyResource, IsPutOncePerIdempotencyKey) {
     Desk desk;
     const Desk::Headers headers{{"idempotency-key", "k"}};

@@ -486,6 +486,20 @@ TEST_F(Watch, GivesItsCommandTheEventOnStandardInput) {
               "\"session\":\"s1\",\"token\":7}\n");
 }
 
+TEST_F(Watch, GivesItsCommandANumberAsItWasWritten) {
+    FakeServer server([](const FakeRequest&) {
+        return stream(
+            "event: put\ndata: {\"revision\":5,\"key\":\"a\","
+            "\"value\":{\"id\":18446744073709551617}}\nid: 5\n\n");
+    });
+
+    const auto ran = run({"watch", "", "--count", "1", "--exec", "sh", "-c", "cat >> $0", file_},
+                         {server.endpoint()});
+
+    EXPECT_EQ(ran.code, exit_success);
+    EXPECT_THAT(said(), testing::HasSubstr(R"("value":{"id":18446744073709551617})"));
+}
+
 TEST_F(Watch, LetsItsCommandReadAllOfALargeValueOrNothing) {
     const std::string value(std::size_t{3} << 20, 'v');
     FakeServer server([&](const FakeRequest&) {
