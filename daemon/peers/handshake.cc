@@ -56,7 +56,8 @@ std::string Handshake::explain(std::string_view refusal) const {
     // Both sides log this, so it must not say "this member".
     return text +
            "; they differ only in case, so an older gaveld made the directory with the capitals: "
-           "if the founder with the other list has lost its directory, remove it and let it join "
+           "if the founder with the lower-case list has lost its directory, remove it and let it "
+           "join "
            "anew, empty";
 }
 

@@ -85,7 +85,7 @@ TEST(ClusterId, ThatDiffersByTheCaseOfAHostIsExplained) {
 
     EXPECT_THAT(handshake.explain("another cluster, founded from n1=Localhost:7500"),
                 testing::AllOf(HasSubstr("they differ only in case"),
-                               HasSubstr("the founder with the other list")));
+                               HasSubstr("the founder with the lower-case list")));
 }
 
 TEST(ClusterId, DependsOnMembersAlphaAndToken) {
