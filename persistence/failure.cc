@@ -4,6 +4,7 @@
 #include <signal.h>
 #include <unistd.h>
 
+#include <atomic>
 #include <cerrno>
 #include <csignal>
 #include <stdexcept>
@@ -14,7 +15,9 @@ namespace gavel::persistence {
 namespace {
 
 constexpr unsigned patience_seconds = 2;
-volatile std::sig_atomic_t late_exit_code = storage_exit_code;
+// Several threads may meet one bad disk at once, and a signal's handler reads it.
+std::atomic<int> late_exit_code = storage_exit_code;
+static_assert(std::atomic<int>::is_always_lock_free);
 
 std::string_view advice(int code) {
     switch (code) {

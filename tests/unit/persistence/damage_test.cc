@@ -9,6 +9,7 @@
 #include <csignal>
 #include <fstream>
 #include <set>
+#include <thread>
 
 #include "base/prng.h"
 #include "persistence/failure.h"
@@ -592,6 +593,17 @@ TEST_F(Storage, EndsTheProcessThoughNobodyReadsWhatItSays) {
     };
 
     EXPECT_EXIT(fail_unheard(), ExitedWithCode(storage_exit_code), "");
+}
+
+// Only the thread sanitizer sees whether the two race.
+TEST_F(Storage, ThatFailsUnderTwoThreadsAtOnceEndsTheProcess) {
+    const auto fail_twice = [] {
+        block_stderr();
+        const std::jthread other([] { end_process("log", {"commit", EIO}); });
+        end_process("log", {"commit", EIO});
+    };
+
+    EXPECT_EXIT(fail_twice(), ExitedWithCode(storage_exit_code), "");
 }
 
 TEST_F(Storage, OfTheStateEndsTheProcessToo) {
