@@ -19,7 +19,8 @@ await_voters 1 'n1 n2 n3 n4'
 join 5 --join-as learner
 await_ready 5
 await_voters 5 'n1 n2 n3 n4'
-eventually on 5 'gavel member replace 5' >/dev/null
+eventually on 5 'gavel member replace 5 --dry-run | grep -q ^safe'
+on 5 'gavel member replace 5' >/dev/null
 await_voters 5 n5
 for number in 1 2 3 4; do eventually on $number '! pgrep --exact gaveld'; done
 expect hello "$(on 5 'gavel get app/motd')"
