@@ -1,16 +1,17 @@
 #include <gmock/gmock.h>
 
 #include <algorithm>
-#include <fstream>
 #include <nlohmann/json.hpp>
 
 #include "cli/exit_code.h"
+#include "tests/support/scratch_file.h"
 #include "tests/unit/cli/fake_server.h"
 #include "tests/unit/cli/run.h"
 
 namespace gavel::cli {
 namespace {
 
+using gavel::test::ScratchFile;
 using test::FakeReply;
 using test::FakeRequest;
 using test::FakeServer;
@@ -213,8 +214,8 @@ TEST(Put, TellsTextFromBytesAndTakesAnEmptyValueAndOneThatLooksLikeAnOption) {
 
 TEST(Put, TakesTheBytesOfAFileOrSaysWhyItCannot) {
     auto server = answering("{\"revision\":17}");
-    const std::string file = testing::TempDir() + "gavel-put-test";
-    std::ofstream(file) << std::string("a\0b\n", 4);
+    const ScratchFile scratch(std::string("a\0b\n", 4));
+    const std::string& file = scratch.path();
 
     EXPECT_EQ(run({"put", "a", "--file", file}, {server.endpoint()}).code, exit_success);
     EXPECT_EQ(server.requests()[0].body, std::string("a\0b\n", 4));
@@ -349,8 +350,8 @@ TEST(Txn, SendsTheFileAndShowsWhatWasDone) {
         {"put":{"key":"a","revision":18,"version":2}},{"delete":{"key":"b","deleted":1}},
         {"get":{"key":"c","exists":true,"value":{"n":1}}},{"get":{"key":"d","exists":false}},
         {"get":{"key":"e","exists":true,"revision":7}}]})");
-    const std::string file = testing::TempDir() + "gavel-txn-test";
-    std::ofstream(file) << R"({"then":[{"get":{"key":"c"}}]})";
+    const ScratchFile scratch(R"({"then":[{"get":{"key":"c"}}]})");
+    const std::string& file = scratch.path();
 
     const auto ran = run({"txn", file, "--lock", "l", "--token", "9"}, {server.endpoint()});
 

@@ -1,26 +1,21 @@
 #include <gmock/gmock.h>
 
-#include <fstream>
 #include <nlohmann/json.hpp>
 
 #include "cli/exit_code.h"
+#include "tests/support/scratch_file.h"
 #include "tests/unit/cli/fake_server.h"
 #include "tests/unit/cli/run.h"
 
 namespace gavel::cli {
 namespace {
 
+using gavel::test::ScratchFile;
 using test::FakeReply;
 using test::FakeRequest;
 using test::FakeServer;
 using test::run;
 using testing::HasSubstr;
-
-std::string a_file(const std::string& text) {
-    const std::string name = testing::TempDir() + "schema.json";
-    std::ofstream(name) << text;
-    return name;
-}
 
 TEST(SchemaCommand, SetsOneFromAFile) {
     FakeRequest asked;
@@ -29,13 +24,13 @@ TEST(SchemaCommand, SetsOneFromAFile) {
         return FakeReply{.body = R"({"prefix":"a b/","revision":9})"};
     });
 
-    const auto ran =
-        run({"schema", "set", "a b/", a_file(R"({"type":"object"})")}, {server.endpoint()});
+    const auto ran = run({"schema", "set", "a b/", ScratchFile(R"({"type":"object"})").path()},
+                         {server.endpoint()});
     EXPECT_EQ(ran.out, "set the schema of a b/: revision 9\n") << ran.err;
     EXPECT_EQ(asked.method + ' ' + asked.target, "PUT /v1/schemas/a%20b/");
     EXPECT_EQ(asked.body, R"({"type":"object"})");
 
-    run({"schema", "set", "app/", a_file("{}"), "--force"}, {server.endpoint()});
+    run({"schema", "set", "app/", ScratchFile("{}").path(), "--force"}, {server.endpoint()});
     EXPECT_EQ(asked.target, "/v1/schemas/app/?force=true");
     EXPECT_THAT(run({"schema", "set", "app/", "/nowhere/x"}, {server.endpoint()}).err,
                 HasSubstr("cannot read /nowhere/x"));
@@ -79,7 +74,8 @@ TEST(SchemaCommand, ChecksAFileOrTheOneThatIsSet) {
                                                       {"pointer":"","reason":"is bad"}]}]})"};
     });
 
-    const auto bad = run({"schema", "check", "app/", a_file("{}")}, {server.endpoint()});
+    const auto bad =
+        run({"schema", "check", "app/", ScratchFile("{}").path()}, {server.endpoint()});
     EXPECT_EQ(bad.code, exit_error);
     EXPECT_EQ(bad.out,
               "KEY    AT  REASON\n"
@@ -101,7 +97,8 @@ TEST(SchemaCommand, DoesNotPassKeysThatWereNotLookedAt) {
         return FakeReply{.body = R"({"keys_checked":5,"complete":false,"conflicts":[]})"};
     });
 
-    const auto ran = run({"schema", "check", "app/", a_file("{}")}, {server.endpoint()});
+    const auto ran =
+        run({"schema", "check", "app/", ScratchFile("{}").path()}, {server.endpoint()});
 
     EXPECT_EQ(ran.code, exit_error);
     EXPECT_THAT(ran.err, HasSubstr("more keys"));
