@@ -158,7 +158,8 @@ TEST(ClusterSnapshot, IsNoSilenceOnAStreamThatIsOpen) {
     // comes next.
     std::vector<std::string> expected{"before", "while it is frozen", "(reset)"};
     EXPECT_TRUE(eventually([&] { return watcher.seen() == expected; }, 30s));
-    ASSERT_TRUE(writer.call("PUT", "/v1/config/app/a", "after").ok());
+    // The writer's connection may have rested beyond the idle timeout by now.
+    ASSERT_TRUE(cluster.client(leader).call("PUT", "/v1/config/app/a", "after").ok());
     expected.push_back("after");
     EXPECT_TRUE(eventually([&] { return watcher.seen() == expected; }, 30s));
     EXPECT_EQ(watcher.seen(), expected);

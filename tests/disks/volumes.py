@@ -1,7 +1,9 @@
 """Small file systems fill up and are freed. No member ends."""
+import time
+
 from asking import await_that
 from parts import Run
-from rig import FOR_LARGE_VALUES, MIB, Cluster
+from rig import FOR_LARGE_VALUES, MIB, SLOW, Cluster
 
 
 def grow_until_refused(cluster: Cluster) -> None:
@@ -132,6 +134,7 @@ def test_the_reserve_holds_what_is_not_written_yet(run: Run) -> None:
     # Large values alone would be written sooner, and so would a state whose slots pass a round number.
     with Cluster(run, 1, options=['--first-revision=1'], volume_mib=16_384) as cluster:
         member, = cluster.members
+        began = time.monotonic()
         cluster.start()
         for number in range(9_900):
             cluster.write(f'grown/{number}', 5_000)
@@ -144,7 +147,9 @@ def test_the_reserve_holds_what_is_not_written_yet(run: Run) -> None:
             return state.stat().st_blocks * 512 > 110 * MIB
         await_that('room is reserved', has_reserved, 9)
         await_that('the volume is full', member.shrink_volume, 9)
-        assert state.stat().st_size < 16 * MIB, 'the values are written already'
+        # A state is written after a minute, and the thread sanitizer may need longer for these values.
+        is_overdue = SLOW and time.monotonic() - began > 60
+        assert state.stat().st_size < 16 * MIB or is_overdue, 'the values are written already'
 
         delete_what_has_grown(cluster)
 

@@ -20,7 +20,8 @@ MIB = 1 << 20
 # Under the thread sanitizer one megabyte holds a member up for most of an election timeout.
 SLOW = os.environ.get('GAVEL_SANITIZED') == 'thread'
 FOR_LARGE_VALUES = ['--election-timeout=8s'] if SLOW else []
-FOR_MANY_LARGE_VALUES = [*FOR_LARGE_VALUES, '--request-timeout=60s'] if SLOW else []
+# A large write is refused after half of this timeout in line, and 30 of them may stand there.
+FOR_MANY_LARGE_VALUES = [*FOR_LARGE_VALUES, '--request-timeout=5m'] if SLOW else []
 
 
 class Member:
@@ -64,7 +65,7 @@ class Member:
     def kill(self) -> None:
         self.stop(signal.SIGKILL)
 
-    def connect(self, seconds: float = 90 if SLOW else 30) -> http.client.HTTPConnection:
+    def connect(self, seconds: float = 330 if SLOW else 30) -> http.client.HTTPConnection:
         return http.client.HTTPConnection('127.0.0.1', self.port, timeout=seconds)
 
     def ask(self, method: str, target: str, body: bytes = b'',
