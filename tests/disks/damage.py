@@ -1,5 +1,7 @@
 """One record of each table is damaged in turn. Its member refuses to start, or serves what is right."""
 import json
+import os
+import re
 import shutil
 import subprocess
 import threading
@@ -93,6 +95,36 @@ def test_each_table(run: Run) -> None:
                 shutil.rmtree(member.directory)
                 sound.rename(member.directory)
         print(f'  {len(places)} records, {refused} starts refused')
+
+
+def gives_a_backup(run: Run, member: Member) -> bool:
+    gavel = [str(run.programs / 'gavel'), f'--endpoint=http://127.0.0.1:{member.port}']
+    return subprocess.run([*gavel, 'backup', '-'], capture_output=True, timeout=60).returncode == 0
+
+
+def test_a_row_that_the_disk_has_set_back_spoils_no_backup(run: Run) -> None:
+    """The older row has a sound seal. Only the hash of the state tells it from the present one."""
+    with Cluster(run) as cluster:
+        member, state = cluster.members[2], cluster.members[2].directory / 'state'
+        rows = []
+        cluster.start()
+        for keys in (7, 8):
+            assert member.ask('PUT', '/v1/quotas/q/', b'{"keys":%d}' % keys).ok
+            assert member.stop() == 0
+            (_, row), = records_of(state, 'quotas')[1]
+            rows.append(bytes.fromhex(row))
+            cluster.start()
+        assert gives_a_backup(run, member)
+        older, present = rows
+        assert older != present and len(older) == len(present)
+
+        with open(state / 'data.mdb', 'r+b') as file:
+            for found in re.finditer(re.escape(present), file.read()):
+                os.pwrite(file.fileno(), older, found.start())
+
+        assert not gives_a_backup(run, member)
+        assert 'not those that its hash names' in member.log()
+        assert gives_a_backup(run, cluster.members[0])
 
 
 def test_a_damaged_entry_locks_no_lagging_member_out(run: Run) -> None:
