@@ -100,13 +100,15 @@ public:
         process_.signal(signal);
         return end();
     }
-    // The process that runs the seeds of a campaign.
+    // The process that runs the seeds of a campaign; each time another one.
     bool signal_its_child(int signal) {
         const std::string pid = std::to_string(process_.pid());
         const auto deadline = std::chrono::steady_clock::now() + 30s;
         for (; std::chrono::steady_clock::now() < deadline; ::poll(nullptr, 0, 5)) {
             const auto child = test::contents("/proc/" + pid + "/task/" + pid + "/children");
-            if (!child.empty()) return ::kill(std::stoi(child), signal) == 0;
+            if (child.empty() || child == signalled_) continue;
+            signalled_ = child;
+            return ::kill(std::stoi(child), signal) == 0;
         }
         return false;
     }
@@ -114,6 +116,7 @@ public:
 private:
     std::filesystem::path folder_;
     test::Process process_{};
+    std::string signalled_{};
 };
 
 TEST(GavelSim, RunsTheSeedItIsGivenAndNamesItInItsFirstLine) {
@@ -171,13 +174,16 @@ TEST(GavelSim, NamesTheSeedWhenASignalEndsIt) {
     }
 }
 
-TEST(GavelSim, GoesOnBehindASeedThatEndsItsProcessAndListsIt) {
-    Program program({"--seeds=6"});
+TEST(GavelSim, GoesOnBehindSeedsThatEndTheirProcessAndListsThemAll) {
+    keep_signals_from_the_sanitizers_of_children();
+    Program program({"--seeds=7"});
 
     ASSERT_TRUE(program.signal_its_child(SIGABRT));
+    ASSERT_TRUE(program.signal_its_child(SIGBUS));
 
     EXPECT_EQ(program.end(), 1);
-    EXPECT_THAT(program.out(), MatchesRegex(".*\n5 seeds passed.*failed: ended by SIGABRT.*"));
+    EXPECT_THAT(program.out(), MatchesRegex(".*\n5 seeds passed.*failed: ended by SIGABRT"
+                                            ".*failed: ended by SIGBUS.*"));
 }
 
 // Not sent but met: by a wild pointer, and where no stack is left to handle it on.
