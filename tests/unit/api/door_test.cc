@@ -93,6 +93,8 @@ TEST(RequestId, IsTakenOverWhenItIsSane) {
                            std::string("a\"b"), std::string("\x1b[m"), std::string("a,b")}) {
         EXPECT_EQ(given_request_id(request({{"x-request-id", id}})), "") << id;
     }
+    const std::string longest(128, 'a');
+    EXPECT_EQ(given_request_id(request({{"x-request-id", longest}})), longest);
     EXPECT_EQ(given_request_id(request({})), "");
 }
 

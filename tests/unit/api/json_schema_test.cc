@@ -421,5 +421,39 @@ TEST(JsonSchemaReason, NamesALargeBoundExactly) {
                 HasSubstr("9007199254740993"));
 }
 
+TEST(JsonSchema, ComesToAtMost65536) {
+    // The root counts 1. Each of the others counts itself, its steps, its end and its range.
+    const auto ending_in = [](const std::string& last) {
+        std::string text = R"({"allOf":[)";
+        for (int i = 0; i < 15; ++i) text += R"({"pattern":"a{4093}"},)";
+        return text + R"({"pattern":")" + last + "\"}]}";
+    };
+    EXPECT_EQ(schema_refusal(ending_in("a{4092}")), "");
+    EXPECT_THAT(schema_refusal(ending_in("a{4093}")), HasSubstr("more than 65536"));
+}
+
+TEST(JsonSchema, HasAtMost64Levels) {
+    const auto nested = [](std::size_t levels) {
+        std::string text;
+        for (std::size_t i = 1; i < levels; ++i) text += R"({"not":)";
+        return text + '{' + std::string(levels, '}');
+    };
+    EXPECT_EQ(schema_refusal(nested(64)), "");
+    EXPECT_THAT(schema_refusal(nested(65)), HasSubstr("64"));
+}
+
+TEST(JsonSchema, LeadsThroughAtMost512Schemas) {
+    const auto chain = [](int schemas) {  // The root is one of them.
+        std::string text = R"({"$ref":"#/$defs/2","$defs":{)";
+        for (int i = 2; i < schemas; ++i) {
+            text +=
+                '"' + std::to_string(i) + R"(":{"$ref":"#/$defs/)" + std::to_string(i + 1) + "\"},";
+        }
+        return text + '"' + std::to_string(schemas) + "\":{}}}";
+    };
+    EXPECT_THAT(judged(chain(512), "1"), IsEmpty());
+    EXPECT_THAT(judged(chain(513), "1").at(0).text, HasSubstr("too deep"));
+}
+
 }  // namespace
 }  // namespace gavel::api

@@ -171,5 +171,10 @@ TEST(ContentType, SaysJson) {
     }
 }
 
+TEST(Json, HasAtMost512Levels) {
+    EXPECT_TRUE(is_json(std::string(512, '[') + std::string(512, ']')));
+    EXPECT_FALSE(is_json(std::string(513, '[') + std::string(513, ']')));
+}
+
 }  // namespace
 }  // namespace gavel::api

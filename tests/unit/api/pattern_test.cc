@@ -167,5 +167,14 @@ TEST(Pattern, TakesNoMoreStepsThanTheTextIsLong) {
     EXPECT_LT(std::chrono::steady_clock::now() - began, std::chrono::seconds(20));
 }
 
+TEST(Pattern, IsHeldToItsLimits) {
+    EXPECT_TRUE(Pattern::compile(std::string(1'024, 'a')).has_value());
+    EXPECT_TRUE(Pattern::compile(std::string(1'025, 'a')).has_error());
+    EXPECT_TRUE(Pattern::compile("a{4096}").has_value());
+    EXPECT_TRUE(Pattern::compile("a{4097}").has_error());
+    EXPECT_TRUE(Pattern::compile(std::string(64, '(') + std::string(64, ')')).has_value());
+    EXPECT_TRUE(Pattern::compile(std::string(65, '(') + std::string(65, ')')).has_error());
+}
+
 }  // namespace
 }  // namespace gavel::api

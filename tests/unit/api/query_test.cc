@@ -65,5 +65,12 @@ TEST(Parameters, ThatAreUnknownAreNamedInWholeCharacters) {
                 ::testing::HasSubstr(before + "'"));
 }
 
+TEST(Parameters, AreAtMost256) {
+    std::string many;
+    for (int i = 0; i < 256; ++i) many += "many=1&";
+    EXPECT_TRUE(parse_parameters(many));
+    EXPECT_FALSE(parse_parameters(many + "many=1"));
+}
+
 }  // namespace
 }  // namespace gavel::api

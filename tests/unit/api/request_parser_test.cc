@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 
+#include "api/options.h"
 #include "base/prng.h"
 #include "tests/unit/api/contract.h"
 
@@ -296,6 +297,32 @@ TEST(RequestParser, AsksToContinueOnlyWhoExpectsThat) {
     parser.feed("PUT /a HTTP/1.1\r\nExpect: more\r\nContent-Length: 1\r\n\r\n");
 
     EXPECT_FALSE(parser.wants_continue());
+}
+
+TEST(RequestParser, HoldsEachLimitToTheByte) {
+    const std::string start = "PUT /a HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n";
+    const auto padded = [](const std::string& begin, std::size_t bytes, const std::string& end) {
+        return begin + std::string(bytes - begin.size() - end.size(), 'a') + end;
+    };
+    const auto chunk = [&](std::size_t n) {
+        return start + padded("1;", n, "\r\n") + "x\r\n0\r\n\r\n";
+    };
+    const auto last = [&](std::size_t n) {
+        return start + "1\r\nx" + padded("\r\n0\r\nT: ", n, "\r\n\r\n");
+    };
+    const auto line = [&](std::size_t n) { return padded("GET /", n, " HTTP/1.1\r\n") + "\r\n"; };
+
+    EXPECT_EQ(parse(chunk(1'024)).state, State::complete);
+    EXPECT_EQ(parser_refusal(chunk(1'025)), ProblemCode::header_too_large);
+    EXPECT_EQ(parse(last(1'024)).state, State::complete);
+    EXPECT_EQ(parser_refusal(last(1'025)), ProblemCode::header_too_large);
+    EXPECT_EQ(parse(line(1'022)).state, State::complete);
+    EXPECT_EQ(parser_refusal(line(1'024)), ProblemCode::header_too_large);
+    EXPECT_EQ(parser_refusal(line(1'025)), ProblemCode::target_too_long);
+    EXPECT_EQ(parse(start + "3e8\r\n" + std::string(1'000, 'x') + "\r\n0\r\n\r\n").state,
+              State::complete);
+    EXPECT_EQ(ServerOptions{}.header_bytes_max, 16U << 10);
+    EXPECT_EQ(ServerOptions{}.body_bytes_max, (1U << 20) + (16U << 10));
 }
 
 }  // namespace

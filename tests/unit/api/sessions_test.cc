@@ -69,6 +69,16 @@ TEST(SessionResource, ShowsAllItsLocksButAFewOfThemInLists) {
     EXPECT_EQ(desk.get("/v1/sessions/" + waiting)->json()["waiting"].size(), 20U);
 }
 
+TEST(SessionResource, HoldsItsTimesToTheMillisecond) {
+    Desk desk;
+    for (const auto* body : {R"({"ttl":"1s"})", R"({"ttl":"24h"})", R"({"lock_delay":"60s"})"}) {
+        EXPECT_EQ(desk.post("/v1/sessions", body)->status(), 201U) << body;
+    }
+    for (const auto* body : {R"({"ttl":"24h1ms"})", R"({"lock_delay":"60s1ms"})"}) {
+        EXPECT_EQ(desk.post("/v1/sessions", body)->status(), 400U) << body;
+    }
+}
+
 TEST(SessionResource, RefusesABodyThatIsNotFit) {
     Desk desk;
     for (const auto* body :

@@ -88,5 +88,18 @@ TEST(FramedFile, StopsAtWhatItsReaderDoesNotUnderstand) {
     EXPECT_THAT(result.complaint, HasSubstr("newer"));
 }
 
+TEST(FramedFile, HasFramesOfAtMost16Mebibytes) {
+    FrameWriter writer;
+    std::string file = writer.begin();
+    const std::size_t length_at = file.size();
+    file += writer.frame(Frame::rows, std::string((16U << 20) - 1, 'r'));
+    file += writer.end();
+    EXPECT_TRUE(read(file, file.size()).complete);
+
+    file[length_at] = 1;  // The lowest byte of the length: one more.
+
+    EXPECT_THAT(read(file, file.size()).complaint, HasSubstr("a frame of 16777217 bytes"));
+}
+
 }  // namespace
 }  // namespace gavel

@@ -98,5 +98,16 @@ TEST(WatchPosition, BeginsAnewWithAnotherClusterWhoseRevisionsMayBeSmaller) {
     EXPECT_TRUE(position.is_new(4, position_at(4, "0badcafe")));
 }
 
+TEST(SseParser, KeepsAtMost64MebibytesOfAnEvent) {
+    SseParser parser;
+    const std::string piece(1U << 20, 'a');
+
+    for (int i = 0; i < 64; ++i) parser.feed(piece);
+    EXPECT_FALSE(parser.too_long());
+    parser.feed("a");
+
+    EXPECT_TRUE(parser.too_long());
+}
+
 }  // namespace
 }  // namespace gavel::cli

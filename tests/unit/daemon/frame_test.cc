@@ -163,5 +163,15 @@ TEST(FrameDeathTest, IsNeverMadeLargerThanAReceiverAllows) {
     EXPECT_DEATH(encode_frame(FrameKind::batch, payload), "no larger than its receiver allows");
 }
 
+TEST(FrameDecoder, TakesAFrameUpToItsLimit) {
+    for (const std::size_t most : {hello_payload_max, frame_payload_max}) {
+        const std::string payload(most, 'x');
+        std::string bytes = encode_frame(FrameKind::batch, payload);
+        EXPECT_TRUE(decode(bytes, most) == std::vector{payload});
+        bytes[0] = 1;  // The lowest byte of the length: one more.
+        EXPECT_THAT(decode(bytes, most), ElementsAre(HasSubstr("bytes where at most")));
+    }
+}
+
 }  // namespace
 }  // namespace gavel::daemon

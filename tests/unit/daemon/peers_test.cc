@@ -523,10 +523,12 @@ TEST_F(StrangersBytes, AreRefusedWhenTheyAreGarbage) {
     answer_to("GET / HTTP/1.1\r\nHost: gavel\r\n\r\n");
 }
 TEST_F(StrangersBytes, AreRefusedWhenTheFrameIsTooLargeForAHello) {
-    answer_to(encode_frame(FrameKind::hello, std::string(hello_payload_max + 1, 'x')));
+    EXPECT_EQ(answer_to(encode_frame(FrameKind::hello, std::string(hello_payload_max + 1, 'x'))),
+              "")
+        << "it is not even decoded";
 }
 TEST_F(StrangersBytes, AreRefusedWhenTheHelloIsMalformed) {
-    EXPECT_THAT(answer_to(encode_frame(FrameKind::hello, "\xFF\xFF\xFF")),
+    EXPECT_THAT(answer_to(encode_frame(FrameKind::hello, std::string(hello_payload_max, '\xFF'))),
                 HasSubstr("a malformed hello"));
 }
 TEST_F(StrangersBytes, AreRefusedWhenABatchComesFirst) {

@@ -233,5 +233,15 @@ TEST_F(JournalTest, ThatIsMissingOrCutOffIsRefused) {
     EXPECT_THAT(refusal(), HasSubstr("must not vote"));
 }
 
+TEST_F(JournalTest, HoldsABatchOfTwoMebibytesWithItsHead) {
+    const std::string payload((2U << 20) - 20, 'v');
+    ASSERT_TRUE(Journal::can_hold(payload.size()));
+    EXPECT_FALSE(Journal::can_hold(payload.size() + 1));
+
+    open().append(1, payload);
+
+    EXPECT_TRUE(open().read(0).value().at(0).payload == payload);
+}
+
 }  // namespace
 }  // namespace gavel::persistence

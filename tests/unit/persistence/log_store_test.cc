@@ -574,5 +574,10 @@ TEST_F(Log, OfAStateThatDivergedIsNotOpenedAgain) {
                 testing::HasSubstr("its state at slot 2048 was not that of the other members"));
 }
 
+TEST(PackedRuns, AreAtMost32) {
+    EXPECT_TRUE(unpacked_runs(packed(std::vector<proto::Run>(32))));
+    EXPECT_FALSE(unpacked_runs(packed(std::vector<proto::Run>(33))));
+}
+
 }  // namespace
 }  // namespace gavel::persistence

@@ -121,6 +121,8 @@ TEST(EntryCodec, RefusesTextBeyondItsLimit) {
     EXPECT_TRUE(refused(Transact{.otherwise = {DeleteOperation{.key = name}}}));
     EXPECT_TRUE(refused(Transact{.otherwise = {GetOperation{name}}}));
     EXPECT_TRUE(refused(Transact{.author = label}));
+    EXPECT_FALSE(refused(SetSchema{.text = std::string(schema_bytes_max, 't')}));
+    EXPECT_TRUE(refused(SetSchema{.text = std::string(schema_bytes_max + 1, 't')}));
 
     Entry entry = entry_sample(EndSession{1});
     entry.idempotency->key = std::string(idempotency_key_bytes_max + 1, 'i');

@@ -161,6 +161,7 @@ TEST(PeerCodec, RefusesASnapshotThatNobodyWouldSend) {
     EXPECT_TRUE(refused(behind("s"))) << "a row that is there already";
     EXPECT_TRUE(refused(chunk({{{Table{12}, "k"}, "row"}}))) << "an unknown table";
     EXPECT_TRUE(refused(chunk({{{Table::keys, long_key}, "row"}})));
+    EXPECT_FALSE(refused(chunk({{key, std::string(snapshot_row_bytes_max, 'r')}})));
     EXPECT_TRUE(refused(chunk({{key, std::string(snapshot_row_bytes_max + 1, 'r')}})));
     EXPECT_TRUE(refused(chunk({}, std::string(snapshot_globals_bytes_max + 1, 'g'))));
     EXPECT_TRUE(refused(SnapshotChunk{.applied = 1, .rows = {{key, "row"}}, .hash = 9}))

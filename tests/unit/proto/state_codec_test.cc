@@ -179,5 +179,17 @@ TEST(GlobalsCodec, NeverHaltsOnDamagedBytes) {
     }
 }
 
+TEST(RowCodec, HoldsTheTextsOfASchemaToTheirLimits) {
+    const auto taken = [](std::size_t prefix, std::size_t text, std::size_t author) {
+        const RowValue row = std::make_shared<const Schema>(Schema{
+            std::string(prefix, 'p'), std::string(text, 't'), std::string(author, 'a'), 1, 1});
+        return decode_row(Table::schemas, encode(row)).has_value();
+    };
+    EXPECT_TRUE(taken(name_bytes_max, schema_bytes_max, label_bytes_max));
+    EXPECT_FALSE(taken(name_bytes_max + 1, 1, 1));
+    EXPECT_FALSE(taken(1, schema_bytes_max + 1, 1));
+    EXPECT_FALSE(taken(1, 1, label_bytes_max + 1));
+}
+
 }  // namespace
 }  // namespace gavel::proto
