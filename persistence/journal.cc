@@ -20,7 +20,6 @@ namespace fs = std::filesystem;
 constexpr const char* file_name = "journal";
 // Number, length of the payload, sum.
 constexpr std::size_t header_bytes = 2 * number_bytes + Seal::bytes;
-constexpr std::size_t halves = Journal::file_bytes / Journal::half_bytes;
 
 std::size_t in_blocks(std::size_t payload_bytes) {
     const std::size_t bytes = header_bytes + payload_bytes;

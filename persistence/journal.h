@@ -37,7 +37,8 @@ class Journal {
 public:
     static constexpr std::size_t block_bytes = 4'096;
     static constexpr std::size_t half_bytes = 4U << 20;
-    static constexpr std::size_t file_bytes = 2 * half_bytes;
+    static constexpr std::size_t halves = 2;
+    static constexpr std::size_t file_bytes = halves * half_bytes;
 
     struct Batch {
         std::uint64_t number{};  // One more than that of the batch before.

@@ -57,8 +57,7 @@ std::string Handshake::explain(std::string_view refusal) const {
     return text +
            "; they differ only in case, so an older gaveld made the directory with the capitals: "
            "if the founder with the lower-case list has lost its directory, remove it and let it "
-           "join "
-           "anew, empty";
+           "join anew, empty";
 }
 
 void Handshake::say_no(Connection& connection, proto::Refusal refusal) const {
