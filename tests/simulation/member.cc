@@ -391,6 +391,10 @@ void Member::greet_founders() {
 std::optional<proto::Refusal> Member::admit(const proto::Hello& hello) {
     const bool dismissed = core_ && core_->is_dismissed(hello.member);
     auto refusal = core::admit(hello, globals(), dismissed, *others_);
+    if (refusal) {
+        around_.trace.line(around_.schedule.now(), id_.number, "refuses", hello.member,
+                           refusal->reason);
+    }
     if (!refusal && core_ && hello.member < globals().next_member) {
         core_->met({hello.member}, hello.incarnation);
     }

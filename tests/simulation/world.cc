@@ -345,25 +345,29 @@ void World::propose(Member& at, const statemachine::ChangeMembers& change) {
     const api::Submission submission{change, {}, std::chrono::seconds(4)};
     at.call(
         [submission](core::Core& core, std::uint64_t ticket) { core.submit(ticket, submission); },
-        [this, based_on = change.based_on](const core::Core*, const core::Turn::Answer* answer) {
+        [this, change](const core::Core*, const core::Turn::Answer* answer) {
             if (answer == nullptr) return;
             const auto& result = std::get<core::Turn::Submitted>(*answer).result;
             const auto* executed = std::get_if<api::Executed>(&result);
             if (executed == nullptr) return;
-            undecided_.erase(undecided_.find(based_on));
+            undecided_.erase(undecided_.find(change.based_on));
             const auto* changed = std::get_if<statemachine::MembersChanged>(&executed->outcome);
             if (changed == nullptr) return;
             reached_.count("members changed");
-            for (const auto id : changed->added) admit({id}, prng_.below(2 * second));
+            // The state cannot tell whose directory it was: the newcomer may be removed by now.
+            auto id = changed->added.begin();
+            for (const auto& one : change.changes) {
+                const auto* add = std::get_if<statemachine::AddMember>(&one);
+                if (add != nullptr) admit({*id++}, add->incarnation, prng_.below(2 * second));
+            }
         });
 }
 
-// A newcomer is started, with an empty disk.
-void World::admit(MemberId id, Time after) {
+// A newcomer is started, with an empty disk: the directory that it was registered by, if any.
+void World::admit(MemberId id, std::uint64_t registered, Time after) {
     if (find(id) != nullptr) return;
-    const auto recorded = core::recorded_incarnation(observer_.machine().globals(), id.number);
     members_.push_back(std::make_unique<Member>(
-        surroundings(), id, recorded != 0 ? recorded : Settings::incarnation_of(id.number),
+        surroundings(), id, registered != 0 ? registered : Settings::incarnation_of(id.number),
         whereabouts_of(id)));
     schedule_.after(after, [one = members_.back().get()] {
         if (!one->is_up()) one->start();
@@ -373,7 +377,7 @@ void World::admit(MemberId id, Time after) {
 // Whose registration nobody was told of.
 void World::admit_whoever_is_missing() {
     for (const auto& epoch : observer_.machine().globals().epochs) {
-        for (const auto& member : epoch.members) admit({member.id}, 0);
+        for (const auto& member : epoch.members) admit({member.id}, member.incarnation, 0);
     }
 }
 

@@ -84,7 +84,7 @@ private:
     Address fresh_address();
     Whereabouts whereabouts_of(paxos::MemberId id);
     void reconfigure();
-    void admit(paxos::MemberId id, Time after);
+    void admit(paxos::MemberId id, std::uint64_t registered, Time after);
     void admit_whoever_is_missing();
     void copy_a_directory();
     void set_one_back();
