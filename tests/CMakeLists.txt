@@ -65,6 +65,7 @@ add_test(NAME mutations-apply COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/mutations/run 
 add_test(NAME pages-links COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/pages/check_links)
 add_test(NAME pages-metrics
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/pages/check_metrics $<TARGET_FILE:gaveld>)
+add_test(NAME sanitizer-reports COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/sanitizers/reports_test)
 add_test(NAME structure COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/structure/check)
 add_test(NAME structure-forgetting
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/structure/forgetting ${CMAKE_CXX_COMPILER} ${CMAKE_BINARY_DIR})
