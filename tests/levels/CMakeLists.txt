@@ -1,0 +1,13 @@
+# What commands did at each format level, replayed by this build.
+add_executable(gavel-play play.cc)
+add_executable(gavel-draw)
+gavel_sources(gavel-draw draw/main.cc draw/drawn.cc draw/written.cc
+  ../unit/statemachine/chance.cc)
+foreach(program gavel-play gavel-draw)
+  target_link_libraries(${program} PRIVATE gavel-proto)
+  target_compile_options(${program} PRIVATE $<$<CONFIG:Release>:-O0 -g0>)
+endforeach()
+
+add_test(NAME levels-recordings
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run $<TARGET_FILE_DIR:gavel-play> recordings)
+set_tests_properties(levels-recordings PROPERTIES TIMEOUT ${seconds_for_a_test})

@@ -1,0 +1,57 @@
+#pragma once
+
+#include <boost/algorithm/hex.hpp>
+#include <iostream>
+#include <string>
+
+#include "proto/codec.h"
+#include "statemachine/machine.h"
+#include "tests/levels/stage.h"
+
+namespace gavel::levels {
+
+// Prints a script for gavel-play. It executes the script meanwhile, so that a command can name the
+// sessions and tokens that there are.
+class Script {
+public:
+    Script(const std::string& name, const Limits& limits, std::uint64_t alpha)
+        : machine_(limits, alpha, founders()) {
+        std::cout << "script " << name << '\n';
+        for_each_limit([&](std::string_view limit, auto field) {
+            if (limits.*field == Limits{}.*field) return;
+            std::cout << "limit " << limit << ' ' << limits.*field << '\n';
+        });
+        std::cout << "found " << alpha << '\n';
+    }
+
+    // What cannot be decoded takes no slot.
+    void run(const statemachine::Entry& entry) {
+        const std::string bytes = proto::encode(entry);
+        std::cout << "entry " << boost::algorithm::hex_lower(bytes) << '\n';
+        if (const auto decoded = proto::decode_entry(bytes)) {
+            machine_.apply(machine_.applied() + 1, *decoded);
+        }
+    }
+    // Gives its slot.
+    statemachine::Revision run(statemachine::Command command) {
+        run({.stamp = 1'700'000'000'000, .command = std::move(command)});
+        return machine_.applied();
+    }
+    void noop() {
+        std::cout << "noop\n";
+        machine_.apply_noop(machine_.applied() + 1);
+    }
+    static void restart() { std::cout << "restart\n"; }
+
+    const statemachine::Machine& machine() const { return machine_; }
+
+private:
+    statemachine::Machine machine_;
+};
+
+// Commands at random, under small limits or those of the product.
+void print_drawn_script(std::uint64_t seed);
+// What chance does not come upon: each size at its bound and beyond it, and long stories.
+void print_written_scripts();
+
+}  // namespace gavel::levels

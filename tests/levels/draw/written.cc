@@ -1,0 +1,136 @@
+#include <array>
+#include <functional>
+
+#include "script.h"
+
+namespace gavel::levels {
+namespace {
+
+using namespace statemachine;  // NOLINT(google-build-using-namespace)
+
+using Text = const std::string&;
+
+// The numbers are written out: they belong to the level, whatever limits.h comes to say.
+void print_texts_at_their_bounds() {
+    Script script("texts", {}, 8);
+    const SessionId session = script.run(OpenSession{.ttl = 1'000});
+    const auto up_to = [&](std::size_t bound, const std::function<Command(Text)>& command_with) {
+        script.run(command_with(std::string(bound, 'x')));
+        script.run(command_with(std::string(bound + 1, 'x')));
+    };
+    up_to(256, [](Text text) { return OpenSession{.name = text}; });
+    up_to(4'096, [](Text text) { return OpenSession{.metadata = text}; });
+    up_to(400, [&](Text text) { return AcquireLock{.name = text, .session = session}; });
+    up_to(4'096, [](Text text) { return AcquireLock{.name = "l", .details = {text}, .ttl = 1}; });
+    up_to(256, [](Text text) {
+        return ReleaseLock{.name = "l", .force = true, .reason = text, .author = text};
+    });
+    up_to(400, [](Text text) { return PutKey{.key = text}; });
+    up_to(256, [](Text text) { return PutKey{.key = "k", .content_type = text}; });
+    up_to(256, [](Text text) { return PutKey{.key = "k", .author = text}; });
+    up_to(256, [](Text text) { return DeleteKey{.key = "k", .reason = text}; });
+    up_to(1 << 20, [](Text text) { return PutKey{.key = "k", .value = text}; });
+    up_to(400, [](Text text) { return SetQuota{.prefix = text, .bounds = {.keys = 1}}; });
+    up_to(64 << 10, [](Text text) { return SetSchema{.prefix = "s/", .text = text}; });
+    up_to(256, [](Text text) { return ChangeMembers{.changes = {AddMember{text, "a"}}}; });
+    up_to(256, [](Text text) { return ChangeMembers{.changes = {AddMember{"b", text}}}; });
+    for (const std::size_t size : {255U, 256U}) {
+        script.run({.request = {1, 1, size},
+                    .idempotency = IdempotencyKey{std::string(size, 'x'), 1},
+                    .command = PutKey{.key = "once"}});
+    }
+    script.run(PutKey{.key = std::string("\0\xff", 2), .value = std::string("\0\xff", 2)});
+    Script::restart();
+}
+
+void print_lists_at_their_bounds() {
+    Script script("lists", {}, 8);
+    for (const std::size_t beyond : {0U, 1U}) {
+        script.run(Transact{.compares = std::vector<Compare>(64 + beyond, {.name = "k"}),
+                            .otherwise = std::vector<Operation>(64, PutOperation{.key = "k"})});
+        AcquireLocks several{.ttl = 1'000};
+        while (several.locks.size() < 64 + beyond) {
+            several.locks.push_back({.name = std::to_string(several.locks.size())});
+        }
+        script.run(several);
+        script.run(ChangeMembers{
+            .changes = std::vector<MemberChange>(64 + beyond, AddMember{"n4", "n4", 4})});
+        script.run(PinMembers{std::vector<PinMembers::Pin>(64 + beyond, {1, 7})});
+        script.run(ExpireSessions{.sessions = std::vector<SessionId>(256 + beyond, 2)});
+    }
+    Script::restart();
+}
+
+// Each session holds a lock and waits for the next one's. The cycle is longer than what is told.
+void print_a_long_deadlock() {
+    constexpr std::size_t length = 18;
+    Script script("deadlock", {}, 8);
+    std::vector<SessionId> sessions;
+    for (std::size_t i = 0; i < length; ++i) {
+        sessions.push_back(script.run(OpenSession{.ttl = 1'000}));
+        script.run(AcquireLock{.name = std::to_string(i), .session = sessions.back()});
+    }
+    for (std::size_t i = 0; i < length; ++i) {
+        const std::string next = std::to_string((i + 1) % length);
+        script.run(AcquireLock{.name = next, .session = sessions[i], .wait = 1'000});
+    }
+    Script::restart();
+}
+
+void print_small_limits_met() {
+    Script script("small", {.locks_per_session = 1, .keys_per_session = 1, .removed_members = 1},
+                  1);
+    const SessionId session = script.run(OpenSession{.ttl = 1'000});
+    for (const char* name : {"a", "b"}) {
+        script.run(AcquireLock{.name = name, .session = session});
+        script.run(PutKey{.key = name, .session = session});
+    }
+    for (const MemberNumber member : {MemberNumber{3}, MemberNumber{2}}) {
+        script.run(ChangeMembers{.based_on = script.machine().globals().epochs.back().number,
+                                 .changes = {RemoveMember{member}}});
+        script.noop();
+    }
+    Script::restart();
+}
+
+void print_writes_under_a_lost_lock() {
+    Script script("fenced", {}, 8);
+    const Token lost = script.run(AcquireLock{.name = "l", .ttl = 1'000});
+    script.run(ReleaseLock{.name = "l", .token = lost});
+    const Token live = script.run(AcquireLock{.name = "l", .ttl = 1'000});
+    for (const Token token : {lost, live}) {
+        const Guard guard{"l", token};
+        const Revision put = script.run(PutKey{.key = "k"});
+        script.run(PutKey{.key = "k", .value = "v", .guard = guard});
+        script.run(DeleteKey{.key = "k", .guard = guard});
+        script.run(RollBack{.target = "k", .to = put, .guard = guard});
+        script.run(Transact{.then = {PutOperation{.key = "k/1"}}, .guard = guard});
+        script.run(DeletePrefix{.key = "k", .guard = guard});
+    }
+    Script::restart();
+}
+
+void print_json_compared() {
+    constexpr std::array texts{R"({"a":"\" b"})", "{ \"a\"\t:\r\n\"\\\" b\" } ", R"({"a":"\"b"})",
+                               "12", "1 2"};
+    Script script("json", {}, 8);
+    for (const char* stored : texts) {
+        script.run(PutKey{.key = "k", .value = stored});
+        for (const char* other : texts) {
+            script.run(Transact{.compares = {{Compare::Kind::json, "k", 0, other}}});
+        }
+    }
+}
+
+}  // namespace
+
+void print_written_scripts() {
+    print_texts_at_their_bounds();
+    print_lists_at_their_bounds();
+    print_a_long_deadlock();
+    print_small_limits_met();
+    print_writes_under_a_lost_lock();
+    print_json_compared();
+}
+
+}  // namespace gavel::levels

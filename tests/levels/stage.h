@@ -1,0 +1,71 @@
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "statemachine/limits.h"
+#include "statemachine/types.h"
+
+// What gavel-draw and gavel-play must agree on. It compiles with the sources of every level.
+namespace gavel::levels {
+
+using statemachine::Limits;
+
+// Every field of Limits, by the name that scripts give it.
+inline constexpr auto counted_limits =
+    std::to_array<std::pair<std::string_view, std::uint64_t Limits::*>>(
+        {{"sessions", &Limits::sessions},
+         {"locks_held", &Limits::locks_held},
+         {"locks_per_session", &Limits::locks_per_session},
+         {"holders_per_lock", &Limits::holders_per_lock},
+         {"waiters", &Limits::waiters},
+         {"grants_per_command", &Limits::grants_per_command},
+         {"deadlock_steps", &Limits::deadlock_steps},
+         {"free_locks", &Limits::free_locks},
+         {"keys", &Limits::keys},
+         {"key_bytes", &Limits::key_bytes},
+         {"keys_per_session", &Limits::keys_per_session},
+         {"deleted_at_once", &Limits::deleted_at_once},
+         {"got_at_once", &Limits::got_at_once},
+         {"compared_at_once", &Limits::compared_at_once},
+         {"history_changes", &Limits::history_changes},
+         {"history_bytes", &Limits::history_bytes},
+         {"versions_per_key", &Limits::versions_per_key},
+         {"version_bytes", &Limits::version_bytes},
+         {"rolled_back_keys", &Limits::rolled_back_keys},
+         {"rolled_back_looked_at", &Limits::rolled_back_looked_at},
+         {"rolled_back_bytes", &Limits::rolled_back_bytes},
+         {"request_window", &Limits::request_window},
+         {"voters", &Limits::voters},
+         {"members", &Limits::members},
+         {"pending_epochs", &Limits::pending_epochs},
+         {"removed_members", &Limits::removed_members},
+         {"idempotency_keys", &Limits::idempotency_keys},
+         {"ended_per_command", &Limits::ended_per_command},
+         {"quotas", &Limits::quotas},
+         {"schemas", &Limits::schemas}});
+inline constexpr auto timed_limits =
+    std::to_array<std::pair<std::string_view, std::int64_t Limits::*>>(
+        {{"version_ms", &Limits::version_ms},
+         {"idempotency_ms", &Limits::idempotency_ms},
+         {"idempotency_least_ms", &Limits::idempotency_least_ms}});
+static_assert(sizeof(Limits) <= 8 * (counted_limits.size() + timed_limits.size()),
+              "a new limit needs its name here");
+
+template <class Visit>
+void for_each_limit(Visit visit) {
+    for (const auto& [name, field] : counted_limits) visit(name, field);
+    for (const auto& [name, field] : timed_limits) visit(name, field);
+}
+
+inline std::vector<statemachine::Member> founders() {
+    return {{.id = 1, .name = "n1", .peer_address = "n1"},
+            {.id = 2, .name = "n2", .peer_address = "n2"},
+            {.id = 3, .name = "n3", .peer_address = "n3"}};
+}
+
+}  // namespace gavel::levels

@@ -1,0 +1,60 @@
+"""The format levels, and the programs of the commit at which each was frozen."""
+import fcntl
+import os
+import shutil
+import subprocess
+from pathlib import Path
+
+from checkout import ROOT
+
+# docs/storage.md names them, too.
+COMMITS = {1: '705a2b5cf90c5fa4f82aabcfa76594997e2759d2'}
+
+
+class Unavailable(Exception):
+    """This is no clone with that commit: an archive, or one with a short history."""
+
+
+def release_of(level: int) -> Path:
+    """Where a release may lie beside the project."""
+    return ROOT.parent / 'shared/releases' / COMMITS[level][:7]
+
+
+def gaveld_of(level: int) -> Path:
+    released = release_of(level) / 'gaveld'
+    return released if released.exists() else built(level, 'gaveld')
+
+
+def unpack(commit: str, source: Path) -> None:
+    git = ['git', '-C', str(ROOT)]
+    if not shutil.which('git') or subprocess.run([*git, 'cat-file', '-e', commit],
+                                                 capture_output=True).returncode:
+        raise Unavailable(f'git does not have the commit {commit[:7]} here')
+    # Under another name first: what was broken off must not pass for the sources.
+    partial = source.with_suffix('.partial')
+    shutil.rmtree(partial, ignore_errors=True)
+    partial.mkdir()
+    archive = subprocess.check_output([*git, 'archive', commit])
+    subprocess.run(['tar', '-x', '-C', partial], input=archive, check=True)
+    partial.rename(source)
+
+
+def built(level: int, program: str) -> Path:
+    """Builds it from the level's commit, in build/levels. `level-play` is that commit's gavel-play."""
+    folder = ROOT / 'build/levels' / COMMITS[level][:7]
+    source, build = folder / 'source', folder / 'build'
+    folder.mkdir(parents=True, exist_ok=True)
+    with open(folder / 'lock', 'w') as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)  # Tests run side by side.
+        if not source.exists():
+            unpack(COMMITS[level], source)
+        configure = ['-S', str(source), '-B', str(build), '-G', 'Ninja', '-DBUILD_TESTING=OFF',
+                     '-DCMAKE_BUILD_TYPE=Release', '-DCMAKE_CXX_FLAGS_RELEASE=-O1',
+                     f'-DCMAKE_PROJECT_gavel_INCLUDE={ROOT}/tests/levels/player.cmake']
+        jobs = os.environ.get('JOBS') or str(os.cpu_count())
+        for step in configure, ['--build', str(build), '--target', program, '--parallel', jobs]:
+            ran = subprocess.run(['cmake', *step], text=True, stdout=subprocess.PIPE,
+                                 stderr=subprocess.STDOUT)
+            if ran.returncode:
+                raise RuntimeError(f'{program} of level {level} does not build:\n{ran.stdout[-4000:]}')
+    return build / 'bin' / program
