@@ -1,6 +1,6 @@
 # shellcheck shell=bash
-# operating.md: Upgrade. It begins with the released program where that lies beside the project.
-released=$(dirname "${BASH_SOURCE[0]}")/../../../shared/releases/705a2b5/gaveld
+# operating.md: Upgrade. It begins with the released program, unless that cannot be had.
+released=$("$(dirname "${BASH_SOURCE[0]}")/../releases/prepare" --print 1)
 
 boot 1 2 3
 for number in 1 2 3; do

@@ -1,71 +1,38 @@
 """What a command does, what members send each other and what directories hold are as the release knows."""
 import json
 import signal
-import subprocess
-from typing import Any
+from itertools import permutations
+from pathlib import Path
 
 from asking import await_that
-from checkout import ROOT
+from levels import gaveld_of
 from parts import Run
 from rig import Cluster, Member
+from usage import call, expect_one_state, let_sessions_lapse, use_everything
 
-RELEASED = ROOT.parent / 'shared/releases/705a2b5/gaveld'
-
-
-def call(member: Member, method: str, target: str, body: object = None, status: int = 0) -> Any:
-    text = b'' if body is None else json.dumps(body).encode()
-    answer = member.ask(method, f'/v1/{target}', text, {'Content-Type': 'application/json'})
-    assert answer.status == status if status else answer.ok, f'{method} {target}: {answer}'
-    return answer.json() if answer.body else None
+JSON = {'Content-Type': 'application/json'}
 
 
-def use_everything(cluster: Cluster, member: Member) -> None:
-    """Leaves keys with a past, a schema, a quota, sessions and a held lock."""
-    name = f'{cluster.run.chance.getrandbits(32):x}'
-    call(member, 'PUT', f'schemas/{name}/', {'type': 'integer'})
-    call(member, 'PUT', f'quotas/{name}/', {'keys': 1_000})
-    puts = [{'put': {'key': f'{name}/{key}', 'value': key}} for key in range(100)]
-    filled = call(member, 'POST', 'transactions', {'then': puts})['revision']
-    call(member, 'DELETE', f'config/{name}?recursive=true')
-    call(member, 'POST', 'rollback', {'prefix': f'{name}/', 'to_revision': filled})
-    one, other, third = (call(member, 'POST', 'sessions', {'ttl': '1h'})['id'] for _ in range(3))
-    call(member, 'PUT', f'config/{name}/ephemeral?session={one}', 1)
-    call(member, 'PUT', f'locks/{name}', {'session': one, 'mode': 'shared'})
-    call(member, 'PUT', f'locks/{name}', {'session': other, 'mode': 'shared'})
-    call(member, 'PUT', f'locks/{name}?wait=10ms', {'session': third}, 409)
-    call(member, 'DELETE', f'sessions/{one}')
-    cluster.write(f'large/{name}', 300_000, member)
+def both_ways(run: Run) -> list[tuple[Path, ...]]:
+    return list(permutations([gaveld_of(1), run.programs / 'gaveld']))
 
 
-def expect_one_state(cluster: Cluster) -> None:
-    cluster.expect_whole()
+def start(cluster: Cluster, *programs: Path) -> None:
+    for member, program in zip(cluster.members, programs, strict=True):
+        member.gaveld = program
+    cluster.start()
 
-    gaveld = cluster.run.programs / 'gaveld'
 
-    def state_of(member: Member) -> tuple[int, str]:
-        file = cluster.folder / 'backup'
-        file.write_bytes(member.ask('GET', '/v1/backup').body)
-        told = subprocess.check_output([gaveld, 'recover', '-o', 'json', '--backup', file])
-        backup = json.loads(told)['backup']
-        return backup['slot'], backup['hash']
-
-    states: set[tuple[int, str]] = set()
-
-    def are_at_one_slot() -> bool:
-        states.clear()
-        states.update(state_of(each) for each in cluster.members)
-        return len({slot for slot, _ in states}) == 1
-
-    await_that('all are at one slot', are_at_one_slot)
-    assert len(states) == 1, states
+def let_lead(member: Member) -> None:
+    wish = json.dumps({'member_id': member.status()['member_id']}).encode()
+    await_that(f'{member.name} leads', lambda: member.ask('POST', '/v1/leader', wish, JSON).ok)
+    assert member.status()['role'] == 'leader'
 
 
 def test_members_go_from_the_release_to_this_build_and_back(run: Run) -> None:
     with Cluster(run) as cluster:
-        for member in cluster.members:
-            member.gaveld = RELEASED
-        cluster.start()
-        for program in run.programs / 'gaveld', RELEASED:
+        start(cluster, *3 * [gaveld_of(1)])
+        for program in run.programs / 'gaveld', gaveld_of(1):
             for member, end in zip(cluster.members, [signal.SIGKILL, signal.SIGTERM, signal.SIGKILL]):
                 for each in cluster.members:
                     use_everything(cluster, each)
@@ -75,12 +42,71 @@ def test_members_go_from_the_release_to_this_build_and_back(run: Run) -> None:
                 expect_one_state(cluster)
 
 
-def test_a_member_takes_a_snapshot_from_the_other_program(run: Run) -> None:
-    for giver, taker in (RELEASED, run.programs / 'gaveld'), (run.programs / 'gaveld', RELEASED):
+def test_either_program_leads_and_takes_every_kind_of_command(run: Run) -> None:
+    for leading, following in both_ways(run):
+        with Cluster(run) as cluster:
+            start(cluster, leading, leading, following)
+            let_lead(cluster.members[0])
+            for member in cluster.members:
+                use_everything(cluster, member)
+            let_sessions_lapse(cluster.members[2])
+            expect_one_state(cluster)
+
+
+def test_a_keyed_write_is_repeated_at_the_other_program_and_not_done_again(run: Run) -> None:
+    with Cluster(run) as cluster:
+        start(cluster, gaveld_of(1), run.programs / 'gaveld', gaveld_of(1))
+        for first, second in permutations(cluster.members[:2]):
+            name = first.name
+            token = call(first, 'PUT', f'locks/{name}?ttl=1h')['token']
+            before = call(first, 'PUT', f'config/{name}/old', 1)['revision']
+            fenced = {'Gavel-Lock': f'{name};token={token}'}
+            writes: list[tuple[str, str, object, dict[str, str]]] = [
+                ('PUT', f'config/{name}/new', 1, {'If-None-Match': '*', **fenced}),
+                ('DELETE', f'config/{name}/old', None, {'If-Match': f'"{before}"'}),
+                ('POST', 'transactions', {'then': [{'put': {'key': f'{name}/k', 'value': 1}}]}, {}),
+                ('POST', 'rollback', {'prefix': f'{name}/', 'to_revision': before}, {}),
+                ('DELETE', f'config/{name}?recursive=true', None, {}),
+                ('POST', 'sessions', {'ttl': '1h'}, {}),
+                ('PUT', f'locks/{name}/one?ttl=1h', None, {}),
+                ('POST', 'locks', {'ttl': '1h', 'locks': [{'name': f'{name}/several'}]}, {}),
+                ('DELETE', f'locks/{name}?token={token}', None, {}),
+                ('PUT', f'schemas/{name}/', {'type': 'integer'}, {}),
+                ('PUT', f'quotas/{name}/', {'keys': 10}, {})]
+            for number, (method, target, body, headers) in enumerate(writes):
+                request = (method, f'/v1/{target}', b'' if body is None else json.dumps(body).encode(),
+                           {**JSON, **headers, 'Idempotency-Key': f'{name}-{number}'})
+                done, repeated = first.ask(*request), second.ask(*request)
+                assert done.ok and repeated.status == done.status, (target, done, repeated)
+                for field in {'id', 'token'} & set(done.json()) or {'revision'}:
+                    assert repeated.json()[field] == done.json()[field], (target, done, repeated)
+        expect_one_state(cluster)
+
+
+def test_a_member_joins_and_leaves_a_cluster_of_the_other_program(run: Run) -> None:
+    for founding, joining in both_ways(run):
+        with Cluster(run) as cluster:
+            start(cluster, *3 * [founding])
+            first, _, leaving = cluster.members
+            use_everything(cluster, first)
+            newcomer = cluster.add()
+            start(cluster, *3 * [founding], joining)
+            await_that('the newcomer votes', lambda: newcomer.status()['role'] != 'learner')
+            let_lead(newcomer)
+            for member, teller in (leaving, newcomer), (newcomer, first):
+                use_everything(cluster, member)
+                expect_one_state(cluster)
+                target = f'/v1/members/{member.status()["member_id"]}?force=true'
+                await_that(f'{member.name} is removed', lambda: teller.ask('DELETE', target).ok)
+                assert member.wait() == 0
+                cluster.members.remove(member)
+            expect_one_state(cluster)
+
+
+def test_a_member_takes_a_snapshot_from_the_other_program_and_then_changes_its_own(run: Run) -> None:
+    for giver, taker in both_ways(run):
         with Cluster(run, options=['--log-map-size=16MiB']) as cluster:
-            for member, program in zip(cluster.members, [giver, giver, taker]):
-                member.gaveld = program
-            cluster.start()
+            start(cluster, giver, giver, taker)
             first, _, late = cluster.members
             late.stop()
             cluster.write('after', through=first)
@@ -90,3 +116,9 @@ def test_a_member_takes_a_snapshot_from_the_other_program(run: Run) -> None:
             cluster.start()
             expect_one_state(cluster)
             assert 'installed a snapshot' in late.log()
+
+            late.kill()
+            start(cluster, giver, giver, giver)
+
+            use_everything(cluster, late)
+            expect_one_state(cluster)

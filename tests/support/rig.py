@@ -28,7 +28,8 @@ class Member:
     def __init__(self, name: str, programs: Path, folder: Path) -> None:
         self.name = name
         self.gaveld = programs / 'gaveld'
-        self.port, self.peer_port = free_ports(2)
+        self.reserved = free_ports(2)
+        self.port, self.peer_port = self.reserved
         self.volume = folder / name
         self.volume.mkdir()
         self.directory = self.volume / 'data'
@@ -145,7 +146,7 @@ class Cluster:
                 print(f'---- {member.name} {member.seam.fired()}\n{member.log()[-2500:]}')
             if member.volume.is_mount():
                 subprocess.run(['umount', member.volume], check=True)
-            give_back([member.port, member.peer_port])
+            give_back(member.reserved)
         shutil.rmtree(self.folder)
 
     def make_member(self) -> Member:

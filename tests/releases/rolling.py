@@ -1,0 +1,121 @@
+"""Three members under load are upgraded as docs/operating.md says, taken back, and upgraded again."""
+import itertools
+import random
+import threading
+import time
+from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from asking import Answer, ask, await_that
+from history import Operation, flaw_in, operations_of
+from levels import gaveld_of
+from parts import Run
+from rig import Cluster, Member
+from usage import expect_one_state
+
+CLIENTS = 3
+KEYS = 2
+LONGEST_PAUSE_S = 0.5
+
+
+class Load:
+    """Clients that know all members, and repeat a write under its idempotency key."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        self.cluster = cluster
+        self.over = threading.Event()
+        self.histories: list[list[Operation]] = [[] for _ in range(KEYS)]
+        self.made: list[str] = []
+        self.served: Counter[int] = Counter()
+        self.waits: list[float] = []
+
+    def work(self, client: int) -> None:
+        chance = random.Random(client)
+        connections = [member.connect() for member in self.cluster.members]
+        connections = connections[client:] + connections[:client]
+
+        def insist(method: str, key: str, value: bytes, headers: dict[str, str]) -> Answer:
+            asked = time.monotonic()
+            while (answer := ask(connections[0], method, f'/v1/config/{key}', value, headers)
+                   ).status in (0, 503, 504):
+                assert time.monotonic() < asked + 60, f'{method} {key}: {answer}'
+                connections.append(connections.pop(0))
+            self.waits.append(time.monotonic() - asked)
+            assert answer.ok or (method, answer.status) == ('GET', 404), f'{method} {key}: {answer}'
+            return answer
+
+        for number in itertools.count():
+            if self.over.is_set():
+                return
+            name, key = f'{client}.{number}', chance.randrange(KEYS)
+            # A write that was done twice would find its own key.
+            insist('PUT', f'made/{name}', b'v', {'If-None-Match': '*', 'Idempotency-Key': f'made-{name}'})
+            self.made.append(f'made/{name}')
+            value, asked = name.encode() if chance.random() < 0.5 else b'', time.monotonic()
+            answer = insist('PUT' if value else 'GET', f'register/{key}', value,
+                            {'Idempotency-Key': name} if value else {})
+            self.histories[key] += operations_of(value, answer, asked)
+            self.served[client] += 1
+            if number % 20 == 19:  # Else no client would return to a member that had stopped.
+                connections.append(connections.pop(0))
+
+
+def keys_made(member: Member) -> set[str]:
+    found: set[str] = set()
+    cursor = ''
+    while True:
+        page = member.ask('GET', f'/v1/config?prefix=made/&limit=1000{cursor}').json()
+        found.update(each['key'] for each in page['items'])
+        if not page.get('next_cursor'):
+            return found
+        cursor = f'&cursor={page["next_cursor"]}'
+
+
+def upgrade(run: Run, order: tuple[int, ...]) -> list[float]:
+    """Place 0 is the member that leads at first. Gives the longest wait of each round."""
+    with Cluster(run) as cluster, ThreadPoolExecutor(CLIENTS) as pool:
+        for member in cluster.members:
+            member.gaveld = gaveld_of(1)
+        cluster.start()
+        leader = cluster.leader()
+        places = sorted(cluster.members, key=lambda each: each is not leader)
+        load = Load(cluster)
+        clients = [pool.submit(load.work, each) for each in range(CLIENTS)]
+
+        def let_all_be_served() -> None:
+            enough = {each: load.served[each] + 60 for each in range(CLIENTS)}
+            await_that('all clients are served', lambda: all(
+                clients[each].done() or load.served[each] >= enough[each] for each in enough), 120)
+
+        def change_all_to(program: Path) -> float:
+            before = len(load.waits)
+            for member in (places[each] for each in order):
+                assert member.stop() == 0
+                member.gaveld = program
+                cluster.start()
+                let_all_be_served()
+            return max(load.waits[before:], default=0)
+
+        try:
+            let_all_be_served()
+            new = run.programs / 'gaveld'
+            waits = [change_all_to(program) for program in (new, gaveld_of(1), new)]
+        finally:
+            load.over.set()
+        for client in clients:
+            client.result()
+        for member in cluster.members:
+            assert keys_made(member) == set(load.made), member.name
+        for history in load.histories:
+            assert not flaw_in(history), flaw_in(history)
+        expect_one_state(cluster)
+        print(f'  order {order}: {len(load.waits):,} requests; the longest forth, back and forth took',
+              ', '.join(f'{each * 1000:.0f}' for each in waits), 'ms', flush=True)
+        return waits
+
+
+def test_no_write_is_lost_or_done_twice_in_any_order(run: Run) -> None:
+    waits = [each for order in itertools.permutations(range(3)) for each in upgrade(run, order)]
+    # Beside other tests a pause tells of the machine.
+    assert not run.long or max(waits) <= LONGEST_PAUSE_S, f'a request took {max(waits):.2f} s'
