@@ -27,9 +27,13 @@ TEST(EntityTags, AreRefusedWhenTheyAreNotQuoted) {
                              "w/\"1\"", "W/1", "\"1\";"}) {
         EXPECT_FALSE(parse_entity_tags(text)) << text;
     }
+}
+
+TEST(EntityTags, AreAtMost128) {
     std::string many;
-    for (int i = 0; i < 200; ++i) many += "\"1\",";
-    EXPECT_FALSE(parse_entity_tags(many));
+    for (int i = 0; i < 128; ++i) many += "\"1\",";
+    EXPECT_TRUE(parse_entity_tags(many));
+    EXPECT_FALSE(parse_entity_tags(many + "\"1\""));
 }
 
 TEST(EntityTags, CompareStronglyForIfMatchAndWeaklyForIfNoneMatch) {

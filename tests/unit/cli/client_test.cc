@@ -239,6 +239,40 @@ TEST(Client, KeepsNoEndlessLineOfAChunk) {
     EXPECT_TRUE(answer.error().detail.ends_with("buffer overflow")) << answer.error().detail;
 }
 
+TEST(Client, TakesABodyOfAtMost256Mebibytes) {
+    constexpr std::size_t most = 256U << 20;
+    for (const bool has_no_length : {false, true}) {
+        FakeServer server([has_no_length](const FakeRequest& request) {
+            const std::size_t bytes = request.target == "/most" ? most : most + 1;
+            return FakeReply{.body = std::string(bytes, 'a'), .stream = has_no_length};
+        });
+        const auto get = [&](const char* target) {
+            return HttpClient().send(server.endpoint(),
+                                     {.target = target, .time_limit = std::chrono::minutes{1}});
+        };
+
+        const auto whole = get("/most");
+        ASSERT_TRUE(whole) << whole.error().message;
+        EXPECT_EQ(whole->body.size(), most);
+        const auto beyond = get("/beyond");
+        ASSERT_FALSE(beyond);
+        EXPECT_THAT(beyond.error().message, HasSubstr("body limit exceeded"));
+    }
+}
+
+TEST(Client, StopsReadingTheRefusalOfAStreamAfterAMebibyte) {
+    FakeServer server([](const FakeRequest&) {
+        return FakeReply{.status = 500, .body = std::string(2U << 20, 'a')};
+    });
+
+    const auto answer = HttpClient().stream(server.endpoint(), {.target = "/"},
+                                            [](std::string_view) { return true; });
+
+    ASSERT_TRUE(answer);
+    EXPECT_GE(answer->body.size(), 1U << 20);
+    EXPECT_LT(answer->body.size(), (1U << 20) + (64U << 10));  // The last read is kept whole.
+}
+
 TEST(Client, IsInterruptedInTheMiddleOfACall) {
     const int interrupt = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     {
