@@ -28,6 +28,16 @@ function(gavel_test_binary name glob)
     ${given_PROPERTIES})
 endfunction()
 
+# gavel_preload(NAME SOURCE): NAME.so beside the programs, for LD_PRELOAD. It has no sanitizer,
+# because released programs load it, too.
+function(gavel_preload name source)
+  add_library(${name} MODULE ${source})
+  set_target_properties(${name} PROPERTIES PREFIX ""
+    LIBRARY_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
+  target_compile_options(${name} PRIVATE -fno-sanitize=all)
+  target_link_options(${name} PRIVATE -fno-sanitize=all)
+endfunction()
+
 set(json nlohmann_json::nlohmann_json)
 gavel_test_binary(unit-api unit/api/*.cc gavel-api gavel-proto ${json})
 gavel_test_binary(unit-base unit/base/*.cc gavel-base)

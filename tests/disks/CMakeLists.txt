@@ -1,9 +1,5 @@
 # Real members on disks that fail, fill up and forget.
-add_library(disk-seam MODULE seam.cc)
-set_target_properties(disk-seam PROPERTIES PREFIX ""
-  LIBRARY_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
-target_compile_options(disk-seam PRIVATE -fno-sanitize=all)
-target_link_options(disk-seam PRIVATE -fno-sanitize=all)
+gavel_preload(disk-seam seam.cc)
 
 set(seconds_for_a_part 600)
 if(seconds_for_a_test GREATER seconds_for_a_part)

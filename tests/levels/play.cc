@@ -135,7 +135,7 @@ private:
 int main(int count, char** words) {
     namespace machine = gavel::statemachine;
     if (count == 2 && std::string_view(words[1]) == "--kinds") {
-        // No table stands for a row that is gone.
+        // One alternative of RowValue means that a row is gone, and has no table.
         std::cout << std::variant_size_v<machine::Command> << ' '
                   << std::variant_size_v<machine::Outcome> << ' '
                   << std::variant_size_v<machine::RowValue> - 1 << '\n';

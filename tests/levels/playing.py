@@ -21,7 +21,7 @@ def drawn(programs: Path, scripts: Iterable[object]) -> list[str]:
 
 
 def played(player: Path, lines: list[str]) -> list[str]:
-    """Of a recording it plays the script. A player that ends badly says so in a last line."""
+    """Plays the unindented lines. A player that ends badly says so in a last line."""
     script = ''.join(f'{line}\n' for line in lines if not line.startswith(' '))
     ran = subprocess.run([player], input=script, text=True, capture_output=True)
     failure = [f' exit code {ran.returncode}: {ran.stderr.strip()}'] if ran.returncode else []

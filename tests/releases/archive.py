@@ -20,7 +20,6 @@ def clock_at(run: Run, time: str) -> dict[str, str]:
 
 
 def test_three_members_tell_what_the_release_told(run: Run) -> None:
-    subprocess.run(['ip', 'link', 'set', 'lo', 'up'], check=True)
     with Cluster(run) as cluster:
         unpacked = cluster.folder / 'archive'
         unpacked.mkdir()

@@ -8,7 +8,7 @@ from answers import expect_kept, history_of, told_by
 from levels import gaveld_of
 from parts import Run
 from rig import Cluster, Member
-from usage import expect_one_state, use_everything
+from usage import expect_one_state, start, use_everything
 
 ENDS: list[Callable[[Cluster], None]] = [
     Cluster.stop, lambda cluster: cluster.stop(signal.SIGKILL), Cluster.lose_power]
@@ -22,9 +22,7 @@ def old_cluster(run: Run, size: int, options: Sequence[str] = ()) -> Cluster:
 
 
 def upgrade_all(cluster: Cluster) -> None:
-    for member in cluster.members:
-        member.gaveld = cluster.run.programs / 'gaveld'
-    cluster.start()
+    start(cluster, *len(cluster.members) * [cluster.run.programs / 'gaveld'])
 
 
 def with_past(member: Member) -> dict[str, Any]:

@@ -8,19 +8,13 @@ from asking import await_that
 from levels import gaveld_of
 from parts import Run
 from rig import Cluster, Member
-from usage import call, expect_one_state, let_sessions_lapse, use_everything
+from usage import call, expect_one_state, let_sessions_lapse, start, use_everything
 
 JSON = {'Content-Type': 'application/json'}
 
 
 def both_ways(run: Run) -> list[tuple[Path, ...]]:
     return list(permutations([gaveld_of(1), run.programs / 'gaveld']))
-
-
-def start(cluster: Cluster, *programs: Path) -> None:
-    for member, program in zip(cluster.members, programs, strict=True):
-        member.gaveld = program
-    cluster.start()
 
 
 def let_lead(member: Member) -> None:

@@ -1,4 +1,4 @@
-"""Three members under load are upgraded as docs/operating.md says, taken back, and upgraded again."""
+"""Three members under load are upgraded one after the other, taken back, and upgraded again."""
 import itertools
 import random
 import threading
@@ -7,12 +7,13 @@ from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+from answers import listed
 from asking import Answer, ask, await_that
 from history import Operation, flaw_in, operations_of
 from levels import gaveld_of
 from parts import Run
-from rig import Cluster, Member
-from usage import expect_one_state
+from rig import Cluster
+from usage import expect_one_state, start
 
 CLIENTS = 3
 KEYS = 2
@@ -61,23 +62,10 @@ class Load:
                 connections.append(connections.pop(0))
 
 
-def keys_made(member: Member) -> set[str]:
-    found: set[str] = set()
-    cursor = ''
-    while True:
-        page = member.ask('GET', f'/v1/config?prefix=made/&limit=1000{cursor}').json()
-        found.update(each['key'] for each in page['items'])
-        if not page.get('next_cursor'):
-            return found
-        cursor = f'&cursor={page["next_cursor"]}'
-
-
 def upgrade(run: Run, order: tuple[int, ...]) -> list[float]:
     """Place 0 is the member that leads at first. Gives the longest wait of each round."""
     with Cluster(run) as cluster, ThreadPoolExecutor(CLIENTS) as pool:
-        for member in cluster.members:
-            member.gaveld = gaveld_of(1)
-        cluster.start()
+        start(cluster, *3 * [gaveld_of(1)])
         leader = cluster.leader()
         places = sorted(cluster.members, key=lambda each: each is not leader)
         load = Load(cluster)
@@ -106,7 +94,8 @@ def upgrade(run: Run, order: tuple[int, ...]) -> list[float]:
         for client in clients:
             client.result()
         for member in cluster.members:
-            assert keys_made(member) == set(load.made), member.name
+            kept = listed(member, 'config?prefix=made/&limit=1000', 'items')
+            assert {each['key'] for each in kept} == set(load.made), member.name
         for history in load.histories:
             assert not flaw_in(history), flaw_in(history)
         expect_one_state(cluster)
@@ -117,5 +106,5 @@ def upgrade(run: Run, order: tuple[int, ...]) -> list[float]:
 
 def test_no_write_is_lost_or_done_twice_in_any_order(run: Run) -> None:
     waits = [each for order in itertools.permutations(range(3)) for each in upgrade(run, order)]
-    # Beside other tests a pause tells of the machine.
+    # Other tests that run meanwhile can cause a pause, so only a run by itself is held to the limit.
     assert not run.long or max(waits) <= LONGEST_PAUSE_S, f'a request took {max(waits):.2f} s'

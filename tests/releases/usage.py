@@ -1,10 +1,17 @@
 """Requests that lead to every kind of command, and whether members of two programs came to one state."""
 import json
 import subprocess
+from pathlib import Path
 from typing import Any
 
 from asking import await_that
 from rig import Cluster, Member
+
+
+def start(cluster: Cluster, *programs: Path) -> None:
+    for member, program in zip(cluster.members, programs, strict=True):
+        member.gaveld = program
+    cluster.start()
 
 
 def call(member: Member, method: str, target: str, body: object = None, status: int = 0) -> Any:

@@ -1,5 +1,6 @@
 """The format levels, and the programs of the commit at which each was frozen."""
 import fcntl
+import functools
 import os
 import shutil
 import subprocess
@@ -9,6 +10,7 @@ from checkout import ROOT
 
 # docs/storage.md names them, too.
 COMMITS = {1: '705a2b5cf90c5fa4f82aabcfa76594997e2759d2'}
+GIT = ['git', '-C', str(ROOT)]
 
 
 class Unavailable(Exception):
@@ -20,21 +22,27 @@ def release_of(level: int) -> Path:
     return ROOT.parent / 'shared/releases' / COMMITS[level][:7]
 
 
+@functools.cache
 def gaveld_of(level: int) -> Path:
     released = release_of(level) / 'gaveld'
     return released if released.exists() else built(level, 'gaveld')
 
 
+def demand_commit(commit: str) -> None:
+    if not shutil.which('git'):
+        raise Unavailable('git is not installed')
+    asked = subprocess.run([*GIT, 'cat-file', '-t', commit], text=True, capture_output=True)
+    if asked.returncode:
+        raise Unavailable(f'git does not give the commit {commit[:7]}: {asked.stderr.strip()}')
+
+
 def unpack(commit: str, source: Path) -> None:
-    git = ['git', '-C', str(ROOT)]
-    if not shutil.which('git') or subprocess.run([*git, 'cat-file', '-e', commit],
-                                                 capture_output=True).returncode:
-        raise Unavailable(f'git does not have the commit {commit[:7]} here')
+    demand_commit(commit)
     # Under another name first: what was broken off must not pass for the sources.
     partial = source.with_suffix('.partial')
     shutil.rmtree(partial, ignore_errors=True)
     partial.mkdir()
-    archive = subprocess.check_output([*git, 'archive', commit])
+    archive = subprocess.check_output([*GIT, 'archive', commit])
     subprocess.run(['tar', '-x', '-C', partial], input=archive, check=True)
     partial.rename(source)
 

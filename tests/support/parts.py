@@ -34,7 +34,9 @@ class Namespace:
         unshare = ['unshare', *([] if self.has_other_users else ['--map-root-user']), *self.kinds]
         if subprocess.run([*unshare, 'sh', '-c', self.probe]).returncode != 0:
             sys.exit(77)
-        os.execvp('unshare', [*unshare, *sys.argv, '--in-namespace'])
+        # All parts of a run share the namespace, and a new network's loopback is down.
+        first = ['sh', '-c', 'ip link set lo up && exec "$@"', 'sh'] if '--net' in self.kinds else []
+        os.execvp('unshare', [*unshare, *first, *sys.argv, '--in-namespace'])
 
 
 def run_parts(description: str, parts: list[str], namespaces: dict[str, Namespace]) -> int:

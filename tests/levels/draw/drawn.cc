@@ -35,9 +35,7 @@ private:
         if (prng_.chance(30)) text = other;
     }
     void maybe_json(Bytes& value, std::uint64_t percent) {
-        constexpr std::array texts{R"({"a":"\" b"})", "{ \"a\"\t:\r\n\"\\\" b\" } ",
-                                   R"({"a":"\"b"})", "12", "1 2"};
-        if (prng_.chance(percent)) value = texts.at(prng_.below(texts.size()));
+        if (prng_.chance(percent)) value = json_texts.at(prng_.below(json_texts.size()));
     }
     SessionId holder_of(const std::string& lock) {
         const auto view = machine_.lock(lock);

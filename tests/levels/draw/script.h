@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <boost/algorithm/hex.hpp>
 #include <iostream>
 #include <string>
@@ -9,6 +10,10 @@
 #include "tests/levels/stage.h"
 
 namespace gavel::levels {
+
+// Some differ only in blanks that a comparison of JSON skips, others in blanks that it must not.
+inline constexpr std::array json_texts{R"({"a":"\" b"})", "{ \"a\"\t:\r\n\"\\\" b\" } ",
+                                       R"({"a":"\"b"})", "12", "1 2"};
 
 // Prints a script for gavel-play. It executes the script meanwhile, so that a command can name the
 // sessions and tokens that there are.

@@ -1,4 +1,3 @@
-#include <array>
 #include <functional>
 
 #include "script.h"
@@ -111,12 +110,10 @@ void print_writes_under_a_lost_lock() {
 }
 
 void print_json_compared() {
-    constexpr std::array texts{R"({"a":"\" b"})", "{ \"a\"\t:\r\n\"\\\" b\" } ", R"({"a":"\"b"})",
-                               "12", "1 2"};
     Script script("json", {}, 8);
-    for (const char* stored : texts) {
+    for (const char* stored : json_texts) {
         script.run(PutKey{.key = "k", .value = stored});
-        for (const char* other : texts) {
+        for (const char* other : json_texts) {
             script.run(Transact{.compares = {{Compare::Kind::json, "k", 0, other}}});
         }
     }
