@@ -1,13 +1,13 @@
 cmake_minimum_required(VERSION 3.25)
 set(CMAKE_BUILD_TYPE Release CACHE STRING "Release or Debug")
 set(CMAKE_CXX_FLAGS_RELEASE "-O2 -g1" CACHE STRING "Flags of the release build")
-project(gavel VERSION 0.1.0 LANGUAGES CXX)
+project(gavel VERSION 0.2.0 LANGUAGES CXX)
 
 option(BUILD_TESTING "Build the tests" OFF)
 option(GAVEL_FUZZ "Build the fuzzers; see the preset of that name" OFF)
 option(GAVEL_UNITS "Compile the sources of each target as one unit" ON)
 
-set(GAVEL_DATE 2026-11-25)  # Of the version, for the manual.
+set(GAVEL_DATE 2026-12-28)  # Of the version, for the manual.
 
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)

@@ -46,6 +46,7 @@ std::string_view why_refused(const Header& field, const Call& call, const Route&
     }
     if (name == "content-range") return "Content-Range: a value is put whole";
     if (name == "gavel-session") return "Gavel-Session is told by answers: ?session= asks for it";
+    if (name == "gavel-levels" && route.handle == add_member) return {};
     if (name.starts_with("gavel-") && !among(known, name)) {
         return "there are Gavel-Lock, Gavel-Author and Gavel-Reason, and no others";
     }
@@ -76,11 +77,20 @@ std::optional<Problem> refuse_conditions(const Call& call, const Route& route) {
     return std::nullopt;
 }
 
+bool only_replaces(const Call& call) {
+    return call.request.header("if-match") != nullptr &&
+           call.services.gateway.level() > statemachine::first_level;
+}
+
+Problem nothing_to_replace() {
+    return {ProblemCode::precondition_failed, "nothing is set for that prefix", ",\"revision\":0"};
+}
+
 void handle(const CallPtr& call, const Route& route) {
     const bool may_create = route.method == Method::put && route.capture == Route::Capture::prefix;
     if (!may_create || call->request.header("if-match") == nullptr) return route.handle(call);
     if (const auto problem = bad_idempotency_key(*call)) return respond(call, *problem);
-    // Their commands know no condition, so it is looked at before.
+    // At level 1 their commands know no condition, so it is looked at before.
     query(
         call, ReadOptions{.timeout = call->services.options.request_timeout},
         [&route, prefix = call->name](const Machine& state) {
@@ -95,10 +105,7 @@ void handle(const CallPtr& call, const Route& route) {
                     if (executed.repeated) return route.handle(again);
                     respond(again, to_problem(executed.outcome));
                 },
-                [](const CallPtr& again) {
-                    respond(again, {ProblemCode::precondition_failed,
-                                    "nothing is set for that prefix", ",\"revision\":0"});
-                });
+                [](const CallPtr& again) { respond(again, nothing_to_replace()); });
         },
         [](const CallPtr& back, Failure failure) { respond(back, to_problem(failure, false)); });
 }

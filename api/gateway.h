@@ -27,6 +27,7 @@ struct Failure {
     enum class Kind : std::uint8_t {
         no_leader,        // Nothing was done.
         unreadable,       // The members could not read the command: nothing was or will be done.
+        needs_level,      // The cluster's format level lacks the command: nothing was done.
         overloaded,       // A queue is full; nothing was done.
         shutting_down,    // Nothing was done.
         timed_out,        // A read could not be confirmed in time.
@@ -102,6 +103,8 @@ struct MemberView {
     std::string version{};
     bool stands_still{};      // It cannot write to its disk: it answers, but votes for nothing.
     std::uint64_t durable{};  // The slot of the state on its disk, as it last said.
+    statemachine::FormatLevel newest_level{};  // That its program knows; 0: not heard yet.
+    statemachine::FormatLevel marked{};        // Its directory, as far as it has told.
 };
 
 // A snapshot of what the member knows of itself and the others.
@@ -150,13 +153,16 @@ struct Status {
     std::vector<std::string> alarms{};
     std::vector<statemachine::Epoch> epochs{};  // Of the window: the first governs, others will.
     std::string initial_cluster{};              // As the cluster was made: name=host:port,…
-    std::uint64_t format_level{};
+    statemachine::FormatLevel format_level{};   // Of the state.
     std::vector<MemberView> members{};                   // Of any of these epochs, ordered by id.
     std::vector<statemachine::RemovedMember> removed{};  // The latest, the oldest first.
     statemachine::MemberNumber next_member{};            // Lower numbers were given out.
+    statemachine::MemberNumber claimable_from{};
     std::uint64_t settled{};  // A majority of the governing voters has this slot on its disks.
     bool is_stopping{};
     bool lacks_state{};  // It has joined, and what it knows of members is older than that.
+    statemachine::FormatLevel marked{};  // This member's directory.
+    std::uint64_t compared{};  // Up to there a majority was found to have this member's state.
 };
 
 // The state as of one slot, to be copied piece by piece (GET /v1/backup). It is closed when it is
@@ -196,6 +202,8 @@ public:
     // is over: what was asked may come about later, or never.
     virtual void hand_over(HandOverWish wish, std::chrono::milliseconds timeout,
                            std::function<void(HandOverResult)> done) = 0;
+    // Marks this member's directory with the newest level. The others follow, and then the state.
+    virtual void begin_rise() = 0;
     virtual void status(std::function<void(Status)> done) = 0;
     // The state as it is on the disk, once that is at `least` or beyond.
     virtual void backup(statemachine::Revision least, std::chrono::milliseconds timeout,
@@ -218,11 +226,11 @@ public:
     virtual std::uint16_t leader() const = 0;
     // Known before the first change is told of or read.
     virtual HistoryId history_id() const = 0;
-    // By this member's clock; from any thread. The state's own time stands still between commands.
-    virtual statemachine::TimeMs time() const {
-        using namespace std::chrono;
-        return duration_cast<milliseconds>(system_clock::now().time_since_epoch()).count();
-    }
+    // Of this member's state; from any thread.
+    virtual statemachine::FormatLevel level() const = 0;
+    // What the voters' clocks agree on; from any thread. The state's own time stands still between
+    // commands.
+    virtual statemachine::TimeMs time() const = 0;
 };
 
 }  // namespace gavel::api

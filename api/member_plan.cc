@@ -42,19 +42,19 @@ bool same_address(const std::string& one, const std::string& other) {
     return first && second && *first == *second;
 }
 
-// The state machine knows where members were when they came, and compares bytes. So the newcomer's
+// The state machine knows where members were when they came, and compares bytes. So a member's
 // address is written in the way that gives the right outcome there.
-std::string address_to_record(const Status& status, const statemachine::AddMember& add) {
+std::string address_to_record(const Status& status, const std::string& name, std::string text) {
     const MemberList& present = status.epochs.back().members;
     for (const Member& member : present) {
-        if (member.name == add.name && same_address(member.peer_address, add.peer_address))
+        if (member.name == name && same_address(member.peer_address, text))
             return member.peer_address;
     }
     for (const Member& member : present) {
-        if (same_address(address_now(status, member), add.peer_address)) return member.peer_address;
+        if (member.name != name && same_address(address_now(status, member), text))
+            return member.peer_address;
     }
     // Whoever had it has moved away. Every release reads a port with leading zeros.
-    std::string text = add.peer_address;
     while (std::ranges::count(present, text, &Member::peer_address) > 0 &&
            text.size() < statemachine::address_bytes_max)
         text.insert(text.rfind(':') + 1, "0");
@@ -79,17 +79,29 @@ struct ChangesOf {
         return changes;
     }
     std::vector<statemachine::MemberChange> operator()(statemachine::AddMember add) const {
-        add.peer_address = address_to_record(status, add);
+        const auto same = std::ranges::find(present, add.name, &Member::name);
+        const bool has_moved_there =
+            same != present.end() && same_address(address_now(status, *same), add.peer_address);
+        add.peer_address = has_moved_there ? same->peer_address
+                                           : address_to_record(status, add.name, add.peer_address);
         // An operator repeats the addition of a member that has joined meanwhile. That gives no
         // vote.
         const auto founders = std::ranges::count(status.initial_cluster, '=');
-        const auto same = std::ranges::find(present, add.name, &Member::name);
         if (add.incarnation == 0 && same != present.end() && same->id > founders &&
             same->peer_address == add.peer_address &&
             (!add.wants_vote || same->wants_vote || same->role == Role::voter)) {
             add.incarnation = same->incarnation;
+            add.newest_level = status.format_level;
         }
+        if (status.format_level == statemachine::first_level || add.incarnation == 0)
+            add.newest_level = 0;
         return {add};
+    }
+    std::vector<statemachine::MemberChange> operator()(statemachine::SetAddress set) const {
+        if (const auto* member = find_member(present, set.member)) {
+            set.peer_address = address_to_record(status, member->name, set.peer_address);
+        }
+        return {set};
     }
     std::vector<statemachine::MemberChange> operator()(
         const statemachine::RemoveMember& wish) const {
@@ -241,6 +253,8 @@ MemberPlan plan_members(const Status& status, const MemberWish& wish,
     // The rules of the state machine, on a copy of what they are about. Which id a newcomer gets is
     // open.
     statemachine::Globals globals{.alpha = status.alpha, .epochs = status.epochs};
+    globals.level = status.format_level;
+    globals.claimable_from = status.claimable_from;
     globals.next_member = 1;
     for (const auto& member : present) {
         globals.next_member =

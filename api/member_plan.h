@@ -20,8 +20,9 @@ namespace gavel::api {
 struct ReplaceVoters {
     std::vector<statemachine::MemberNumber> voters{};
 };
-using MemberWish = std::variant<statemachine::AddMember, statemachine::SetRole,
-                                statemachine::RemoveMember, ReplaceVoters>;
+using MemberWish =
+    std::variant<statemachine::AddMember, statemachine::SetRole, statemachine::RemoveMember,
+                 statemachine::SetAddress, ReplaceVoters>;
 
 // Heard from so recently a member counts as reachable; so many slots behind it is caught up.
 inline constexpr std::chrono::milliseconds reachable_within{5'000};

@@ -55,6 +55,7 @@ void write_member(Samples& samples, const Status& status) {
                 status.role == "leader" ? 1 : 0);
     samples.one("gavel_ready", "gauge", "Whether this member serves.", status.ready ? 1 : 0);
     samples.one("gavel_epoch", "gauge", "Number of the epoch that governs.", status.epoch);
+    samples.one("gavel_format_level", "gauge", "Format level of the state.", status.format_level);
     samples.one("gavel_members", "gauge", "Members of the epoch, and of those to come.",
                 status.members.size());
     samples.one("gavel_sessions", "gauge", "Live sessions.", status.sessions);

@@ -52,6 +52,9 @@ constexpr std::array kinds{
                 false},
     ProblemKind{Code::not_caught_up, 409, "not-caught-up", "The member has not caught up", true},
     ProblemKind{Code::cannot_lead, 409, "cannot-lead", "The member cannot lead", false},
+    ProblemKind{Code::needs_level, 409, "needs-level", "The cluster's format level is too old",
+                false},
+    ProblemKind{Code::upgrade_blocked, 409, "upgrade-blocked", "Not all members can follow", false},
     ProblemKind{Code::future_revision, 409, "future-revision", "The revision is yet to come", true},
     ProblemKind{Code::schema_conflict, 409, "schema-conflict",
                 "Values that are there do not fit the schema", false},
@@ -221,6 +224,9 @@ std::string why(const statemachine::MembersRefused& outcome) {
             return "there would be more members than a cluster may have";
         case Reason::too_many_pending:
             return "too many changes do not govern yet";
+        case Reason::old_program:
+            return "the newcomer's program does not know the cluster's format level: join with a "
+                   "newer gaveld";
         case Reason::ids_used_up:
             break;
     }
@@ -366,6 +372,8 @@ std::string_view slug(statemachine::MembersRefused::Reason reason) {
             return "too-many-members";
         case Reason::too_many_pending:
             return "too-many-pending";
+        case Reason::old_program:
+            return "old-program";
         case Reason::ids_used_up:
             break;
     }
@@ -404,6 +412,10 @@ Problem to_problem(const Failure& failure, bool has_idempotency_key) {
         case Failure::Kind::unreadable:
             return {Code::malformed_body,
                     "the request exceeds what one command may hold; nothing was done"};
+        case Failure::Kind::needs_level:
+            return {Code::needs_level,
+                    "this needs a newer format level: upgrade all members, then run gavel upgrade; "
+                    "nothing was done"};
         case Failure::Kind::overloaded:
             return {
                 Code::overloaded,

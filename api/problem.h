@@ -45,6 +45,8 @@ enum class ProblemCode : std::uint8_t {
     unsafe_change,
     not_caught_up,
     cannot_lead,
+    needs_level,
+    upgrade_blocked,
     future_revision,
     schema_conflict,
     compacted,

@@ -83,6 +83,7 @@ constexpr std::array table{
     Route{post, "/v1/members", Capture::none, "", "", changes, {}, true, add_member},
     Route{put, "/v1/members", Capture::none, "", "", changes, {}, true, replace_voters},
     Route{get, "/v1/members/", Capture::segment, "", "id", {}, {}, false, get_member},
+    Route{put, "/v1/members/", Capture::segment, "", "id", changes, {}, true, update_member},
     Route{remove, "/v1/members/", Capture::segment, "", "id", changes, {}, false, remove_member},
     Route{post,
           "/v1/members/",
@@ -96,6 +97,7 @@ constexpr std::array table{
     Route{
         post, "/v1/members/", Capture::segment, "/demote", "id", changes, {}, false, demote_member},
     Route{post, "/v1/leader", Capture::none, "", "", forced, {}, true, hand_leadership_over},
+    Route{post, "/v1/upgrade", Capture::none, "", "", trials, {}, false, upgrade},
     Route{get, "/v1/backup", Capture::none, "", "", reads, {}, false, get_backup},
     Route{get, "/v1/schemas", Capture::none, "", "", reads, {}, false, list_schemas},
     Route{get, "/v1/schemas/", Capture::prefix, "", "prefix", reads, {}, false, get_schema},

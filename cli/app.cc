@@ -72,6 +72,7 @@ void build(CLI::App& app, GlobalOptions& options, Action& action) {
     add_quota_commands(app, action);
     add_member_commands(app, action);
     add_cluster_commands(app, action);
+    add_upgrade_command(app, action);
     add_playground_command(app, action);
     add_edit_command(app, action);
     add_backup_command(app, action);

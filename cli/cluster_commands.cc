@@ -14,6 +14,15 @@ namespace {
 
 using std::chrono::milliseconds;
 
+// A program that tells no level knows only the first.
+std::string level_in(const nlohmann::json& status) {
+    return status.contains("format_level") ? text_of(status, "format_level") : "1";
+}
+
+std::string levels_known(const nlohmann::json& status) {
+    return status.contains("newest_level") ? "1-" + text_of(status, "newest_level") : "1";
+}
+
 // Every endpoint is asked, for each member only knows itself.
 int status(const Context& context) {
     const auto ask = [](const Endpoint& endpoint) {
@@ -36,10 +45,18 @@ int status(const Context& context) {
     }
     if (found.empty()) return exit_error;
     print_list(context, found,
-               {column("ENDPOINT", "endpoint"), column("MEMBER", "member_id"),
-                column("NAME", "name"), column("ROLE", "role", tone_of_role),
-                column("LEADER", "leader_id"), column("APPLIED", "applied"),
-                column("CHOSEN", "chosen"), column("EPOCH", "epoch"), column("VERSION", "version")},
+               {column("ENDPOINT", "endpoint"),
+                column("MEMBER", "member_id"),
+                column("NAME", "name"),
+                column("ROLE", "role", tone_of_role),
+                column("LEADER", "leader_id"),
+                column("APPLIED", "applied"),
+                column("CHOSEN", "chosen"),
+                column("EPOCH", "epoch"),
+                column("VERSION", "version"),
+                {"LEVEL", level_in},
+                {"KNOWS", levels_known},
+                column("COMPARED", "compared")},
                "role");
     return exit_success;
 }

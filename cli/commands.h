@@ -25,6 +25,7 @@ void add_schema_commands(CLI::App& app, Action& action);
 void add_quota_commands(CLI::App& app, Action& action);
 void add_member_commands(CLI::App& app, Action& action);
 void add_cluster_commands(CLI::App& app, Action& action);
+void add_upgrade_command(CLI::App& app, Action& action);
 void add_playground_command(CLI::App& app, Action& action);
 void add_completion_command(CLI::App& app, Action& action);
 void add_edit_command(CLI::App& app, Action& action);

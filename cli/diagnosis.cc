@@ -20,8 +20,7 @@ using Level = Finding::Level;
 constexpr milliseconds contact_limit{2'400};
 // The same limit by which the members judge a change of the set.
 constexpr std::uint64_t lag_limit = 4'096;
-// Sessions live as long as the leader's clock says; people read logs of several machines side by
-// side.
+// People read logs of several machines side by side.
 constexpr milliseconds clock_limit{1'000};
 constexpr std::uint64_t key_bytes_limit = 4ULL << 30;
 
@@ -70,6 +69,7 @@ public:
         }
         alarms();
         versions();
+        levels();
         clocks();
         endpoints();
         changes();
@@ -237,6 +237,7 @@ private:
         for (const auto& asked : survey_.asked) {
             if (!asked.answered() || !is_first(asked)) continue;
             for (const auto& alarm : asked.status.alarms) {
+                if (alarm.ends_with("run gavel upgrade")) continue;  // No problem: see levels().
                 auto& members = who[alarm];
                 members += (members.empty() ? "" : ", ") + called(asked);
             }
@@ -259,6 +260,44 @@ private:
             "Bring all to the newest, one after the other.");
     }
 
+    // What comes next in an upgrade.
+    void levels() {
+        std::vector<const Asked*> members;
+        for (const auto& member : best_->members) {
+            if (const Asked* asked = survey_.find(member.id)) members.push_back(asked);
+        }
+        std::uint64_t newest = 0;
+        std::uint64_t level = 0;
+        for (const Asked* asked : members) {
+            newest = std::max(newest, asked->status.newest_level);
+            level = std::max(level, asked->status.level);
+        }
+        if (level >= newest) return;
+        std::string older;
+        std::string uncompared;
+        for (const Asked* asked : members) {
+            const bool is_older = asked->status.newest_level < newest;
+            if (!is_older && asked->status.compared != 0) continue;
+            std::string& list = is_older ? older : uncompared;
+            list += (list.empty() ? "" : ", ") + called(*asked);
+        }
+        const std::string named = "format level " + std::to_string(newest);
+        if (older.empty()) {
+            add(Level::warning, "upgrade-due", "",
+                "the cluster is at format level " + std::to_string(level) + ", and " +
+                    (members.size() == best_->members.size() ? "all members" : "all that answer") +
+                    " know level " + std::to_string(newest),
+                "Run gavel upgrade. After that no member can go back to its old program.");
+        } else if (!uncompared.empty()) {
+            add(Level::warning, "not-compared", uncompared,
+                "its state was not yet found equal to the others'",
+                "Wait some seconds before you upgrade the next member.");
+        } else {
+            add(Level::note, "upgrade-next", older, "its program does not know " + named,
+                "Upgrade one member, then ask again.");
+        }
+    }
+
     void clocks() {
         const Asked* earliest = nullptr;
         const Asked* latest = nullptr;
@@ -274,7 +313,7 @@ private:
         if (surely <= clock_limit) return;
         add(Level::warning, "clocks-differ", called(*latest),
             "its clock is " + format_duration(apart) + " ahead of " + called(*earliest) + "'s",
-            "Run NTP on all of them: a session may live longer by such a jump, and logs mislead.");
+            "Run NTP on all of them: dates follow the majority, and logs mislead.");
     }
 
     void endpoints() {

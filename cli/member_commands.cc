@@ -273,6 +273,12 @@ int change_one(const Context& context, const std::string& text, const Call& call
     Call complete = call;
     complete.target = "/v1/members/" + percent_encode(named->at(0).id) + call.target;
     const auto answer = ask_for_change(client, std::move(complete), terms);
+    if (!answer && answer.error().code == "method-not-allowed") {
+        return context.fail(Failure{.code = "needs-level",
+                                    .detail =
+                                        "the member that was asked runs an older gaveld: upgrade "
+                                        "all members, then run gavel upgrade"});
+    }
     // The member that told the names may have been behind.
     const Named other =
         answer && removes ? find(answer->value("members", json::array()), text) : Named{};
@@ -380,6 +386,26 @@ void add_change(CLI::App& group, Action& action, const std::string& name, const 
     });
 }
 
+void add_update(CLI::App& group, Action& action) {
+    auto member = std::make_shared<std::string>();
+    auto address = std::make_shared<std::string>();
+    auto terms = std::make_shared<Terms>();
+    auto* command =
+        group.add_subcommand("update", "Change the address that is recorded of a member");
+    command->add_option("MEMBER", *member, "Its id or its name")->required()->check(not_empty);
+    command->add_option("--peer-address", *address, "HOST:PORT, where the members reach it")
+        ->required();
+    add_terms(*command, *terms);
+    command->callback([&action, member, address, terms] {
+        action = [member, address, terms](Context& context) {
+            const json body{{"peer_address", *address}};
+            if (const auto failure = check_utf8(body)) return context.fail(*failure);
+            return change_one(context, *member, {.method = "PUT", .body = body.dump()}, *terms,
+                              "updated");
+        };
+    });
+}
+
 void add_replace(CLI::App& group, Action& action) {
     auto lists = std::make_shared<std::vector<std::string>>();
     auto voters = std::make_shared<std::vector<std::string>>();
@@ -430,6 +456,7 @@ void add_member_commands(CLI::App& app, Action& action) {
                {.method = "POST", .target = "/demote"}, "demoted");
     add_change(*group, action, "rm", "Remove a member", {.method = "DELETE"}, "removed");
     add_replace(*group, action);
+    add_update(*group, action);
 
     auto* leader = app.add_subcommand("leader", "Choose who leads the cluster");
     leader->require_subcommand(1);

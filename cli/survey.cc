@@ -61,6 +61,9 @@ MemberStatus status_from(const json& document) {
                         .commits = number(document, "commits"),
                         .proposals = number(document, "proposals"),
                         .reads = number(document, "reads")};
+    status.level = std::max(status.level, number(document, "format_level"));
+    status.newest_level = std::max(status.newest_level, number(document, "newest_level"));
+    status.compared = number(document, "compared");
     for (const auto& alarm : document.value("alarms", json::array())) {
         if (alarm.is_string()) status.alarms.push_back(alarm.get<std::string>());
     }

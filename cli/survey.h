@@ -38,6 +38,10 @@ struct MemberStatus {
     std::uint64_t proposals = 0;
     std::uint64_t reads = 0;
     std::vector<std::string> alarms{};
+    // A program that tells no level knows only the first.
+    std::uint64_t level = 1;
+    std::uint64_t newest_level = 1;
+    std::uint64_t compared = 0;
 };
 
 // What a member says of another one, or of itself (GET /v1/members).

@@ -194,8 +194,11 @@ private:
         if (leaves(type, data)) return there_.erase(name) == 0 || tell(type, *revision, data);
         auto& seen = there_[name];
         // A member's revision is that of the reading.
-        const bool known = type == "member" ? text_of(seen.data, "role") == text_of(data, "role")
-                                            : seen.revision == *revision;
+        const auto stays = [&](const char* field) {
+            return text_of(seen.data, field) == text_of(data, field);
+        };
+        const bool known =
+            type == "member" ? stays("role") && stays("peer_address") : seen.revision == *revision;
         if (seen.stream == 0 || !known) {
             seen = {*revision, streams_, without_value(data)};
             return tell(type, *revision, data);
@@ -302,6 +305,9 @@ private:
         if (type == "put") return value_cell(data, value_columns_in_line);
         if (type == "lock") {
             return lock_account_of(data);
+        }
+        if (type == "member" && text_of(data, "change") == "moved") {
+            return "moved to " + text_of(data, "peer_address");
         }
         if (type == "member") {
             return text_of(data, "change") + ", " + text_of(data, "role") + ", from slot " +

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/roster.h"
+#include "proto/levels.h"
 
 namespace gavel::core {
 
@@ -17,6 +18,11 @@ std::optional<proto::Refusal> admit(const proto::Hello& hello, const Globals& gl
         if (!others.known().contains(hello.member)) {
             return proto::Refusal{"it was removed before this member met it"};
         }
+    }
+    if (const auto known = proto::newest_level_in(hello.version); known < globals.level) {
+        return proto::Refusal{"its program knows format level " + std::to_string(known) +
+                              ", and the cluster is at level " + std::to_string(globals.level) +
+                              ": start it with a newer gaveld"};
     }
     // A number that was not given out yet, as far as this member knows: it is heard, for this
     // member may be the one that is behind, but what it is known by is for the state to say.

@@ -40,6 +40,12 @@ Core::Core(Config config, statemachine::Machine machine, const paxos::Durable& d
       now_(now),
       started_at_(now),
       wall_(wall),
+      clocks_(config_.self, now, wall),
+      rise_({.self = config_.self,
+             .newest = config_.newest_level,
+             .marked = config_.marked,
+             .is_fresh = machine_.globals().leader_start == 0 && durable.log.empty()},
+            now),
       last_question_(config_.boot << 40),
       durable_applied_(machine_.applied()),
       hashes_(config_.self),
@@ -90,11 +96,14 @@ void Core::take_messages(std::vector<paxos::Envelope>& from, std::vector<Outgoin
 void Core::tick(Tick now, statemachine::TimeMs wall) {
     now_ = std::max(now_, now);
     wall_ = wall;
+    tend_clocks();
     step(paxos::TimePassed{now_});
+    rise_.tick(now_, machine_.globals());
     run_leader_timers();
     sluice_.tick(now_);
     expire_requests();
     resend();
+    seek_comparison();
     report_to_others();
     go_on_fetching();
 }

@@ -15,10 +15,12 @@
 
 #include "api/gateway.h"
 #include "api/member_plan.h"
+#include "core/clock_book.h"
 #include "core/dirty_rows.h"
 #include "core/hash_book.h"
 #include "core/lease_book.h"
 #include "core/lock_line.h"
+#include "core/rise.h"
 #include "core/sluice.h"
 #include "core/snapshot_sink.h"
 #include "core/volume_state.h"
@@ -130,6 +132,8 @@ public:
         std::uint64_t turn_weight = 1 << 20;
         std::size_t unexecuted = 1'024;
         std::size_t unexecuted_bytes = 16 << 20;
+        // Beside older programs, a member sees to it after so long that states are compared.
+        std::uint64_t compared_within_ms = 2'000;
     };
     struct Config {
         paxos::MemberId self{};
@@ -140,6 +144,9 @@ public:
         bool elections = true;  // False only in tests: stands when told, at any time.
         std::string client_address{};
         std::string version{};
+        // Lower only in tests, where the core stands for an older program.
+        statemachine::FormatLevel newest_level = statemachine::newest_level;
+        statemachine::FormatLevel marked = statemachine::first_level;  // The directory's.
         Limits limits{};
         paxos::Limits paxos_limits{};
         // Slots that are executed as no-ops if their commands cannot be decoded, the same on all
@@ -206,6 +213,16 @@ public:
 
     // Sends the next report to the others with the next tick: something in it is news to them.
     void report_soon() { reported_at_ = {}; }
+
+    // An operator wants the newest level, and has seen that all members can follow.
+    void begin_rise() { rise_.begin(); }
+    bool awaits_first_rise() const { return rise_.is_awaited(now_, machine_.globals()); }
+    // The directory is to be marked with that level, and on_marked() told when the mark is durable.
+    statemachine::FormatLevel mark_wanted() const { return rise_.wanted(); }
+    void on_marked(statemachine::FormatLevel level);
+
+    // What the voters' clocks agree on, as of the last tick.
+    statemachine::TimeMs time() const { return clocks_.time(); }
 
     // The state as of that slot is on the disk now.
     void on_state_durable(statemachine::Revision applied);
@@ -359,6 +376,7 @@ private:
     void on(paxos::MemberId from, const proto::LeasesAnswer& answer);
     void on(paxos::MemberId from, const proto::HandOverAsk& ask);
     void on(paxos::MemberId from, proto::MemberReport report);
+    void on(paxos::MemberId from, const proto::Standing& standing);
     void on(paxos::MemberId from, proto::SnapshotAsk ask);
     void on(paxos::MemberId from, proto::SnapshotChunk chunk);
 
@@ -382,6 +400,7 @@ private:
     bool enqueue(statemachine::RequestId request, Bytes entry);
     std::size_t room_for_own() const;
     void propose_own(statemachine::Command command);
+    void propose_own(statemachine::Command command, statemachine::FormatLevel level);
     bool may_open_more();
     void pump();
     void propose_start();
@@ -400,6 +419,13 @@ private:
     void serve_ready_reads();
     void report_to_others();
     proto::MemberReport own_report() const;
+    proto::Standing own_standing() const;
+    void tend_clocks();
+    statemachine::TimeMs stamp() const;
+    std::optional<statemachine::Reading> reading() const;
+    void propose_rise();
+    void seek_comparison();
+    statemachine::Revision compared() const;
     void ask_for_snapshot(std::optional<SnapshotSink::Question> question);
     void fetch_rather_than_learn();
     bool learns_later() const;
@@ -418,6 +444,8 @@ private:
     paxos::Tick now_;
     const paxos::Tick started_at_;
     statemachine::TimeMs wall_;
+    ClockBook clocks_;
+    Rise rise_;
     Turn turn_;
     std::set<paxos::Slot> undecodable_{};  // Nothing is executed from the first of them on.
     bool shutting_down_ = false;
@@ -457,6 +485,7 @@ private:
     bool overloaded_ = false;
     VolumeState volume_ = VolumeState::roomy;
     paxos::Tick led_since_{};
+    statemachine::TimeMs time_at_start_{};  // The logged time that its start left.
     paxos::Tick left_leading_at_{};
     std::optional<statemachine::RequestId> leader_start_;  // Proposed at this ballot.
     bool leader_started_ = false;  // ... and executed, no other one behind it.
@@ -469,6 +498,7 @@ private:
     // Both, once confirmed, until what others may have executed already is executed here.
     std::multimap<statemachine::Revision, std::uint64_t> confirmed_at_;
     std::optional<paxos::Tick> pinned_at_;
+    std::optional<paxos::Tick> raised_at_;
     std::optional<paxos::Tick> promoted_at_;
     std::uint64_t promoted_from_epoch_ = 0;
 
@@ -484,6 +514,8 @@ private:
     std::map<paxos::MemberId, std::uint64_t> incarnations_;
     paxos::Tick reported_at_{};
     HashBook hashes_;
+    statemachine::Revision sought_slot_ = 0;  // At which states are to be compared.
+    bool has_sought_comparison_ = false;
     SnapshotSink sink_;
     std::optional<paxos::Tick> learns_later_until_;                  // A fetch makes headway.
     std::array<std::uint64_t, paxos::message_names.size()> sent_{};  // To others, by kind.

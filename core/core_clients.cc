@@ -73,7 +73,9 @@ void Core::send_off(std::uint64_t ticket, api::Submission submission) {
     const statemachine::Entry entry{.request = {config_.self.number, config_.boot, number},
                                     .idempotency = std::move(submission.idempotency),
                                     .command = std::move(submission.command)};
-    Bytes encoded(proto::encode(entry));
+    auto bytes = proto::encode_at(machine_.globals().level, entry);
+    if (!bytes) return refuse(Failure::Kind::needs_level);
+    Bytes encoded(*std::move(bytes));
     // Every member ends at a chosen command that it cannot read, at each restart again.
     if (!proto::decode_entry(encoded.view())) return refuse(Failure::Kind::unreadable);
     Pending& pending = pending_[number];

@@ -38,8 +38,9 @@ void Core::on_role(const paxos::RoleReport& role) {
 void Core::propose_start() {
     starts_anew_ = false;
     const statemachine::Entry entry{.request = *leader_start_,
-                                    .stamp = wall_,
-                                    .command = statemachine::LeaderStart{config_.self.number}};
+                                    .stamp = stamp(),
+                                    .command = statemachine::LeaderStart{config_.self.number},
+                                    .reading = reading()};
     step(paxos::Propose{{Bytes(proto::encode(entry))}});
 }
 
@@ -48,7 +49,9 @@ void Core::propose_start() {
 void Core::start_leading() {
     if (replica_.role() != paxos::Role::leader) return;
     leader_started_ = true;
+    time_at_start_ = machine_.globals().time;
     leases_.start(machine_, now_);
+    propose_rise();
 }
 
 // It leads no more, or another leader's start came to light behind its own: that one may have kept
@@ -70,8 +73,10 @@ void Core::on(paxos::MemberId from, proto::Forward forward) {
     if (replica_.role() != paxos::Role::leader) return;
     // What is chosen must be executed by every member: nothing is proposed that cannot be read.
     // Each forwards what it numbered itself, or a window of requests would be kept for anybody.
-    const auto entry = proto::decode_entry(forward.entry.view());
-    if (!entry || entry->request.member != from.number || entry->spares_room) return;
+    const auto entry = proto::decode_entry(forward.entry.view(), machine_.globals().level);
+    if (!entry || entry->request.member != from.number || entry->spares_room || entry->reading) {
+        return;
+    }
     // A full queue says nothing: the origin sends again, or gives up at its deadline.
     enqueue(entry->request, std::move(forward.entry));
 }
@@ -98,10 +103,14 @@ std::size_t Core::room_for_own() const {
 }
 
 void Core::propose_own(statemachine::Command command) {
-    Bytes entry(proto::encode(statemachine::Entry{.command = std::move(command)}));
-    invariant(proto::decode_entry(entry.view()).has_value(), "a leader's own command can be read");
-    queue_bytes_ += entry.size();
-    queue_.push_back(std::move(entry));
+    propose_own(std::move(command), machine_.globals().level);
+}
+
+void Core::propose_own(statemachine::Command command, statemachine::FormatLevel level) {
+    auto entry = proto::encode_at(level, {.command = std::move(command)});
+    invariant(entry && proto::decode_entry(*entry), "a leader's own command can be read");
+    queue_bytes_ += entry->size();
+    queue_.emplace_back(*std::move(entry));
 }
 
 void Core::hold_back(bool held) {
@@ -155,7 +164,8 @@ void Core::pump() {
         queue_bytes_ -= entry.size();
         open_bytes_ += open_sizes_.emplace_back(entry.size());
         ++proposals_;
-        step(paxos::Propose{{Bytes(proto::with_stamp(entry.view(), wall_, spares_room))}});
+        step(paxos::Propose{
+            {Bytes(proto::with_stamp(entry.view(), stamp(), spares_room, reading()))}});
     }
 }
 
@@ -170,6 +180,7 @@ bool Core::room_is_spared() const {
 void Core::run_leader_timers() {
     if (!leader_started_) return;
     tend_members();
+    propose_rise();
     leases_.on_tick(now_);
     // A timer gives its command out once: only what finds room is taken now.
     LeaseBook::Pace pace = config_.limits.pace;

@@ -26,7 +26,7 @@ std::optional<statemachine::Entry> Core::command_in(const paxos::Chosen& chosen)
         note(Fate::empty);
         return std::nullopt;
     }
-    auto entry = proto::decode_entry(chosen.value.command.view());
+    auto entry = proto::decode_entry(chosen.value.command.view(), config_.newest_level);
     if (entry) {
         note(Fate::executed);
         return std::move(*entry);

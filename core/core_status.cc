@@ -5,7 +5,7 @@
 #include "core/alarms.h"
 #include "core/core.h"
 #include "core/roster.h"
-#include "proto/codec.h"
+#include "proto/levels.h"
 #include "statemachine/idempotency.h"
 
 namespace gavel::core {
@@ -47,10 +47,15 @@ void Core::report_to_others() {
         return !std::ranges::binary_search(everyone, one.first);
     });
 
+    clocks_.forget_all_but(everyone);
+
     const proto::MemberReport report = own_report();
     for (const MemberId member : everyone) {
         expected_since_.try_emplace(member, now_);
-        if (member != config_.self) turn_.at_once.push_back({member, report});
+        if (member == config_.self) continue;
+        // Only a connection knows which program it leads to, and drops this for an older one.
+        if (config_.newest_level > statemachine::first_level) send(member, own_standing());
+        send(member, report);
     }
     // One that has just left waits for this.
     for (const auto& [member, last] : reports_) {
@@ -64,7 +69,7 @@ proto::MemberReport Core::own_report() const {
     proto::MemberReport report{
         .applied = machine_.applied(),
         .client_address = config_.client_address,
-        .version = config_.version,
+        .version = proto::with_levels(config_.version, config_.newest_level),
         .hashes = hashes_.latest(),
         .durable = durable_applied_,
         .lacks_room = held_back_since_.has_value() || overloaded_ || volume_ != VolumeState::roomy,
@@ -75,6 +80,9 @@ proto::MemberReport Core::own_report() const {
 
 void Core::on(MemberId from, proto::MemberReport report) {
     const VolumeState volume = take_volume_state(report);
+    const auto& first = machine_.globals().epochs.front();
+    rise_.on_report(from, proto::newest_level_in(report.version),
+                    report.applied + 1 == first.first_slot);
     hashes_.note(from, report.hashes);
     check_for_divergence();
     const auto before = reports_.find(from);
@@ -140,6 +148,7 @@ std::vector<std::string> Core::alarms() const {
                              " has no room for a larger state");
         }
     }
+    if (auto alarm = rise_.alarm(now_, machine_.globals())) alarms.push_back(*std::move(alarm));
     if (const auto source = sink_.source()) {
         alarms.push_back("fetching a snapshot from member " + std::to_string(source->number));
     }
@@ -209,7 +218,8 @@ api::Status Core::status() const {
                        .reads = reads_served_,
                        .alarms = alarms(),
                        .epochs = globals.epochs,
-                       .format_level = proto::format_level};
+                       .format_level = globals.level};
+    status.compared = compared();
     // Beyond what is executed here, other voters may govern.
     status.settled = std::min(settled(), globals.applied);
     if (has_left()) {
@@ -221,7 +231,9 @@ api::Status Core::status() const {
         status.messages_sent.emplace_back(paxos::message_names.at(kind), sent_.at(kind));
     }
     for (const auto& member : members_of_window(globals)) {
-        api::MemberView view{.member = member};
+        api::MemberView view{.member = member,
+                             .newest_level = rise_.newest_of({member.id}),
+                             .marked = rise_.marked_by({member.id})};
         if (member.id == config_.self.number) {
             if (member.role == statemachine::Role::learner) status.role = "learner";
             status.name = member.name;
@@ -238,7 +250,7 @@ api::Status Core::status() const {
                 view.lag = report->second.lag;
                 view.durable = report->second.report.durable;
                 view.stands_still = report->second.volume == VolumeState::unwritable;
-                view.version = report->second.report.version;
+                view.version = proto::without_levels(report->second.report.version);
             }
             if (const auto contact = contact_.find({member.id}); contact != contact_.end()) {
                 view.last_contact = std::chrono::milliseconds(now_ - contact->second);

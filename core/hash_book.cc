@@ -1,5 +1,7 @@
 #include "core/hash_book.h"
 
+#include <algorithm>
+
 #include "paxos/quorum.h"
 
 namespace gavel::core {
@@ -25,9 +27,25 @@ void HashBook::compare(Slot slot) {
     const auto& said = hashes_.at(slot);
     const auto own = said.find(self_);
     if (own == said.end()) return;
-    for (const auto& [member, hash] : said) {
-        if (hash != own->second) differing_[member] = slot;
+    for (const auto& [member, hash] : said) compare_now(member, {slot.number, hash}, own->second);
+}
+
+void HashBook::compare_now(MemberId from, const proto::StateHash& theirs, std::uint64_t own) {
+    if (theirs.hash != own) {
+        differing_[from] = {theirs.slot};
+    } else {
+        equal_[from] = std::max(equal_[from], Slot{theirs.slot});
     }
+}
+
+Slot HashBook::equal_through(const paxos::Epoch& governing, Slot applied) const {
+    std::vector<Slot> slots;
+    for (const MemberId voter : governing.voters) {
+        const auto equal = equal_.find(voter);
+        slots.push_back(voter == self_ ? applied : equal != equal_.end() ? equal->second : Slot{});
+    }
+    std::ranges::sort(slots, std::greater());
+    return slots.at(slots.size() / 2);
 }
 
 void HashBook::forget_the_oldest() {

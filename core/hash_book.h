@@ -26,6 +26,13 @@ public:
     // What another member said of its own state.
     void note(paxos::MemberId from, const std::vector<proto::StateHash>& hashes);
 
+    // Another member stands at the slot at which this one's state has the hash `own`.
+    void compare_now(paxos::MemberId from, const proto::StateHash& theirs, std::uint64_t own);
+
+    // The highest slot up to which a majority of `governing` was found to have this member's state,
+    // which is at `applied`; 0: none was in this run.
+    paxos::Slot equal_through(const paxos::Epoch& governing, paxos::Slot applied) const;
+
     // The latest of this member, for the others.
     std::vector<proto::StateHash> latest() const;
 
@@ -43,6 +50,7 @@ private:
     paxos::MemberId self_;
     std::map<paxos::Slot, std::map<paxos::MemberId, std::uint64_t>> hashes_;
     std::map<paxos::MemberId, paxos::Slot> differing_;
+    std::map<paxos::MemberId, paxos::Slot> equal_;  // The latest at which each was.
 };
 
 }  // namespace gavel::core

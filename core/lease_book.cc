@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "statemachine/clocks.h"
+
 namespace gavel::core {
 
 using paxos::Tick;
@@ -33,7 +35,9 @@ void LeaseBook::start(const statemachine::Machine& machine, Tick now) {
         hold(session->id, static_cast<std::uint64_t>(session->ttl),
              static_cast<std::uint64_t>(waiter->wait), now);
     }
-    for (const auto& lock : machine.delayed_locks()) add_delay(*lock, lock->delay, now);
+    for (const auto& lock : machine.delayed_locks()) {
+        add_delay(*lock, delay_left(*lock, age_clock(machine.globals())), now);
+    }
 }
 
 bool LeaseBook::renew(SessionId session, std::uint64_t ttl_ms, Tick now) {

@@ -32,7 +32,8 @@ public:
         std::size_t looked_at = 10'000;  // Leases at one time, most of which were renewed.
     };
 
-    // Forgets everything, then gives every session, wait and lock-delay its full time.
+    // Forgets everything, then gives every session and wait its full time, and every lock-delay
+    // what is left of it.
     void start(const statemachine::Machine& machine, paxos::Tick now);
     void clear();
 

@@ -17,6 +17,7 @@ class SnapshotReader {
 public:
     virtual ~SnapshotReader() = default;
     virtual std::uint64_t applied() const = 0;
+    virtual statemachine::FormatLevel level() const = 0;
     // What follows `after`. Nothing: it cannot be read. By one thread at a time.
     virtual std::optional<proto::SnapshotChunk> read(const statemachine::RowKey& after) = 0;
 };

@@ -7,7 +7,7 @@
 
 #include "base/hash.h"
 #include "base/hex.h"
-#include "proto/codec.h"
+#include "statemachine/levels.h"
 #include "statemachine/limits.h"
 
 namespace gavel::daemon {
@@ -170,7 +170,7 @@ Result<persistence::Identity, ConfigError> new_identity(const Options& options,
         .member = own->id.number,
         .incarnation = incarnation,
         .alpha = alpha,
-        .format_level = proto::format_level,
+        .format_level = statemachine::first_level,
         .initial_cluster = to_string(members),
         .peer_address = to_string(own->peer_address)};
 }

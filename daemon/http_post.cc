@@ -25,11 +25,11 @@ constexpr std::uint64_t answer_bytes_max = 1 << 20;
 class Exchange {
 public:
     Exchange(asio::io_context& io, const Address& to, const std::string& target,
-             const std::string& body)
+             const std::string& fields, const std::string& body)
         : to_(to),
           socket_(io),
-          request_("POST " + target + " HTTP/1.1\r\nHost: " + to_string(to) +
-                   "\r\nContent-Type: application/json\r\nConnection: close\r\nContent-Length: " +
+          request_("POST " + target + " HTTP/1.1\r\nHost: " + to_string(to) + "\r\n" + fields +
+                   "Content-Type: application/json\r\nConnection: close\r\nContent-Length: " +
                    std::to_string(body.size()) + "\r\n\r\n" + body) {
         parser_.body_limit(answer_bytes_max);
     }
@@ -97,10 +97,10 @@ private:
 }  // namespace
 
 Result<HttpAnswer, HttpSilence> http_post(const Address& to, const std::string& target,
-                                          const std::string& body, std::chrono::milliseconds within,
-                                          net::Turns& turns) {
+                                          const std::string& fields, const std::string& body,
+                                          std::chrono::milliseconds within, net::Turns& turns) {
     asio::io_context io(1);
-    Exchange exchange(io, to, target, body);
+    Exchange exchange(io, to, target, fields, body);
     exchange.start(io, turns);
     const auto deadline = std::chrono::steady_clock::now() + within;
     while (!exchange.ended() && std::chrono::steady_clock::now() < deadline &&

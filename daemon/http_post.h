@@ -20,9 +20,9 @@ struct HttpSilence {
 
 // One request of this member to another one's HTTP door, with a JSON body. Blocks its caller for at
 // most `within`, or until the process is asked to stop. The address that was used goes last in
-// `turns`.
+// `turns`. `fields` are further lines of the head, each with its end.
 Result<HttpAnswer, HttpSilence> http_post(const Address& to, const std::string& target,
-                                          const std::string& body, std::chrono::milliseconds within,
-                                          net::Turns& turns);
+                                          const std::string& fields, const std::string& body,
+                                          std::chrono::milliseconds within, net::Turns& turns);
 
 }  // namespace gavel::daemon

@@ -21,7 +21,7 @@
 #include "daemon/http_post.h"
 #include "daemon/stop_request.h"
 #include "persistence/folder.h"
-#include "proto/codec.h"
+#include "statemachine/levels.h"
 
 namespace gavel::daemon {
 namespace {
@@ -106,11 +106,11 @@ Result<Newcomer, ConfigError> newcomer_from(const std::string& body,
         identity.cluster_id = told.at("cluster_id").get<std::string>();
         identity.alpha = number_in(told, "alpha", alpha_max);
         identity.initial_cluster = told.at("initial_cluster").get<std::string>();
-        const auto level = number_in(told, "format_level", std::uint64_t{1} << 32);
-        if (level != identity.format_level) {
-            return ConfigError{"the cluster is at format level " + std::to_string(level) +
-                               ", this gaveld knows level " +
-                               std::to_string(identity.format_level)};
+        identity.format_level = number_in(told, "format_level", std::uint64_t{1} << 32);
+        if (identity.format_level > statemachine::newest_level) {
+            return ConfigError{
+                "the cluster is at format level " + std::to_string(identity.format_level) +
+                ", this gaveld knows level " + std::to_string(statemachine::newest_level)};
         }
         std::map<paxos::MemberId, Address> contacts;
         for (const auto& member : told.at("members")) {
@@ -151,17 +151,19 @@ Result<Newcomer, ConfigError> join_cluster(const Options& options) {
     persistence::Identity identity{
         .name = options.name.value_or("m-" + hex(*incarnation).substr(0, 8)),
         .incarnation = *incarnation,
-        .format_level = proto::format_level,
         .peer_address = to_string(*peer_address)};
     const json wish{{"name", identity.name},
                     {"peer_address", identity.peer_address},
                     {"role", options.join_as},
                     {"incarnation", hex(*incarnation)}};
+    // The release at 705a2b5 would refuse another field of the body.
+    const std::string levels =
+        "Gavel-Levels: 1-" + std::to_string(statemachine::newest_level) + "\r\n";
     std::vector<std::string> said(options.join.size());
     net::Turns turns;
     for (std::size_t at = 0;; at = (at + 1) % said.size()) {
         const auto response =
-            http_post(options.join[at], "/v1/members", wish.dump(), answer_within, turns);
+            http_post(options.join[at], "/v1/members", levels, wish.dump(), answer_within, turns);
         if (response && response->status / 100 == 2) return newcomer_from(response->body, identity);
         const std::string url = std::string(join_scheme) + to_string(options.join[at]);
         const std::string reason = response ? reason_in(*response) : response.error().reason;

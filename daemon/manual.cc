@@ -29,7 +29,7 @@ void write_options(ManualPage& page) {
     }
     page.item("--config FILE", "A TOML file with any of these options.");
     page.item("--print-config", "Show each value and where it came from, then end.");
-    page.item("--version", "Print the version and the format level, then end.");
+    page.item("--version", "Print the version and the newest format level, then end.");
     page.item("--help", "Print the options, then end.");
 }
 

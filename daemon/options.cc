@@ -11,7 +11,7 @@
 #include "base/command_line.h"
 #include "daemon/settings.h"
 #include "daemon/version.h"
-#include "proto/codec.h"
+#include "statemachine/levels.h"
 #include "statemachine/limits.h"
 #include "toml++/toml.h"
 
@@ -69,7 +69,7 @@ Result<CommandLine, ConfigError> parse_arguments(std::span<const std::string> ar
     app.add_flag("--print-config", line.print_config,
                  "show each value and where it came from, then end");
     app.set_version_flag("--version", "gaveld " + std::string(version()) + " (format level " +
-                                          std::to_string(proto::format_level) + ")");
+                                          std::to_string(statemachine::newest_level) + ")");
     try {
         parse_command_line(app, arguments);
     } catch (const CLI::CallForHelp&) {

@@ -1141,6 +1141,11 @@ paths:
         - $ref: '#/components/parameters/Force'
         - $ref: '#/components/parameters/BasedOn'
         - $ref: '#/components/parameters/IdempotencyKey'
+        - name: Gavel-Levels
+          in: header
+          description: The format levels that a program knows which registers itself. Without it, only level 1.
+          schema: {type: string, pattern: '^1-[1-9][0-9]{0,8}$'}
+          example: 1-2
       requestBody:
         required: true
         content:
@@ -1253,6 +1258,58 @@ paths:
         '400': {$ref: '#/components/responses/Problem'}
         '404': {$ref: '#/components/responses/Problem'}
         default: {$ref: '#/components/responses/AnyProblem'}
+    put:
+      tags: [members]
+      operationId: updateMember
+      summary: Change the peer address that is recorded of a member.
+      description: It holds at once and makes no new epoch. At format level 1 the answer is 409 `needs-level`.
+      parameters:
+        - $ref: '#/components/parameters/DryRun'
+        - $ref: '#/components/parameters/Force'
+        - $ref: '#/components/parameters/BasedOn'
+        - $ref: '#/components/parameters/IdempotencyKey'
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [peer_address]
+              properties:
+                peer_address: {description: 'HOST:PORT, where the other members reach it.', type: string, maxLength: 256}
+            example: {peer_address: 'db2:7500'}
+      responses:
+        '200':
+          description: It is recorded; or, of a dry run, the plan.
+          headers:
+            Gavel-Revision: {$ref: '#/components/headers/Revision'}
+            Gavel-Leader: {$ref: '#/components/headers/Leader'}
+            X-Request-Id: {$ref: '#/components/headers/RequestId'}
+          content:
+            application/json:
+              schema:
+                oneOf:
+                  - $ref: '#/components/schemas/MembersChanged'
+                  - $ref: '#/components/schemas/MemberPlan'
+        '202':
+          description: Recorded, but an earlier change of voters is not settled yet.
+          headers:
+            Gavel-Revision: {$ref: '#/components/headers/Revision'}
+            Gavel-Leader: {$ref: '#/components/headers/Leader'}
+            X-Request-Id: {$ref: '#/components/headers/RequestId'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/MembersChanged'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
+        '415': {$ref: '#/components/responses/Problem'}
+        '422': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Problem'}
+        '504': {$ref: '#/components/responses/Problem'}
+        default: {$ref: '#/components/responses/AnyProblem'}
     delete:
       tags: [members]
       operationId: removeMember
@@ -1289,6 +1346,40 @@ paths:
         '409': {$ref: '#/components/responses/Problem'}
         '422': {$ref: '#/components/responses/Problem'}
         '429': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Problem'}
+        '504': {$ref: '#/components/responses/Problem'}
+        default: {$ref: '#/components/responses/AnyProblem'}
+
+  /v1/upgrade:
+    post:
+      tags: [members]
+      operationId: upgrade
+      summary: Raise the cluster to the newest format level that this member knows.
+      description: >-
+        No member can go back to an older program afterwards. Every member must know the level and be heard from
+        after the request, else the answer is 409 `upgrade-blocked` with the `obstacles`. Safe to repeat. After 504
+        `outcome-unknown` the rise goes on by itself.
+      parameters:
+        - $ref: '#/components/parameters/DryRun'
+      responses:
+        '200':
+          description: The cluster is at that level; or, of a dry run, it can rise to it.
+          headers:
+            Gavel-Revision: {$ref: '#/components/headers/Revision'}
+            Gavel-Leader: {$ref: '#/components/headers/Leader'}
+            X-Request-Id: {$ref: '#/components/headers/RequestId'}
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [from_level, format_level, dry_run]
+                properties:
+                  from_level: {description: The level when the request came., type: integer}
+                  format_level: {type: integer}
+                  dry_run: {type: boolean}
+              example: {from_level: 1, format_level: 2, dry_run: false}
+        '400': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
         '503': {$ref: '#/components/responses/Problem'}
         '504': {$ref: '#/components/responses/Problem'}
         default: {$ref: '#/components/responses/AnyProblem'}
@@ -2395,7 +2486,7 @@ components:
         snapshot: {$ref: '#/components/schemas/OfSnapshot'}
         member_id: {$ref: '#/components/schemas/MemberId'}
         name: {type: string}
-        change: {enum: [added, removed, promoted, demoted]}
+        change: {enum: [added, removed, promoted, demoted, moved]}
         role: {description: 'From then on; of one that was removed, until then.', enum: [voter, learner]}
         peer_address: {type: string}
         epoch: {type: integer}
@@ -2426,12 +2517,14 @@ components:
         name: {type: string}
         role: {description: 'Now. Of one that comes with a pending epoch, what it will be.', enum: [voter, learner]}
         wants_vote: {description: A learner that the cluster gives a vote once it has caught up., type: boolean}
-        peer_address: {type: string}
+        peer_address: {description: 'Where it is now, as far as this member knows.', type: string}
+        recorded_address: {description: The peer address in the replicated state., type: string}
         client_address: {type: [string, 'null']}
         applied: {type: [integer, 'null']}
         lag: {description: 'Slots behind this member, when it last reported.', type: [integer, 'null']}
         last_contact: {type: [string, 'null']}
         version: {type: [string, 'null']}
+        newest_level: {description: The newest format level that its program knows., type: [integer, 'null']}
     MemberId: {type: integer, minimum: 1, maximum: 65535}
     AddMember:
       type: object
@@ -2572,6 +2665,10 @@ components:
         alpha: {type: integer}
         cluster_id: {type: string}
         version: {type: string}
+        format_level: {description: Of the state., type: integer}
+        marked_level: {description: The data directory refuses programs that do not know this level., type: integer}
+        newest_level: {description: The newest format level that the program knows., type: integer}
+        compared: {description: 'Up to this slot a majority of the voters was found to have this member''s state; 0: not yet since its start.', type: integer, format: int64}
         time: {description: 'By the clock of this member.', type: string, format: date-time}
         boot: {type: integer}
         ready: {type: boolean}
@@ -2654,3 +2751,14 @@ components:
         epoch: {description: The newest., type: integer}
         reason: {description: With `members-refused`., type: string}
         plan: {$ref: '#/components/schemas/MemberPlan'}
+        obstacles:
+          description: With `upgrade-blocked`.
+          type: array
+          items:
+            type: object
+            required: [code, detail, remedy]
+            properties:
+              code: {enum: [not-in-touch, old-program, cannot-write, members-change]}
+              detail: {type: string}
+              remedy: {type: string}
+              member_id: {$ref: '#/components/schemas/MemberId'}

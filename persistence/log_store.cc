@@ -432,6 +432,15 @@ bool LogStore::try_to_keep_addresses(std::string_view text) {
     return or_end_process([&] { return impl_->try_to_change([&] { impl_->tables.change(put); }); });
 }
 
+statemachine::FormatLevel LogStore::marked() const { return impl_->tables.marks().level; }
+
+bool LogStore::try_to_mark(statemachine::FormatLevel level) {
+    const auto put = [&](Transaction& transaction, const MarkTable& marks) {
+        marks.put_level(transaction, level);
+    };
+    return or_end_process([&] { return impl_->try_to_change([&] { impl_->tables.change(put); }); });
+}
+
 void LogStore::condemn(Slot slot) {
     const std::lock_guard next(impl_->changing);
     or_end_process([&] {

@@ -18,6 +18,7 @@
 #include "persistence/storage_error.h"
 #include "proto/acquaintance.h"
 #include "proto/run.h"
+#include "statemachine/levels.h"
 
 namespace gavel::persistence {
 
@@ -106,6 +107,12 @@ public:
     const std::string& addresses() const;
     // Durable when it returns; false as try_to_remember(). From any thread.
     bool try_to_keep_addresses(std::string_view text);
+
+    // The format level that the log was marked with when the store was opened. Before any write.
+    statemachine::FormatLevel marked() const;
+    // Programs that do not know that level refuse the log from now on. Durable when it returns;
+    // false as try_to_remember(). From any thread.
+    bool try_to_mark(statemachine::FormatLevel level);
 
     // This member's state at `slot` is not that of the others: no later start opens this directory.
     // Durable when it returns.

@@ -74,6 +74,7 @@ Result<Marks, StorageError> MarkTable::read(const lmdb::Transaction& transaction
     if (const auto stored = transaction.find(meta_, addresses_key)) {
         marks.addresses = meta_seal_.open(addresses_key, *stored).value_or("");
     }
+    marks.level = read_level(transaction, meta_);
     return marks;
 }
 
@@ -166,6 +167,10 @@ void MarkTable::put_set_back(lmdb::Transaction& transaction, std::uint64_t boot)
 
 void MarkTable::put_addresses(lmdb::Transaction& transaction, std::string_view text) const {
     meta_seal_.put(transaction, meta_, addresses_key, text);
+}
+
+void MarkTable::put_level(lmdb::Transaction& transaction, statemachine::FormatLevel level) const {
+    raise_level(transaction, meta_, level);
 }
 
 void MarkTable::put_acquaintance(lmdb::Transaction& transaction, std::uint16_t member,

@@ -3,6 +3,7 @@
 #include "base/result.h"
 #include "persistence/record.h"
 #include "persistence/storage_error.h"
+#include "statemachine/levels.h"
 
 namespace gavel::persistence {
 
@@ -22,6 +23,7 @@ struct Marks {
     std::optional<std::uint64_t>
         set_back{};           // The start at which it was found to be an older copy.
     std::string addresses{};  // Where members are. Only hints: empty if missing or damaged.
+    statemachine::FormatLevel level = statemachine::first_level;
 };
 
 class MarkTable {
@@ -45,6 +47,7 @@ public:
     void put_diverged(lmdb::Transaction& transaction, paxos::Slot slot) const;
     void put_set_back(lmdb::Transaction& transaction, std::uint64_t boot) const;
     void put_addresses(lmdb::Transaction& transaction, std::string_view text) const;
+    void put_level(lmdb::Transaction& transaction, statemachine::FormatLevel level) const;
 
     void put_acquaintance(lmdb::Transaction& transaction, std::uint16_t member,
                           const proto::Acquaintance& acquaintance) const;

@@ -2,8 +2,6 @@
 
 #include <utility>
 
-#include "proto/codec.h"
-
 namespace gavel::persistence {
 namespace {
 
@@ -15,6 +13,11 @@ std::optional<std::string_view> read(const lmdb::Transaction& transaction, MDB_d
                                      std::string_view key) {
     const auto stored = transaction.find(meta, key);
     return stored ? ownerless.open(key, *stored) : std::nullopt;
+}
+
+std::optional<std::uint64_t> stored_level(const lmdb::Transaction& transaction, MDB_dbi meta) {
+    const auto payload = read(transaction, meta, format_key);
+    return payload ? unpacked_number(*payload) : std::nullopt;
 }
 
 }  // namespace
@@ -35,18 +38,28 @@ void write_owner(lmdb::Transaction& transaction, MDB_dbi meta, const Identity& i
 }
 
 Result<Identity, StorageError> read_owner(const lmdb::Transaction& transaction, MDB_dbi meta) {
-    const auto format_payload = read(transaction, meta, format_key);
-    const auto format = format_payload ? unpacked_number(*format_payload) : std::nullopt;
+    const auto format = stored_level(transaction, meta);
     if (!format) return StorageError{"not a Gavel data directory, or its format record is damaged"};
-    if (*format != proto::format_level) {
+    if (*format > statemachine::newest_level) {
         return StorageError{"written at format level " + std::to_string(*format) +
-                            ", but this gaveld knows level " + std::to_string(proto::format_level) +
+                            ", but this gaveld knows level " +
+                            std::to_string(statemachine::newest_level) +
                             ": use a version that knows it"};
     }
     const auto payload = read(transaction, meta, identity_key);
     auto identity = payload ? unpacked_identity(*payload) : std::nullopt;
     if (!identity) return StorageError{"its record of whose it is, is damaged"};
     return std::move(*identity);
+}
+
+statemachine::FormatLevel read_level(const lmdb::Transaction& transaction, MDB_dbi meta) {
+    return stored_level(transaction, meta).value_or(statemachine::first_level);
+}
+
+void raise_level(lmdb::Transaction& transaction, MDB_dbi meta, statemachine::FormatLevel level) {
+    if (level > read_level(transaction, meta)) {
+        ownerless.put(transaction, meta, format_key, packed(level));
+    }
 }
 
 StorageError in(const std::filesystem::path& folder, const StorageError& error) {

@@ -236,10 +236,23 @@ void StateStore::commit(std::span<const Row> rows, const Globals& globals,
                 between();
             }
             impl_->meta.put(transaction, globals_key, proto::encode(globals));
+            raise_level(transaction, impl_->tables.meta, globals.level);
             transaction.commit();
             impl_->has_committed = true;
         });
         impl_->free_memory();
+    } catch (const DiskError& error) {
+        end_process(state_environment, error);
+    }
+}
+
+void StateStore::mark(statemachine::FormatLevel level) {
+    try {
+        impl_->room_wait.run([&] {
+            Transaction transaction(impl_->environment, Transaction::Kind::write);
+            raise_level(transaction, impl_->tables.meta, level);
+            transaction.commit();
+        });
     } catch (const DiskError& error) {
         end_process(state_environment, error);
     }
@@ -368,6 +381,7 @@ void StateStore::replace(std::span<const Row> rows, const Globals& globals) {
             transaction.clear(impl_->tables.pieces);
             impl_->write(transaction, rows);
             impl_->meta.put(transaction, globals_key, proto::encode(globals));
+            raise_level(transaction, impl_->tables.meta, globals.level);
             impl_->meta.put(transaction, replaced_key, packed(globals.applied));
             transaction.commit();
         });

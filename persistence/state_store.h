@@ -71,6 +71,10 @@ public:
         std::span<const statemachine::Row> rows, const statemachine::Globals& globals,
         const std::function<void()>& between = [] {});
 
+    // Programs that do not know that level refuse the state from now on, and do not take it for
+    // damaged. Durable when it returns. Globals of a newer level bring their mark along.
+    void mark(statemachine::FormatLevel level);
+
     // Calls `row` for each row, in key order; gives the globals, or none for a fresh store. Every
     // record is verified; an error names the first that is corrupt.
     Result<std::optional<statemachine::Globals>, StorageError> load(

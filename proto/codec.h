@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -16,17 +17,19 @@
 // an error for anything that it would not itself have encoded; it never halts.
 namespace gavel::proto {
 
-// What the bytes mean can change only with this number: it is in the handshake and on the disk.
-inline constexpr std::uint64_t format_level = 1;
-
 using statemachine::command_bytes_max;
 
 std::string encode(const statemachine::Entry& entry);
-Result<statemachine::Entry> decode_entry(std::string_view bytes);
-// What the leader says, set without decoding the rest: its stamp, and whether room is spared. An
-// entry that spares room already is not given here.
-std::string with_stamp(std::string_view entry, statemachine::TimeMs stamp,
-                       bool spares_room = false);
+// For what is to be proposed. None: programs of that level could not read it.
+std::optional<std::string> encode_at(statemachine::FormatLevel level,
+                                     const statemachine::Entry& entry);
+// Refuses what that level lacks, as its programs do.
+Result<statemachine::Entry> decode_entry(
+    std::string_view bytes, statemachine::FormatLevel level = statemachine::newest_level);
+// What the leader says, set without decoding the rest: its stamp, whether room is spared, and its
+// reading. An entry that has one of the last two already is not given here.
+std::string with_stamp(std::string_view entry, statemachine::TimeMs stamp, bool spares_room = false,
+                       const std::optional<statemachine::Reading>& reading = {});
 
 std::string encode(const PeerMessage& message);
 Result<PeerMessage> decode_peer_message(std::string_view bytes);

@@ -7,6 +7,7 @@
 #include "proto/bounds_codec.h"
 #include "proto/codec.h"
 #include "proto/entry.pb.h"
+#include "proto/levels.h"
 #include "proto/lock_details_codec.h"
 #include "proto/wire.h"
 #include "statemachine/limits.h"
@@ -196,12 +197,20 @@ void put(const Transact& from, schema::Entry& to) {
 }
 
 void put(const AddMember& from, schema::MemberChange& to) {
-    static_assert(fields_of<AddMember> == 4);
+    static_assert(fields_of<AddMember> == 5);
     auto& change = *to.mutable_add();
     change.set_name(from.name);
     change.set_peer_address(from.peer_address);
     change.set_incarnation(from.incarnation);
     change.set_wants_vote(from.wants_vote);
+    change.set_newest_level(from.newest_level);
+}
+
+void put(const SetAddress& from, schema::MemberChange& to) {
+    static_assert(fields_of<SetAddress> == 2);
+    auto& change = *to.mutable_set_address();
+    change.set_member(from.member);
+    change.set_peer_address(from.peer_address);
 }
 
 void put(const SetRole& from, schema::MemberChange& to) {
@@ -249,18 +258,20 @@ void put(const RollBack& from, schema::Entry& to) {
 }
 
 void put(const SetSchema& from, schema::Entry& to) {
-    static_assert(fields_of<SetSchema> == 3);
+    static_assert(fields_of<SetSchema> == 4);
     auto& command = *to.mutable_set_schema();
     command.set_prefix(from.prefix);
     command.set_text(from.text);
     command.set_author(from.author);
+    command.set_only_replaces(from.only_replaces);
 }
 
 void put(const SetQuota& from, schema::Entry& to) {
-    static_assert(fields_of<SetQuota> == 2);
+    static_assert(fields_of<SetQuota> == 3);
     auto& command = *to.mutable_set_quota();
     command.set_prefix(from.prefix);
     put_bounds(from.bounds, command);
+    command.set_only_replaces(from.only_replaces);
 }
 
 void put(const ExpireSessions& from, schema::Entry& to) {
@@ -268,6 +279,20 @@ void put(const ExpireSessions& from, schema::Entry& to) {
     auto& command = *to.mutable_expire_sessions();
     command.mutable_sessions()->Add(from.sessions.begin(), from.sessions.end());
     command.set_leader_start(from.leader_start);
+}
+
+void put(const RaiseLevel& from, schema::Entry& to) {
+    static_assert(fields_of<RaiseLevel> == 2);
+    auto& command = *to.mutable_raise_level();
+    command.set_level(from.level);
+    command.set_epoch(from.epoch);
+}
+
+void put(const Reading& from, schema::Entry& to) {
+    static_assert(fields_of<Reading> == 2);
+    auto& reading = *to.mutable_reading();
+    reading.set_ballot(from.ballot);
+    reading.set_at_ms(from.at);
 }
 
 LeaderStart take(schema::LeaderStart& from, Check& check) {
@@ -480,11 +505,18 @@ Transact take(schema::Transact& from, Check& check) {
 }
 
 AddMember take(schema::MemberChange::Add& from, Check& check) {
-    static_assert(fields_of<AddMember> == 4);
+    static_assert(fields_of<AddMember> == 5);
     return {.name = check.text(from.mutable_name(), label_bytes_max),
             .peer_address = check.text(from.mutable_peer_address(), address_bytes_max),
             .incarnation = from.incarnation(),
-            .wants_vote = from.wants_vote()};
+            .wants_vote = from.wants_vote(),
+            .newest_level = from.newest_level()};
+}
+
+SetAddress take(schema::MemberChange::SetAddress& from, Check& check) {
+    static_assert(fields_of<SetAddress> == 2);
+    return {.member = check.member(from.member()),
+            .peer_address = check.text(from.mutable_peer_address(), address_bytes_max)};
 }
 
 SetRole take(schema::MemberChange::SetRole& from, Check& check) {
@@ -509,6 +541,8 @@ MemberChange take(schema::MemberChange& from, Check& check) {
             return taken(from.mutable_set_role());
         case schema::MemberChange::kRemove:
             return taken(from.mutable_remove());
+        case schema::MemberChange::kSetAddress:
+            return taken(from.mutable_set_address());
         case schema::MemberChange::CHANGE_NOT_SET:
             break;
     }
@@ -527,16 +561,18 @@ ChangeMembers take(schema::ChangeMembers& from, Check& check) {
 }
 
 SetSchema take(schema::SetSchema& from, Check& check) {
-    static_assert(fields_of<SetSchema> == 3);
+    static_assert(fields_of<SetSchema> == 4);
     return {.prefix = check.text(from.mutable_prefix(), name_bytes_max),
             .text = check.text(from.mutable_text(), schema_bytes_max),
-            .author = check.text(from.mutable_author(), label_bytes_max)};
+            .author = check.text(from.mutable_author(), label_bytes_max),
+            .only_replaces = from.only_replaces()};
 }
 
 SetQuota take(schema::SetQuota& from, Check& check) {
-    static_assert(fields_of<SetQuota> == 2);
+    static_assert(fields_of<SetQuota> == 3);
     return {.prefix = check.text(from.mutable_prefix(), name_bytes_max),
-            .bounds = take_bounds(from)};
+            .bounds = take_bounds(from),
+            .only_replaces = from.only_replaces()};
 }
 
 PinMembers take(schema::PinMembers& from, Check& check) {
@@ -567,6 +603,12 @@ ExpireSessions take(schema::ExpireSessions& from, Check& check) {
     check.that(static_cast<std::size_t>(from.sessions_size()) <= expired_sessions_max);
     return {.sessions = {from.sessions().begin(), from.sessions().end()},
             .leader_start = from.leader_start()};
+}
+
+RaiseLevel take(schema::RaiseLevel& from, Check& check) {
+    static_assert(fields_of<RaiseLevel> == 2);
+    check.that(from.level() > first_level && from.level() <= newest_level);
+    return {.level = from.level(), .epoch = from.epoch()};
 }
 
 Command take_command(schema::Entry& from, Check& check) {
@@ -612,6 +654,8 @@ Command take_command(schema::Entry& from, Check& check) {
             return taken(from.mutable_set_quota());
         case schema::Entry::kExpireSessions:
             return taken(from.mutable_expire_sessions());
+        case schema::Entry::kRaiseLevel:
+            return taken(from.mutable_raise_level());
         case schema::Entry::COMMAND_NOT_SET:
             break;
     }
@@ -620,7 +664,7 @@ Command take_command(schema::Entry& from, Check& check) {
 }
 
 Entry take(schema::Entry& from, Check& check) {
-    static_assert(fields_of<Entry> == 5);
+    static_assert(fields_of<Entry> == 6);
     static_assert(fields_of<RequestId> == 3);
     static_assert(fields_of<IdempotencyKey> == 2);
     check.that(from.has_stamp());
@@ -635,6 +679,11 @@ Entry take(schema::Entry& from, Check& check) {
             IdempotencyKey{.key = check.text(idempotency.mutable_key(), idempotency_key_bytes_max),
                            .fingerprint = idempotency.fingerprint()};
     }
+    if (from.has_reading()) {
+        static_assert(fields_of<Reading> == 2);
+        const auto& reading = check.known(from.reading());
+        entry.reading = Reading{reading.ballot(), check.time(reading.at_ms())};
+    }
     entry.command = take_command(from, check);
     return entry;
 }
@@ -642,7 +691,7 @@ Entry take(schema::Entry& from, Check& check) {
 }  // namespace
 
 std::string encode(const Entry& entry) {
-    static_assert(fields_of<Entry> == 5);
+    static_assert(fields_of<Entry> == 6);
     static_assert(fields_of<RequestId> == 3);
     static_assert(fields_of<IdempotencyKey> == 2);
     Scratch<schema::Entry> message;
@@ -655,26 +704,44 @@ std::string encode(const Entry& entry) {
         idempotency.set_fingerprint(entry.idempotency->fingerprint);
     }
     std::visit([&message](const auto& command) { put(command, *message); }, entry.command);
+    if (entry.reading) put(*entry.reading, *message);
     message->set_spares_room(entry.spares_room);
     message->set_stamp(entry.stamp);
     return serialized(*message);
 }
 
-Result<Entry> decode_entry(std::string_view bytes) {
-    return decoded<schema::Entry, Entry>(
-        bytes, [](schema::Entry& message, Check& check) { return take(message, check); });
+std::optional<std::string> encode_at(FormatLevel level, const Entry& entry) {
+    if (level_of(entry) > level) return std::nullopt;
+    return encode(entry);
 }
 
-std::string with_stamp(std::string_view entry, TimeMs stamp, bool spares_room) {
+Result<Entry> decode_entry(std::string_view bytes, FormatLevel level) {
+    return decoded<schema::Entry, Entry>(bytes, [level](schema::Entry& message, Check& check) {
+        Entry entry = take(message, check);
+        check.that(level_of(entry) <= level);
+        return entry;
+    });
+}
+
+std::string with_stamp(std::string_view entry, TimeMs stamp, bool spares_room,
+                       const std::optional<Reading>& reading) {
     // Field 2047 of eight fixed bytes, the last of every entry, least significant byte first;
-    // before it, if it is set at all, field 2046.
+    // before it, if they are set at all, fields 2045 and 2046.
     constexpr std::string_view tag = "\xF9\x7F";
     constexpr std::string_view spares = "\xF0\x7F\x01";
     constexpr std::size_t field_bytes = tag.size() + 8;
+    constexpr std::size_t added_bytes_max = 48;
 
-    std::string stamped(entry);
     if (entry.size() >= field_bytes && entry.substr(entry.size() - field_bytes).starts_with(tag)) {
-        stamped.resize(entry.size() - field_bytes);
+        entry.remove_suffix(field_bytes);
+    }
+    std::string stamped;
+    stamped.reserve(entry.size() + added_bytes_max);
+    stamped += entry;
+    if (reading) {
+        Scratch<schema::Entry> message;
+        put(*reading, *message);
+        stamped += serialized(*message);
     }
     if (spares_room) stamped += spares;
     stamped += tag;

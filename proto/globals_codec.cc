@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <utility>
 
 #include "base/complete.h"
@@ -50,8 +51,8 @@ Epoch take(schema::Epoch& from, Check& check) {
 }
 
 Globals take(schema::Globals& from, Check& check) {
-    static_assert(fields_of<Globals> == 11);
-    static_assert(fields_of<RemovedMember> == 3);
+    static_assert(fields_of<Globals> == 15);
+    static_assert(fields_of<RemovedMember> == 5);
     Globals globals{.applied = from.applied(),
                     .time = from.time(),
                     .leader_start = from.leader_start(),
@@ -65,18 +66,26 @@ Globals take(schema::Globals& from, Check& check) {
     globals.versions_floor = from.versions_floor();
     globals.next_member = check.member(from.next_member());
     for (auto& removed : *from.mutable_removed()) {
-        globals.removed.push_back({.id = check.member(check.known(removed).id()),
-                                   .name = check.text(removed.mutable_name(), label_bytes_max),
-                                   .first_slot = removed.first_slot()});
+        globals.removed.push_back(
+            {.id = check.member(check.known(removed).id()),
+             .name = check.text(removed.mutable_name(), label_bytes_max),
+             .first_slot = removed.first_slot(),
+             .peer_address = check.text(removed.mutable_peer_address(), address_bytes_max),
+             .left_at = check.duration(removed.left_at())});
     }
+    check.that(from.level() != first_level && from.level() <= newest_level);
+    globals.level = std::max(from.level(), first_level);
+    globals.elapsed = check.duration(from.elapsed());
+    globals.claimable_from = check.member(from.claimable_from());
+    globals.reading = {from.reading_ballot(), check.time(from.reading_at_ms())};
     return globals;
 }
 
 }  // namespace
 
 std::string encode(const Globals& globals) {
-    static_assert(fields_of<Globals> == 11);
-    static_assert(fields_of<RemovedMember> == 3);
+    static_assert(fields_of<Globals> == 15);
+    static_assert(fields_of<RemovedMember> == 5);
     Scratch<schema::Globals> message;
     message->set_applied(globals.applied);
     message->set_time(globals.time);
@@ -93,7 +102,14 @@ std::string encode(const Globals& globals) {
         listed.set_id(removed.id);
         listed.set_name(removed.name);
         listed.set_first_slot(removed.first_slot);
+        listed.set_peer_address(removed.peer_address);
+        listed.set_left_at(removed.left_at);
     }
+    if (globals.level != first_level) message->set_level(globals.level);
+    message->set_elapsed(globals.elapsed);
+    message->set_claimable_from(globals.claimable_from);
+    message->set_reading_ballot(globals.reading.ballot);
+    message->set_reading_at_ms(globals.reading.at);
     return serialized(*message);
 }
 

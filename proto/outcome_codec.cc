@@ -329,7 +329,7 @@ EpochMismatch take_one(schema::EpochMismatch& from, Check&) {
 
 MembersRefused take_one(schema::MembersRefused& from, Check& check) {
     static_assert(fields_of<MembersRefused> == 2);
-    return {.reason = check.alternative<MembersRefused::Reason::ids_used_up>(from.reason()),
+    return {.reason = check.alternative<MembersRefused::Reason::old_program>(from.reason()),
             .member = check.member(from.member())};
 }
 

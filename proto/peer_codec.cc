@@ -256,6 +256,15 @@ void put(const SnapshotChunk& from, schema::PeerMessage& to) {
     message.set_hash(from.hash);
 }
 
+void put(const Standing& from, schema::PeerMessage& to) {
+    static_assert(fields_of<Standing> == 3 && fields_of<StateHash> == 2);
+    auto& message = *to.mutable_standing();
+    message.set_clock(from.clock);
+    message.set_marked(from.marked);
+    message.set_applied(from.state.slot);
+    message.set_hash(from.state.hash);
+}
+
 void put(const MemberReport& from, schema::PeerMessage& to) {
     static_assert(fields_of<MemberReport> == 7);
     static_assert(fields_of<StateHash> == 2);
@@ -511,6 +520,13 @@ SnapshotChunk take(schema::SnapshotChunk& from, Check& check) {
     return chunk;
 }
 
+Standing take(schema::Standing& from, Check& check) {
+    static_assert(fields_of<Standing> == 3 && fields_of<StateHash> == 2);
+    return {.clock = check.time(from.clock()),
+            .marked = from.marked(),
+            .state = {from.applied(), from.hash()}};
+}
+
 MemberReport take(schema::MemberReport& from, Check& check) {
     static_assert(fields_of<MemberReport> == 7);
     static_assert(fields_of<StateHash> == 2);
@@ -585,6 +601,8 @@ PeerMessage take(schema::PeerMessage& from, Check& check) {
             return paxos(from.mutable_notice());
         case schema::PeerMessage::kHandOverAsk:
             return own(from.mutable_hand_over_ask());
+        case schema::PeerMessage::kStanding:
+            return own(from.mutable_standing());
         case schema::PeerMessage::MESSAGE_NOT_SET:
             break;
     }

@@ -85,6 +85,14 @@ struct MemberReport {
     bool operator==(const MemberReport&) const = default;
 };
 
+// Goes with each report to a program that knows level 2, at whichever level the state is.
+struct Standing {
+    statemachine::TimeMs clock{};        // The sender's wall clock.
+    statemachine::FormatLevel marked{};  // Its directory refuses programs that do not know it.
+    StateHash state{};                   // As it is now: quiet members stand at one slot.
+    bool operator==(const Standing&) const = default;
+};
+
 // A row of the state as it stands on the disk and travels.
 struct EncodedRow {
     statemachine::RowKey key{};
@@ -117,18 +125,19 @@ inline constexpr std::size_t snapshot_chunk_bytes = 256 << 10;
 inline constexpr std::size_t snapshot_row_bytes_max = 6 << 20;
 inline constexpr std::size_t snapshot_globals_bytes_max = 1 << 20;
 
-using PeerMessage = std::variant<paxos::Message, Forward, KeepAlive, KeepAliveAnswer, MemberReport,
-                                 LeasesAsk, LeasesAnswer, SnapshotAsk, SnapshotChunk, HandOverAsk>;
+using PeerMessage =
+    std::variant<paxos::Message, Forward, KeepAlive, KeepAliveAnswer, MemberReport, LeasesAsk,
+                 LeasesAnswer, SnapshotAsk, SnapshotChunk, HandOverAsk, Standing>;
 
-// The first frame in each direction of a connection between members.
+// The first frame in each direction of a connection between members. It keeps its form for ever.
 struct Hello {
-    std::uint64_t format_level{};
+    std::uint64_t format_level{};  // Of the sender's state.
     std::string cluster_id{};  // Hexadecimal.
     std::uint16_t member{};
     std::uint64_t incarnation{};  // Random, made with the data directory.
     std::uint64_t boot{};
     std::uint64_t alpha{};
-    std::string version{};
+    std::string version{};  // With the levels that its program knows (proto/levels.h).
     // Where it is to be dialled: whoever was away may not know it yet. May be empty.
     std::string peer_address{};
     // Its latest runs, at most runs_max, the present one, `boot`, last. Their numbers follow one

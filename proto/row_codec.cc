@@ -40,12 +40,13 @@ void put_into(const Holder& from, schema::Holder& to) {
 }
 
 void put_into(const Lock& from, schema::Lock& to) {
-    static_assert(fields_of<Lock> == 5);
+    static_assert(fields_of<Lock> == 6);
     static_assert(fields_of<LastRelease> == 7);
     to.set_name(from.name);
     to.set_delay_ms(from.delay);
     to.set_delayed_at(from.delayed_at);
     to.set_delayed_since(from.delayed_since);
+    to.set_delay_ends(from.delay_ends);
     if (from.last_release) {
         auto& release = *to.mutable_last_release();
         release.set_session(from.last_release->session);
@@ -234,11 +235,12 @@ LastRelease take(schema::LastRelease& from, Check& check) {
 }
 
 Lock take(schema::Lock& from, Check& check) {
-    static_assert(fields_of<Lock> == 5);
+    static_assert(fields_of<Lock> == 6);
     Lock lock{.name = check.text(from.mutable_name(), name_bytes_max)};
     lock.delay = check.duration(from.delay_ms());
     lock.delayed_at = from.delayed_at();
     lock.delayed_since = from.delayed_since();
+    lock.delay_ends = check.duration(from.delay_ends());
     if (from.has_last_release()) {
         lock.last_release = take(check.known(*from.mutable_last_release()), check);
     }
@@ -321,7 +323,7 @@ MemberEvent take(schema::MemberEvent& from, Check& check) {
     return {.member = check.member(from.member()),
             .name = check.text(from.mutable_name(), label_bytes_max),
             .peer_address = check.text(from.mutable_peer_address(), address_bytes_max),
-            .change = check.alternative<MemberEvent::Change::role_changed>(from.change()),
+            .change = check.alternative<MemberEvent::Change::moved>(from.change()),
             .role = check.alternative<Role::learner>(from.role()),
             .epoch = from.epoch(),
             .first_slot = from.first_slot()};

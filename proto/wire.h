@@ -67,6 +67,11 @@ public:
         that(ms >= 0);
         return ms;
     }
+    // Sums and differences of such times fit their type.
+    std::int64_t time(std::int64_t ms) {
+        that(ms >= 0 && ms < std::int64_t{1} << 60);
+        return ms;
+    }
     std::uint16_t member(std::uint32_t number) {
         that(number <= std::numeric_limits<std::uint16_t>::max());
         return static_cast<std::uint16_t>(number);

@@ -221,6 +221,7 @@ struct AddMember {
     std::string peer_address{};
     std::uint64_t incarnation{};
     bool wants_vote{};
+    FormatLevel newest_level{};  // That a program knows which registers itself; 0: the first.
     bool operator==(const AddMember&) const = default;
 };
 struct SetRole {
@@ -232,7 +233,13 @@ struct RemoveMember {
     MemberNumber member{};
     bool operator==(const RemoveMember&) const = default;
 };
-using MemberChange = std::variant<AddMember, SetRole, RemoveMember>;
+// It holds at once and makes no epoch: no quorum depends on an address.
+struct SetAddress {
+    MemberNumber member{};
+    std::string peer_address{};
+    bool operator==(const SetAddress&) const = default;
+};
+using MemberChange = std::variant<AddMember, SetRole, RemoveMember, SetAddress>;
 
 // Changes the member set, all or nothing; what it leaves in slot i governs from slot i+alpha on
 // (S34; Paxos Made Simple, section 3). Any set with a voter may follow any set (S35).
@@ -278,6 +285,7 @@ struct AcquireLocks {
 struct SetQuota {
     std::string prefix{};  // Empty: of everything.
     QuotaBounds bounds{};
+    bool only_replaces{};  // If-Match: *
     bool operator==(const SetQuota&) const = default;
 };
 
@@ -287,6 +295,7 @@ struct SetSchema {
     std::string prefix{};
     std::string text{};  // Empty: there is to be none.
     std::string author{};
+    bool only_replaces{};  // If-Match: *
     bool operator==(const SetSchema&) const = default;
 };
 
@@ -299,10 +308,18 @@ struct ExpireSessions {
     bool operator==(const ExpireSessions&) const = default;
 };
 
+// That level governs from the next slot on. Each member of the epoch has marked its directory, so
+// the command has no effect if another epoch governs or is pending.
+struct RaiseLevel {
+    FormatLevel level{};
+    std::uint64_t epoch{};
+    bool operator==(const RaiseLevel&) const = default;
+};
+
 using Command = std::variant<LeaderStart, OpenSession, EndSession, ExpireSession, AcquireLock,
                              ReleaseLock, LeaveQueue, EndLockDelay, PutKey, DeleteKey,
                              ChangeMembers, PinMembers, AcquireLocks, Transact, DeletePrefix,
-                             RollBack, SetQuota, SetSchema, ExpireSessions>;
+                             RollBack, SetQuota, SetSchema, ExpireSessions, RaiseLevel>;
 
 // A client's Idempotency-Key and what it was used for: the same key with another fingerprint is
 // refused.
@@ -321,6 +338,7 @@ struct Entry {
     // Set by the leader, too: a disk has no room for more, so what would add to the state is
     // refused.
     bool spares_room{};
+    std::optional<Reading> reading{};  // The leader's, too, from level 2 on.
     bool operator==(const Entry&) const = default;
 };
 

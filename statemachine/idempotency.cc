@@ -23,7 +23,7 @@ struct Frees {
     bool operator()(const SetQuota& command) const { return !command.bounds.any(); }
     bool operator()(const SetSchema& command) const { return command.text.empty(); }
     template <OneOf<LeaderStart, OpenSession, ExpireSession, ExpireSessions, AcquireLock,
-                    AcquireLocks, PutKey, Transact, RollBack, ChangeMembers, PinMembers>
+                    AcquireLocks, PutKey, Transact, RollBack, ChangeMembers, PinMembers, RaiseLevel>
                   Other>
     bool operator()(const Other&) const {
         return false;
@@ -35,7 +35,7 @@ struct Frees {
 void Idempotency::expire(Step& step) {
     for (int i = 0; i < expired_per_command_max && !by_age_.empty(); ++i) {
         const auto at = records_.find(by_age_.begin()->second);
-        if (!is_over(*at->second.record, step.time)) return;
+        if (!is_over(*at->second.record, step.age_clock)) return;
         by_age_.erase(by_age_.begin());
         step.rows.erase(idempotency_row(at->first), at->second.hash);
         records_.erase(at);
@@ -70,7 +70,7 @@ void Idempotency::record(Step& step, const IdempotencyKey& key, Outcome outcome)
           {.key = key.key,
            .fingerprint = key.fingerprint,
            .revision = step.revision,
-           .expires_at = step.time + limits_.idempotency_ms,
+           .expires_at = step.age_clock + limits_.idempotency_ms,
            .outcome = std::move(outcome)});
 }
 

@@ -12,7 +12,7 @@
 
 namespace gavel::statemachine {
 
-// The first outcome under each Idempotency-Key, for a day of logged time, or, of the oldest of
+// The first outcome under each Idempotency-Key, for a day of the age clock, or, of the oldest of
 // many, for less of it (Limits::idempotency_least_ms). A table that is full of younger ones refuses
 // new keys, those of requests that free something last.
 class Idempotency {
@@ -51,7 +51,7 @@ private:
 
     const Limits& limits_;
     std::map<std::string, Entry, std::less<>> records_;
-    // By revision. That is by expiry too, since logged time does not go back. Names a record.
+    // By revision. That is by expiry too, since the age clock does not go back. Names a record.
     std::map<Revision, std::string_view> by_age_;
 };
 

@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "base/invariant.h"
+#include "statemachine/clocks.h"
+#include "statemachine/level_1.h"
 #include "statemachine/locks.h"
 #include "statemachine/row_hash.h"
 
@@ -192,9 +194,9 @@ void Locks::vacate(Step& step, Table::iterator at, SessionId session, const Lett
                                     .author = std::string(letting.author),
                                     .comment = std::string(letting.comment)};
     store(step, at, std::move(lock));
-    // Of those who shared it another one may have lapsed just before.
-    const DurationMs present = entry.record->delay;
-    if (letting.delay > 0) delay(step, at, std::max(present, letting.delay));
+    // Of those who shared it another one may have lapsed before. The later end stands.
+    const DurationMs left = delay_left(*entry.record, step.age_clock);
+    if (letting.delay > 0) delay(step, at, std::max(left, letting.delay));
 
     const bool expired = letting.reason == ReleaseReason::session_expired;
     const bool forced = letting.reason == ReleaseReason::forced;
@@ -307,6 +309,7 @@ void Locks::delay(Step& step, Table::iterator at, DurationMs delay) {
     lock.delay = delay;
     lock.delayed_at = delay > 0 ? step.revision : 0;
     lock.delayed_since = delay > 0 ? step.time : 0;
+    lock.delay_ends = delay > 0 && !level_1::governs(step.level) ? step.age_clock + delay : 0;
     if (delay > 0) {
         delayed_.insert(at->first);
     } else {

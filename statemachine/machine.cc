@@ -6,9 +6,11 @@
 #include <utility>
 
 #include "base/invariant.h"
+#include "statemachine/clocks.h"
 #include "statemachine/history.h"
 #include "statemachine/idempotency.h"
 #include "statemachine/keys.h"
+#include "statemachine/level_1.h"
 #include "statemachine/locks.h"
 #include "statemachine/members.h"
 #include "statemachine/quotas.h"
@@ -59,10 +61,12 @@ public:
 
     Applied apply(Revision slot, const Entry& entry) {
         advance(slot);
-        globals_.time = std::max(globals_.time, entry.stamp);
+        pass_time(globals_, entry);
 
         Step step{.revision = slot,
+                  .level = globals_.level,
                   .time = globals_.time,
+                  .age_clock = age_clock(globals_),
                   .spares_room = entry.spares_room,
                   .rows = rows_};
         idempotency_.expire(step);
@@ -154,7 +158,7 @@ private:
         if (!entry.idempotency) return {execute(step, entry, {}), now, false};
 
         const IdempotencyKey& key = *entry.idempotency;
-        if (const auto seen = idempotency_.find(key.key, step.time)) {
+        if (const auto seen = idempotency_.find(key.key, step.age_clock)) {
             if (seen->fingerprint != key.fingerprint) return {IdempotencyKeyReused{}, now, false};
             return {seen->outcome, seen->revision, true};
         }
@@ -185,6 +189,18 @@ private:
     Outcome on(Step& step, const LeaderStart&) {
         if (globals_.leader_start == 0) globals_.founded_at = step.time;
         globals_.leader_start = step.revision;
+        return Done{};
+    }
+
+    Outcome on(Step&, const RaiseLevel& command) {
+        if (command.level <= globals_.level) return Done{};
+        const std::uint64_t newest = globals_.epochs.back().number;
+        if (globals_.epochs.size() > 1 || command.epoch != newest) return EpochMismatch{newest};
+        if (level_1::governs(globals_.level)) {
+            globals_.elapsed = globals_.time;
+            globals_.claimable_from = globals_.next_member;
+        }
+        globals_.level = command.level;
         return Done{};
     }
 
@@ -246,7 +262,7 @@ private:
     }
     Outcome on(Step& step, const RollBack& command) {
         return guarded(command, [&] {
-            return keys_.roll_back(step, timeline_.plan(command, step.revision - 1),
+            return keys_.roll_back(step, timeline_.plan(command, step.revision - 1, step.level),
                                    command.judged);
         });
     }
@@ -489,7 +505,7 @@ KeyChanges Machine::key_changes(std::string_view key, Revision before, std::size
     return impl_->timeline_.changes(key, before, limit);
 }
 RollBackPlan Machine::plan(const RollBack& command) const {
-    return impl_->timeline_.plan(command, applied());
+    return impl_->timeline_.plan(command, applied(), globals().level);
 }
 std::size_t Machine::idempotency_key_count() const { return impl_->idempotency_.count(); }
 std::size_t Machine::version_count() const { return impl_->versions_.size(); }

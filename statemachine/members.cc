@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <limits>
+#include <span>
 #include <utility>
 
 #include "base/invariant.h"
+#include "statemachine/level_1.h"
 
 namespace gavel::statemachine {
 namespace {
@@ -19,12 +21,18 @@ MemberList::iterator find(MemberList& members, MemberNumber id) {
 // A set in the making: the changes of one command, one after the other.
 class MembersDraft {
 public:
-    MembersDraft(const Limits& limits, MemberList members, MemberNumber next)
-        : limits_(limits), members_(std::move(members)), next_(next) {}
+    MembersDraft(const Limits& limits, const Globals& globals)
+        : limits_(limits),
+          globals_(globals),
+          members_(globals.epochs.back().members),
+          next_(globals.next_member) {}
 
     using Refusal = std::optional<MembersRefused>;
 
     Refusal apply(const AddMember& add) {
+        if (add.incarnation != 0 && std::max(add.newest_level, first_level) < globals_.level) {
+            return MembersRefused{Reason::old_program};
+        }
         for (Member& there : members_) {
             const bool same_place =
                 there.name == add.name && there.peer_address == add.peer_address;
@@ -33,7 +41,7 @@ public:
             if (same_directory && !same_place) {
                 return MembersRefused{Reason::registered_otherwise, there.id};
             }
-            if (same_directory || (same_place && there.incarnation == 0)) return claim(there, add);
+            if (same_directory || (same_place && may_be_claimed(there))) return claim(there, add);
             if (there.name == add.name) return MembersRefused{Reason::name_taken, there.id};
             if (there.peer_address == add.peer_address) {
                 return MembersRefused{Reason::address_taken, there.id};
@@ -67,6 +75,17 @@ public:
         return std::nullopt;
     }
 
+    Refusal apply(const SetAddress& set) {
+        const auto member = find(members_, set.member);
+        if (member == members_.end()) return MembersRefused{Reason::no_such_member, set.member};
+        const auto there = std::ranges::find(members_, set.peer_address, &Member::peer_address);
+        if (there != members_.end() && there != member) {
+            return MembersRefused{Reason::address_taken, there->id};
+        }
+        member->peer_address = set.peer_address;
+        return std::nullopt;
+    }
+
     // What is wrong with the set as it stands now.
     Refusal objection() const {
         std::size_t voters = 0;
@@ -86,6 +105,12 @@ public:
     std::vector<MemberNumber>& added() { return added_; }
 
 private:
+    // A founder may have voted before its directory is recorded.
+    bool may_be_claimed(const Member& member) const {
+        if (level_1::governs(globals_.level)) return level_1::may_be_claimed(member);
+        return member.incarnation == 0 && member.id >= globals_.claimable_from;
+    }
+
     Refusal claim(Member& there, const AddMember& add) {
         there.incarnation = std::max(there.incarnation, add.incarnation);
         if (there.role == Role::learner && add.wants_vote) there.wants_vote = true;
@@ -94,6 +119,7 @@ private:
     }
 
     const Limits& limits_;
+    const Globals& globals_;
     MemberList members_;
     MemberNumber next_;
     std::vector<MemberNumber> added_;
@@ -134,8 +160,25 @@ void tell(const MemberList& before, const Epoch& next, std::vector<EventBody>& e
             event(member, MemberEvent::Change::added);
         } else if (was->role != member.role) {
             event(member, MemberEvent::Change::role_changed);
+        } else if (was->peer_address != member.peer_address) {
+            event(member, MemberEvent::Change::moved);
         }
     }
+}
+
+// A member has one address, in whichever epoch it is looked up.
+void spread_addresses(std::vector<Epoch>& epochs) {
+    for (const Member& newest : epochs.back().members) {
+        for (Epoch& epoch : std::span(epochs).first(epochs.size() - 1)) {
+            const auto member = find(epoch.members, newest.id);
+            if (member != epoch.members.end()) member->peer_address = newest.peer_address;
+        }
+    }
+}
+
+RemovedMember removal_of(const Member& member, Revision first_slot, const Globals& globals) {
+    if (level_1::governs(globals.level)) return {member.id, member.name, first_slot};
+    return {member.id, member.name, first_slot, member.peer_address, globals.elapsed};
 }
 
 }  // namespace
@@ -153,7 +196,7 @@ Outcome Members::change(Revision slot, const ChangeMembers& command,
     const bool unbound = command.based_on == 0 && only_adds(command);
     if (!unbound && command.based_on != newest.number) return EpochMismatch{newest.number};
 
-    MembersDraft draft(limits_, newest.members, globals_.next_member);
+    MembersDraft draft(limits_, globals_);
     for (const MemberChange& change : command.changes) {
         const auto refusal =
             std::visit([&draft](const auto& one) { return draft.apply(one); }, change);
@@ -165,7 +208,10 @@ Outcome Members::change(Revision slot, const ChangeMembers& command,
     if (governs_alike(draft.members(), newest.members)) {
         // No new epoch: what is only known better is known better at once.
         const MembersChanged outcome{newest.number, newest.first_slot, std::move(draft.added())};
-        globals_.epochs.back().members = std::move(draft.members());
+        const auto before =
+            std::exchange(globals_.epochs.back().members, std::move(draft.members()));
+        tell(before, newest, events);
+        spread_addresses(globals_.epochs);
         globals_.next_member = next_member;
         return outcome;
     }
@@ -177,7 +223,7 @@ Outcome Members::change(Revision slot, const ChangeMembers& command,
                .members = std::move(draft.members())};
     for (const Member& member : newest.members) {
         if (find(next.members, member.id) != next.members.end()) continue;
-        globals_.removed.push_back({member.id, member.name, next.first_slot});
+        globals_.removed.push_back(removal_of(member, next.first_slot, globals_));
     }
     if (globals_.removed.size() > limits_.removed_members) {
         const auto excess = globals_.removed.size() - limits_.removed_members;
@@ -188,6 +234,7 @@ Outcome Members::change(Revision slot, const ChangeMembers& command,
     tell(newest.members, next, events);
     MembersChanged outcome{next.number, next.first_slot, std::move(draft.added())};
     globals_.epochs.push_back(std::move(next));
+    spread_addresses(globals_.epochs);
     return outcome;
 }
 

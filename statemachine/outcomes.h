@@ -10,7 +10,7 @@
 
 namespace gavel::statemachine {
 
-// Nothing to tell: LeaderStart, ExpireSession, ExpireSessions, EndLockDelay.
+// Nothing to tell: LeaderStart, ExpireSession, ExpireSessions, EndLockDelay, RaiseLevel.
 struct Done {
     bool operator==(const Done&) const = default;
 };
@@ -103,7 +103,8 @@ struct MembersRefused {
         too_many_voters,
         too_many_members,
         too_many_pending,
-        ids_used_up
+        ids_used_up,
+        old_program  // The newcomer does not know the state's level.
     };
     Reason reason{};
     MemberNumber member{};  // Whom it is about; 0: nobody in particular.

@@ -19,6 +19,7 @@ bool passes(std::optional<std::uint64_t> bound, std::uint64_t used, std::uint64_
 
 Outcome Quotas::set(Step& step, const SetQuota& command, const Use& in_use) {
     const auto at = quotas_.find(command.prefix);
+    if (command.only_replaces && at == quotas_.end()) return PreconditionFailed{};
     if (!command.bounds.any()) {
         if (at == quotas_.end()) return RuleNotFound{};
         step.rows.erase(quota_row(command.prefix), at->second.hash);

@@ -14,6 +14,12 @@ std::uint64_t ordinal(Enum value) {
 
 std::uint64_t unsigned_of(std::int64_t value) { return static_cast<std::uint64_t>(value); }
 
+// A field of a later level enters under its number in the schema, and only when it is set. So what
+// was stored before keeps its hash.
+void add_if_set(Digest& digest, std::uint64_t field, std::uint64_t value) {
+    if (value != 0) digest.number(field).number(value);
+}
+
 // One `add` for each kind of row, outcome and event: the fields in the order of their declaration.
 struct Fields {
     Digest& digest;
@@ -49,11 +55,12 @@ struct Fields {
     }
 
     void add(const Lock& lock) {
-        static_assert(fields_of<Lock> == 5);
+        static_assert(fields_of<Lock> == 6);
         digest.text(lock.name);
         add(lock.last_release);
         digest.number(unsigned_of(lock.delay)).number(lock.delayed_at);
         digest.number(unsigned_of(lock.delayed_since));
+        add_if_set(digest, 7, unsigned_of(lock.delay_ends));
     }
 
     void add(const Waiter& waiter) {
@@ -300,8 +307,8 @@ std::uint64_t row_hash(const RowKey& key, const RowValue& value) {
 }
 
 std::uint64_t state_hash(const Globals& globals) {
-    static_assert(fields_of<Globals> == 11);
-    static_assert(fields_of<RemovedMember> == 3);
+    static_assert(fields_of<Globals> == 15);
+    static_assert(fields_of<RemovedMember> == 5);
     static_assert(fields_of<Epoch> == 3);
     static_assert(fields_of<Member> == 6);
     Digest digest;
@@ -321,7 +328,15 @@ std::uint64_t state_hash(const Globals& globals) {
     digest.number(globals.next_member).number(globals.removed.size());
     for (const RemovedMember& removed : globals.removed) {
         digest.number(removed.id).text(removed.name).number(removed.first_slot);
+        if (!removed.peer_address.empty()) digest.number(4).text(removed.peer_address);
+        add_if_set(digest, 5, unsigned_of(removed.left_at));
     }
+    add_if_set(digest, 16, globals.level == first_level ? 0 : globals.level);
+    add_if_set(digest, 17, unsigned_of(globals.elapsed));
+    add_if_set(digest, 18, globals.claimable_from);
+    static_assert(fields_of<Reading> == 2);
+    add_if_set(digest, 19, globals.reading.ballot);
+    add_if_set(digest, 20, unsigned_of(globals.reading.at));
     return digest.value();
 }
 

@@ -23,6 +23,7 @@ std::uint64_t digest_of_restored(const RollBackPlan& plan,
 
 Outcome Schemas::set(Step& step, const SetSchema& command) {
     const auto at = schemas_.find(command.prefix);
+    if (command.only_replaces && at == schemas_.end()) return PreconditionFailed{};
     if (command.text.empty()) {
         if (at == schemas_.end()) return RuleNotFound{};
         step.rows.erase(schema_row(command.prefix), at->second.hash);

@@ -57,6 +57,7 @@ struct Lock {
     DurationMs delay{};     // Nobody is granted the lock until EndLockDelay; 0: no delay.
     Revision delayed_at{};  // What began the delay, and when.
     TimeMs delayed_since{};
+    TimeMs delay_ends{};  // By the age clock; 0: the delay began at level 1, or there is none.
     bool operator==(const Lock&) const = default;
 };
 
@@ -112,7 +113,7 @@ struct PastVersion {
     KeyRecord change{};
     // When it became the past; a deletion is so at once, though the key may be gone to this day.
     Revision over{};
-    TimeMs over_at{};
+    TimeMs over_at{};  // By the age clock.
 };
 
 // What watchers see. All events of one revision belong together; `index` orders them within it.
@@ -139,7 +140,7 @@ struct LockEvent {
 };
 // A change of the member set: decided at the event's revision, governing from `first_slot` on.
 struct MemberEvent {
-    enum class Change : std::uint8_t { added, removed, role_changed };
+    enum class Change : std::uint8_t { added, removed, role_changed, moved };
     MemberNumber member{};
     std::string name{};
     std::string peer_address{};
@@ -176,7 +177,7 @@ struct IdempotencyRecord {
     std::string key{};
     std::uint64_t fingerprint{};
     Revision revision{};
-    TimeMs expires_at{};
+    TimeMs expires_at{};  // By the age clock.
     Outcome outcome{};
 };
 
@@ -202,13 +203,16 @@ struct RemovedMember {
     MemberNumber id{};
     std::string name{};
     Revision first_slot{};  // From here on it was no member.
+    // From level 2 on: where it is called on, and since when by the age clock.
+    std::string peer_address{};
+    TimeMs left_at{};
     bool operator==(const RemovedMember&) const = default;
 };
 
 // What belongs to no row: written with every commit of rows, in the same transaction.
 struct Globals {
     Revision applied{};
-    TimeMs time{};
+    TimeMs time{};  // The date of the latest command.
     Revision leader_start{};
     // When the first leader started: tells a cluster from one made before from the same list.
     TimeMs founded_at{};
@@ -220,6 +224,12 @@ struct Globals {
     std::uint64_t rows_hash{};  // Sum over all rows of their hashes: equal on equal states.
     // From here on, a key of which nothing tells that it was there was not there.
     Revision versions_floor{};
+    FormatLevel level = first_level;
+    // From level 2 on. The age clock begins at the date of that rise, so older ages go on.
+    TimeMs elapsed{};
+    Reading reading{};  // Of the latest command, with the highest ballot so far.
+    // Likewise. Members with lower ids had their directories at that rise, recorded or not.
+    MemberNumber claimable_from{};
     bool operator==(const Globals&) const = default;
 };
 

@@ -18,7 +18,9 @@ struct SettledWait {
 // The execution of one command: where it stands, and what it has done so far.
 struct Step {
     Revision revision{};
-    TimeMs time{};
+    FormatLevel level = first_level;
+    TimeMs time{};       // Dates what it does.
+    TimeMs age_clock{};  // Ages it.
     bool spares_room{};  // What would add to the state is refused.
     Rows& rows;
     // Who asked for it and why, as the command says.

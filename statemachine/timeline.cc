@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/invariant.h"
+#include "statemachine/level_1.h"
 
 namespace gavel::statemachine {
 
@@ -87,7 +88,7 @@ KeyChanges Timeline::changes(std::string_view key, Revision before, std::size_t 
     return found;
 }
 
-RollBackPlan Timeline::plan(const RollBack& command, Revision applied) const {
+RollBackPlan Timeline::plan(const RollBack& command, Revision applied, FormatLevel level) const {
     using Reason = RollBackRefused::Reason;
     RollBackPlan plan;
     const auto refuse = [](RollBackRefused why) {
@@ -110,6 +111,8 @@ RollBackPlan Timeline::plan(const RollBack& command, Revision applied) const {
     }
     std::uint64_t bytes = 0;
     for (const Name& one : looked_at) {
+        if (is_ephemeral(one.present) && !level_1::needs_the_past_of_ephemeral_keys(level))
+            continue;
         const KeyAt then = versions_.at(one.present, one.past, command.to);
         if (!then.known) {
             return refuse(

@@ -22,7 +22,7 @@ public:
                 Revision revision) const;
     KeyChanges changes(std::string_view key, Revision before, std::size_t limit) const;
     // Of a command executed after slot `applied`.
-    RollBackPlan plan(const RollBack& command, Revision applied) const;
+    RollBackPlan plan(const RollBack& command, Revision applied, FormatLevel level) const;
 
     void check_invariants() const;
 

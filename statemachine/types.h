@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "statemachine/levels.h"
 
 namespace gavel::statemachine {
 
@@ -21,10 +22,19 @@ using Token = std::uint64_t;
 // The revision of the command that opened the session, so an id is never used twice.
 using SessionId = std::uint64_t;
 
-// Milliseconds since 1970-01-01 UTC, as stamped by leaders. The machine's time is the largest
-// stamp it has seen: it never goes back.
+// Milliseconds since 1970-01-01 UTC, as stamped by leaders; or what the age clock shows
+// (statemachine/clocks.h).
 using TimeMs = std::int64_t;
 using DurationMs = std::int64_t;
+
+// What a leader's monotonic clock showed when it proposed. Only readings of one ballot can be
+// compared.
+struct Reading {
+    std::uint64_t ballot{};
+    DurationMs at{};  // 0: it is not known.
+
+    bool operator==(const Reading&) const = default;
+};
 
 using MemberNumber = std::uint16_t;
 

@@ -87,7 +87,7 @@ void Versions::bury(Step& step, Pasts::iterator at, const Ptr<KeyValue>& last) {
 void Versions::add(Step& step, Pasts::iterator at, KeyRecord change) {
     const Revision revision = statemachine::revision_of(change);
     auto version = std::make_shared<const PastVersion>(
-        PastVersion{.change = std::move(change), .over = step.revision, .over_at = step.time});
+        PastVersion{.change = std::move(change), .over = step.revision, .over_at = step.age_clock});
     const std::uint64_t hash = step.rows.put(version_row(at->first, revision), version);
 
     bytes_ += footprint(*version);
@@ -98,7 +98,7 @@ void Versions::add(Step& step, Pasts::iterator at, KeyRecord change) {
 
 void Versions::expire(Step& step) {
     for (int i = 0; i < versions_expired_per_command_max && !turns_.empty(); ++i) {
-        if (turns_.begin()->over_at + limits_.version_ms > step.time) return;
+        if (turns_.begin()->over_at + limits_.version_ms > step.age_clock) return;
         forget_next(step);
     }
 }

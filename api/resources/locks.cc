@@ -11,6 +11,7 @@
 #include "api/resources/lock_details.h"
 #include "api/resources/resources.h"
 #include "base/complete.h"
+#include "statemachine/clocks.h"
 
 namespace gavel::api {
 namespace {
@@ -48,10 +49,9 @@ std::string session_name(const Machine& state, SessionId id) {
     return session != nullptr ? session->name : std::string();
 }
 
-// `now` is by the clock of this member, which may be behind that of the leaders, whose stamps stand
-// in the state.
+// `now` may be a little behind the leaders' stamps, which stand in the state.
 LockView named(const Machine& state, Machine::LockView lock, statemachine::TimeMs now) {
-    LockView view{std::move(lock), {}, {}, std::max(now, state.globals().time), state.applied()};
+    LockView view{std::move(lock), {}, {}, date_at(state.globals(), now), state.applied()};
     for (const auto& holder : view.lock.holders) {
         view.holder_names.push_back(session_name(state, holder->session));
     }
@@ -129,7 +129,7 @@ void write_last_release(JsonWriter& json, const statemachine::LastRelease& last)
     json.close('}');
 }
 
-// By when the state says that it began: a leader that takes over lets it begin anew.
+// By when the state says that it began: a leader that takes over may let it last longer.
 void write_delay(JsonWriter& json, const statemachine::Lock& lock, statemachine::TimeMs now) {
     const auto until = lock.delayed_since + lock.delay;
     json.key("delay").open('{');
@@ -139,7 +139,7 @@ void write_delay(JsonWriter& json, const statemachine::Lock& lock, statemachine:
 }
 
 Response explained(const LockView& view, const Leases& leases) {
-    static_assert(fields_of<statemachine::Lock> == 5);
+    static_assert(fields_of<statemachine::Lock> == 6);
     static_assert(fields_of<statemachine::Waiter> == 10);
     JsonWriter json;
     write_head(json, view, leases);

@@ -6,6 +6,7 @@
 #include "api/names.h"
 #include "api/numbers.h"
 #include "api/resources/resources.h"
+#include "base/address.h"
 #include "base/complete.h"
 #include "base/hex.h"
 #include "statemachine/limits.h"
@@ -53,7 +54,7 @@ std::optional<Unfit> check_client_address(std::string_view address) {
 }
 
 std::optional<Problem> read_newcomer_field(const JsonField& field, statemachine::AddMember& into) {
-    static_assert(fields_of<statemachine::AddMember> == 4);
+    static_assert(fields_of<statemachine::AddMember> == 5);
     const auto is = [&](std::string_view name) { return field.name == name; };
     if (!is("name") && !is("peer_address") && !is("client_address") && !is("role") &&
         !is("incarnation")) {
@@ -95,7 +96,33 @@ Result<MemberWish, Problem> parse_newcomer(const Call& call) {
     }
     if (add.name.empty()) return bad_field("name", "is missing");
     if (add.peer_address.empty()) return bad_field("peer_address", "is missing");
+    if (const auto* levels = call.request.header("gavel-levels")) {
+        const auto newest =
+            levels->starts_with("1-") ? parse_number(levels->substr(2)) : std::nullopt;
+        if (!newest || *newest == 0)
+            return Problem{ProblemCode::bad_header, "Gavel-Levels is a range such as 1-2"};
+        add.newest_level = *newest;
+    }
     return MemberWish(std::move(add));
+}
+
+Result<MemberWish, Problem> parse_update(const Call& call, statemachine::MemberNumber member) {
+    static_assert(fields_of<statemachine::SetAddress> == 2);
+    const auto fields = parse_json_object(call.request.body);
+    if (!fields) return Problem{ProblemCode::malformed_body, "the body " + fields.error().why};
+    for (const auto& field : *fields) {
+        if (field.name != "peer_address") {
+            return bad_field(field.name, "there is no such field; there is: peer_address");
+        }
+    }
+    if (fields->empty()) return bad_field("peer_address", "is missing");
+    const JsonField& field = fields->front();
+    if (field.kind != JsonField::Kind::text) return bad_field(field.name, "is not a text");
+    if (const auto unfit = check_address(field.text)) return bad_field(field.name, unfit->why);
+    if (const auto address = parse_address(field.text); address && is_wildcard(*address)) {
+        return bad_field(field.name, "is no address that anybody can dial");
+    }
+    return MemberWish(statemachine::SetAddress{member, field.text});
 }
 
 std::string_view trimmed(std::string_view text) {
@@ -266,6 +293,30 @@ void show_plan(const CallPtr& call, const Status& status, const MemberPlan& plan
     call->respond(json_response(200, plan_json(plan, status.epochs.back().number)));
 }
 
+// A command of level 1 cannot say what the newcomer knows.
+bool was_overtaken_by_a_rise(const Call& call, const statemachine::AddMember& add,
+                             const Executed& executed) {
+    const statemachine::Outcome too_old =
+        statemachine::MembersRefused{statemachine::MembersRefused::Reason::old_program};
+    return executed.outcome == too_old && call.request.header("idempotency-key") == nullptr &&
+           (add.incarnation == 0 || add.newest_level >= call.services.gateway.level());
+}
+
+std::optional<Problem> check_level(const Status& status, const MemberWish& wish) {
+    if (std::holds_alternative<statemachine::SetAddress>(wish) && !status.lacks_state &&
+        status.format_level == statemachine::first_level) {
+        return to_problem(Failure{Failure::Kind::needs_level}, false);
+    }
+    // A rise has begun. The state would still take an older program, which would hold it up.
+    const auto* add = std::get_if<statemachine::AddMember>(&wish);
+    if (add != nullptr && add->incarnation != 0 && status.marked > status.format_level &&
+        add->newest_level < status.marked) {
+        return to_problem(
+            statemachine::MembersRefused{statemachine::MembersRefused::Reason::old_program});
+    }
+    return std::nullopt;
+}
+
 void carry_out(const CallPtr& call, const Status& status, const MemberWish& wish,
                const Terms& terms) {
     const MemberPlan plan = plan_members(status, wish, terms.epoch);
@@ -276,9 +327,13 @@ void carry_out(const CallPtr& call, const Status& status, const MemberWish& wish
     const auto finish = [wish, terms](const CallPtr& back, const Executed& executed) {
         if (!terms.epoch && std::holds_alternative<statemachine::EpochMismatch>(executed.outcome))
             return answer_overtaken(back, wish, executed);
+        const auto* add = std::get_if<statemachine::AddMember>(&wish);
+        if (add != nullptr && was_overtaken_by_a_rise(*back, *add, executed)) {
+            return respond(back, {ProblemCode::not_ready,
+                                  "the format level rose meanwhile; nothing was done"});
+        }
         const auto* changed = std::get_if<MembersChanged>(&executed.outcome);
         if (changed == nullptr) return respond(back, refusal(*back, executed));
-        const auto* add = std::get_if<statemachine::AddMember>(&wish);
         if (add != nullptr) return answer_added(back, *changed, add->incarnation != 0);
         answer_once_settled(back, *changed);
     };
@@ -296,6 +351,7 @@ void change(const CallPtr& call, const Result<MemberWish, Problem>& wish) {
     if (!terms) return respond(call, terms.error());
     if (const auto problem = bad_idempotency_key(*call)) return respond(call, *problem);
     const auto go_on = [wish = *wish, terms = *terms](const CallPtr& back, const Status& status) {
+        if (const auto problem = check_level(status, wish)) return respond(back, *problem);
         if (terms.dry_run) return show_plan(back, status, plan_members(status, wish, terms.epoch));
         carry_out(back, status, wish, terms);
     };
@@ -318,6 +374,11 @@ void replace_voters(const CallPtr& call) { change(call, parse_replacement(*call)
 void promote_member(const CallPtr& call) { set_role(call, Role::voter); }
 
 void demote_member(const CallPtr& call) { set_role(call, Role::learner); }
+
+void update_member(const CallPtr& call) {
+    const auto id = member_of(call);
+    if (id) change(call, parse_update(*call, *id));
+}
 
 void remove_member(const CallPtr& call) {
     static_assert(fields_of<statemachine::RemoveMember> == 1);

@@ -43,6 +43,7 @@ void write_member_view(JsonWriter& json, const MemberView& view, const Status& s
     json.text("role", to_string((now != nullptr ? *now : view.member).role));
     json.flag("wants_vote", (later != nullptr ? *later : view.member).wants_vote);
     json.text("peer_address", view.member.peer_address);
+    json.text("recorded_address", (later != nullptr ? *later : view.member).peer_address);
     write_text_or_null(json, "client_address", view.client_address);
     json.key("applied");
     if (view.applied) {
@@ -54,6 +55,12 @@ void write_member_view(JsonWriter& json, const MemberView& view, const Status& s
     write_text_or_null(json, "last_contact",
                        view.last_contact ? format_duration(*view.last_contact) : std::string());
     write_text_or_null(json, "version", view.version);
+    json.key("newest_level");
+    if (view.newest_level != 0) {
+        json.number(view.newest_level);
+    } else {
+        json.null();
+    }
     json.close('}');
 }
 

@@ -96,6 +96,9 @@ Response was_set(const Call& call, const Executed& executed) {
         return problem_response(
             call, refusal(call, executed, {ProblemCode::quota_not_found, "none was set"}));
     }
+    if (std::holds_alternative<statemachine::PreconditionFailed>(executed.outcome)) {
+        return problem_response(call, refusal(call, executed, nothing_to_replace()));
+    }
     if (!std::holds_alternative<statemachine::Done>(executed.outcome)) {
         return problem_response(call, refusal(call, executed));
     }
@@ -117,10 +120,13 @@ void list_quotas(const CallPtr& call) {
 }
 
 void set_quota(const CallPtr& call) {
-    static_assert(fields_of<statemachine::SetQuota> == 2);
+    static_assert(fields_of<statemachine::SetQuota> == 3);
     auto bounds = parse_bounds(*call, call->name.empty());
     if (!bounds) return respond(call, bounds.error());
-    execute(call, statemachine::SetQuota{call->name, *bounds}, was_set);
+    execute(
+        call,
+        statemachine::SetQuota{call->name, *bounds, !call->name.empty() && only_replaces(*call)},
+        was_set);
 }
 
 void remove_quota(const CallPtr& call) {

@@ -78,7 +78,11 @@ void add_member(const CallPtr& call);
 void replace_voters(const CallPtr& call);
 void promote_member(const CallPtr& call);
 void demote_member(const CallPtr& call);
+void update_member(const CallPtr& call);
 void remove_member(const CallPtr& call);
+
+// upgrade.cc
+void upgrade(const CallPtr& call);
 
 // leader.cc
 void hand_leadership_over(const CallPtr& call);
@@ -138,6 +142,10 @@ Result<Note, Problem> note_of(const Call& call);
 Problem refusal(const Call& call, const Executed& executed);
 // The same of an outcome that the resource has its own words for.
 Problem refusal(const Call& call, const Executed& executed, Problem problem);
+
+// Of a schema or a quota: the call has "If-Match: *", and the level lets the command say so.
+bool only_replaces(const Call& call);
+Problem nothing_to_replace();
 
 Problem bad_field(std::string_view name, std::string_view why);
 // The field "metadata" of a body: a JSON object, kept as it was written.

@@ -58,6 +58,9 @@ Response schema_was_set(const Call& call, const Executed& executed) {
     if (std::holds_alternative<statemachine::RuleNotFound>(executed.outcome)) {
         return problem_response(call, refusal(call, executed, no_such_schema()));
     }
+    if (std::holds_alternative<statemachine::PreconditionFailed>(executed.outcome)) {
+        return problem_response(call, refusal(call, executed, nothing_to_replace()));
+    }
     if (!std::holds_alternative<statemachine::Done>(executed.outcome)) {
         return problem_response(call, refusal(call, executed));
     }
@@ -118,7 +121,9 @@ void finish(const CallPtr& call, const CheckPtr& check) {
         return respond(call, {ProblemCode::schema_conflict,
                               why + "; force=true sets it all the same", ',' + found(*check)});
     }
-    execute(call, statemachine::SetSchema{call->name, std::move(check->command_text), {}},
+    execute(call,
+            statemachine::SetSchema{
+                call->name, std::move(check->command_text), {}, only_replaces(*call)},
             schema_was_set);
 }
 
@@ -219,7 +224,7 @@ void get_schema(const CallPtr& call) {
 }
 
 void set_schema(const CallPtr& call) {
-    static_assert(fields_of<statemachine::SetSchema> == 3);
+    static_assert(fields_of<statemachine::SetSchema> == 4);
     if (const auto problem = bad_idempotency_key(*call)) return respond(call, *problem);
     const auto only_checks = call->parameters.flag("check");
     if (!only_checks) return respond(call, only_checks.error());
@@ -231,8 +236,9 @@ void set_schema(const CallPtr& call) {
     auto schema = JsonSchema::compile(call->request.body);
     if (!schema) return respond(call, {ProblemCode::bad_schema, schema.error().why});
     if (*force && !*only_checks) {
-        return execute(call, statemachine::SetSchema{call->name, call->request.body, {}},
-                       schema_was_set);
+        return execute(
+            call, statemachine::SetSchema{call->name, call->request.body, {}, only_replaces(*call)},
+            schema_was_set);
     }
     const auto check = std::make_shared<Check>(call->request.body, *std::move(schema));
     check->only_checks = *only_checks;

@@ -36,6 +36,8 @@ std::string_view change_name(const MemberEvent& event) {
             return "added";
         case MemberEvent::Change::removed:
             return "removed";
+        case MemberEvent::Change::moved:
+            return "moved";
         case MemberEvent::Change::role_changed:
             break;
     }

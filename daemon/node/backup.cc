@@ -108,14 +108,17 @@ public:
         }
     }
 
+    // Then nothing but the header can be read, and nothing is damaged.
+    std::optional<std::uint64_t> unknown_level() const {
+        if (!header_ || header_->format_level <= statemachine::newest_level) return std::nullopt;
+        return header_->format_level;
+    }
+
     // Once all frames are there.
     Result<Backup, ConfigError> finish(std::uint64_t digest) {
         if (!hash_) return ConfigError{"it holds no state"};
-        if (header_->format_level != proto::format_level) {
-            return ConfigError{"it is of format level " + std::to_string(header_->format_level) +
-                               ": use a gaveld of that level"};
-        }
-        if (!loaded_ || machine_->applied() != header_->applied) {
+        if (!loaded_ || machine_->applied() != header_->applied ||
+            machine_->globals().level != header_->format_level) {
             return ConfigError{"its state is not the one that its hash says"};
         }
         return Result<Backup, ConfigError>(
@@ -234,6 +237,10 @@ Result<Backup, ConfigError> read_backup(const std::filesystem::path& file) {
     const int error = errno;
     ::close(descriptor);
     if (count < 0) return trouble(std::strerror(error));
+    if (const auto level = loader.unknown_level()) {
+        return trouble("it is of format level " + std::to_string(*level) +
+                       ": use a gaveld that knows it");
+    }
     if (!frames.complaint().empty()) return trouble(frames.complaint());
     if (!frames.complete()) return trouble("it is not complete: its end is missing");
     auto backup = loader.finish(frames.digest());

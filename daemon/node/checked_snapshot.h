@@ -17,6 +17,7 @@ public:
     explicit CheckedSnapshot(std::unique_ptr<core::SnapshotReader> snapshot);
 
     std::uint64_t applied() const override;
+    statemachine::FormatLevel level() const override { return snapshot_->level(); }
     std::optional<proto::SnapshotChunk> read(const statemachine::RowKey& after) override;
 
 private:

@@ -34,6 +34,7 @@ public:
         : reader_(std::move(reader)) {}
 
     std::uint64_t applied() const override { return reader_->globals().applied; }
+    statemachine::FormatLevel level() const override { return reader_->globals().level; }
 
     std::optional<proto::SnapshotChunk> read(const statemachine::RowKey& after) override {
         auto piece = reader_->read(after, proto::snapshot_chunk_bytes);
@@ -203,6 +204,18 @@ void Disk::start_state() {
             room_.state_bytes = state_.bytes_used();
             state_bytes_coming_ = 0;
             durable_applied_ = applied;
+        });
+    });
+}
+
+void Disk::mark(statemachine::FormatLevel level) {
+    invariant(state_is_idle(), "the state has one writer");
+    state_busy_ = true;
+    state_writer_.start([this, level] {
+        state_.mark(level);
+        post_([this, level, is_marked = log_.try_to_mark(level)] {
+            state_busy_ = false;
+            if (is_marked) marked_ = level;
         });
     });
 }

@@ -64,6 +64,11 @@ public:
     void commit_state(core::StateBatch batch);
     statemachine::Revision durable_applied() const { return durable_applied_; }
 
+    // Marks the directory with that level, the state before the log: only when state_is_idle(). It
+    // may find no room, and marked() then stays as it is.
+    void mark(statemachine::FormatLevel level);
+    statemachine::FormatLevel marked() const { return marked_; }
+
     // Entries up to `through` are no longer needed; removed some at a time. When the log is crowded
     // more of them go, the oldest first, but none that the durable state lacks.
     void cut(paxos::Slot through);
@@ -146,6 +151,7 @@ private:
     std::deque<Aside> asides_;
     bool aside_busy_ = false;
     statemachine::Revision durable_applied_;
+    statemachine::FormatLevel marked_ = log_.marked();
     paxos::Slot cut_target_{};
     // Last, so that they end before what their jobs touch.
     Writer log_writer_;

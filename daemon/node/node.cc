@@ -11,7 +11,6 @@
 #include "daemon/log.h"
 #include "daemon/node/clock.h"
 #include "daemon/node/node_impl.h"
-#include "proto/codec.h"
 
 namespace gavel::daemon {
 namespace {
@@ -66,6 +65,7 @@ void Node::Impl::tick() {
         turn();
     }
     if (core_) {
+        tend_mark();
         // Of a crowded log only what the durable state holds can go.
         hand_state_over(disk_.log().is_crowded() || core_->owes_a_commit());
         core_->on_state_durable(disk_.durable_applied());
@@ -86,8 +86,30 @@ void Node::Impl::tick() {
 }
 
 void Node::Impl::tell_time() {
-    core_->tick(monotonic_now(), wall_now());
+    const paxos::Tick now = monotonic_now();
+    core_->tick(now, wall_now());
     told_time_at_ = Clock::now();
+    time_at_zero_.store(core_->time() - static_cast<statemachine::DurationMs>(now - paxos::Tick{}),
+                        std::memory_order_relaxed);
+}
+
+statemachine::TimeMs Node::Impl::time() const {
+    return time_at_zero_.load(std::memory_order_relaxed) +
+           static_cast<statemachine::DurationMs>(monotonic_now() - paxos::Tick{});
+}
+
+void Node::Impl::tend_mark() {
+    if (core_->mark_wanted() > disk_.marked() && disk_.state_is_idle() && !cannot_write()) {
+        disk_.mark(core_->mark_wanted());
+    }
+    core_->on_marked(disk_.marked());
+}
+
+void Node::Impl::follow_level() {
+    if (level() == globals().level) return;
+    level_.store(globals().level, std::memory_order_relaxed);
+    peers_->set_level(globals().level);
+    log::info("the format level has risen", {{"level", globals().level}});
 }
 
 // When the process was stopped, what a client asked meanwhile may be taken in before the next tick.
@@ -116,7 +138,9 @@ void Node::Impl::turn() {
     if (turn.diverged) end_diverged(*turn.diverged);
     if (!turn.undecodable.empty()) end_undecodable(turn.undecodable);
     if (turn.retired) retire("a majority of the members has what it had");
+    follow_level();
     follow_members();
+    follow_moves(turn.changes);
     applied_.store(core_->machine().applied(), std::memory_order_relaxed);
     leader_.store(core_->leader().number, std::memory_order_relaxed);
     note_history();
@@ -284,6 +308,10 @@ void Node::Impl::hand_over(api::HandOverWish wish, std::chrono::milliseconds tim
     core_->hand_over(ticket, wish, static_cast<std::uint64_t>(timeout.count()));
 }
 
+void Node::Impl::begin_rise() {
+    if (core_) core_->begin_rise();
+}
+
 api::Failure::Kind Node::Impl::unavailable() const {
     if (leaving_) return api::Failure::Kind::shutting_down;
     return cannot_write() ? api::Failure::Kind::overloaded : api::Failure::Kind::no_leader;
@@ -316,7 +344,7 @@ api::Status Node::Impl::status() const {
         status.boot = boot_;
         status.not_ready_reason = leaving_ ? "shutting down" : why_beginning();
         status.epochs = machine_->globals().epochs;
-        status.format_level = proto::format_level;
+        status.format_level = globals().level;
         for (const auto& member : status.epochs.back().members) {
             status.members.push_back({.member = member});
         }
@@ -330,6 +358,7 @@ api::Status Node::Impl::status() const {
     status.log_oldest = disk_.log().oldest().number;
     status.state_bytes = disk_.state_bytes();
     status.state_bytes_max = disk_.state().map_bytes();
+    status.marked = disk_.marked();
     status.is_stopping = leaving_;
     status.lacks_state = lacks_state();
     // Whoever said farewell has heard more than this member.
@@ -338,6 +367,7 @@ api::Status Node::Impl::status() const {
         status.settled = std::max(status.settled, removal->first_slot - 1);
     status.removed = globals().removed;
     status.next_member = globals().next_member;
+    status.claimable_from = globals().claimable_from;
     add_addresses_to(status);
     add_room_to(status);
     status.messages_dropped = peers_->dropped() + messages_refused_;
@@ -401,6 +431,10 @@ void Node::backup(statemachine::Revision least, std::chrono::milliseconds timeou
     });
 }
 
+void Node::begin_rise() {
+    impl_->enter([this] { impl_->begin_rise(); });
+}
+
 void Node::status(std::function<void(api::Status)> done) {
     impl_->enter([this, done = std::move(done)] { done(impl_->status()); });
 }
@@ -413,6 +447,8 @@ std::shared_ptr<void> Node::subscribe(std::function<void(Changes)> sink) {
 
 api::Gateway::Schemas Node::schemas() const { return impl_->schemas(); }
 std::uint64_t Node::applied() const { return impl_->applied(); }
+statemachine::FormatLevel Node::level() const { return impl_->level(); }
+statemachine::TimeMs Node::time() const { return impl_->time(); }
 std::uint16_t Node::leader() const { return impl_->leader(); }
 api::HistoryId Node::history_id() const { return impl_->history_id(); }
 

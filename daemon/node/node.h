@@ -69,12 +69,15 @@ public:
                 std::function<void(api::Leases)> done) override;
     void hand_over(api::HandOverWish wish, std::chrono::milliseconds timeout,
                    std::function<void(api::HandOverResult)> done) override;
+    void begin_rise() override;
     void status(std::function<void(api::Status)> done) override;
     void backup(statemachine::Revision least, std::chrono::milliseconds timeout,
                 std::function<void(api::BackupResult)> done) override;
     std::shared_ptr<void> subscribe(std::function<void(Changes)> sink) override;
     Schemas schemas() const override;
     std::uint64_t applied() const override;
+    statemachine::FormatLevel level() const override;
+    statemachine::TimeMs time() const override;
     std::uint16_t leader() const override;
     api::HistoryId history_id() const override;
 

@@ -1,7 +1,6 @@
 // Node: where the other members are.
 #include "core/roster.h"
 #include "daemon/log.h"
-#include "daemon/node/clock.h"
 #include "daemon/node/node_impl.h"
 
 namespace gavel::daemon {
@@ -51,6 +50,25 @@ void Node::Impl::note_address(const proto::Hello& hello) {
         book_.on_reached(hello.member, peers_->reached_at({hello.member}));
 }
 
+// An operator has said where a member is. One that answers elsewhere knows better.
+void Node::Impl::follow_moves(const std::vector<statemachine::Ptr<statemachine::Change>>& changes) {
+    for (const auto& change : changes) {
+        for (const auto& event : change->events) {
+            const auto* member = std::get_if<statemachine::MemberEvent>(&event.body);
+            if (member == nullptr || member->change != statemachine::MemberEvent::Change::moved) {
+                continue;
+            }
+            const auto address = parse_address(member->peer_address);
+            if (!address || member->member == identity_.member ||
+                peers_->connected({member->member})) {
+                continue;
+            }
+            book_.on_told(member->member, *address);
+            peers_->redirect({member->member}, *address);
+        }
+    }
+}
+
 void Node::Impl::tend_addresses() {
     if (Clock::now() < tend_at_) return;
     tend_at_ = Clock::now() + tend_interval;
@@ -58,7 +76,7 @@ void Node::Impl::tend_addresses() {
     if (!has_left_) peers_->complain_of_one_way_links();
     if (!core_) return;
     for (const auto& [member, hello] : std::exchange(unproved_, {})) note_address(hello);
-    book_.follow(globals(), wall_now());
+    book_.follow(globals(), core_->time());
     if (Clock::now() >= call_at_ && !lacks_state() && !has_left_) {
         call_at_ = Clock::now() + call_interval;
         for (const auto& [member, address] : book_.to_call_on(globals()))

@@ -3,7 +3,6 @@
 #include "daemon/log.h"
 #include "daemon/node/checked_snapshot.h"
 #include "daemon/node/node_impl.h"
-#include "proto/codec.h"
 
 // The part of a node that copies its state to clients.
 namespace gavel::daemon {
@@ -59,7 +58,7 @@ void Node::Impl::serve_backups() {
                 waiting.done(api::Failure{api::Failure::Kind::overloaded});
                 continue;
             }
-            const BackupHeader header{.format_level = proto::format_level,
+            const BackupHeader header{.format_level = snapshot->level(),
                                       .cluster_id = identity_.cluster_id,
                                       .alpha = identity_.alpha,
                                       .member = identity_.member,

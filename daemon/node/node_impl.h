@@ -56,6 +56,7 @@ public:
                 std::function<void(api::Leases)> done);
     void hand_over(api::HandOverWish wish, std::chrono::milliseconds timeout,
                    std::function<void(api::HandOverResult)> done);
+    void begin_rise();
     api::Status status() const;
     void backup(statemachine::Revision least, std::chrono::milliseconds timeout,
                 std::function<void(api::BackupResult)> done);
@@ -64,6 +65,8 @@ public:
     // From any thread.
     api::Gateway::Schemas schemas() const;
     std::uint64_t applied() const { return applied_.load(std::memory_order_relaxed); }
+    statemachine::FormatLevel level() const { return level_.load(std::memory_order_relaxed); }
+    statemachine::TimeMs time() const;
     std::uint16_t leader() const { return leader_.load(std::memory_order_relaxed); }
     api::HistoryId history_id() const { return history_id_.load(std::memory_order_relaxed); }
 
@@ -81,7 +84,8 @@ private:
     // Requests that come before it has a state with a leader's start in it wait for one.
     bool is_beginning() const {
         return !leaving_ && !cannot_write() &&
-               (!core_ || globals().leader_start == 0 || lacks_state());
+               (!core_ || globals().leader_start == 0 || lacks_state() ||
+                core_->awaits_first_rise());
     }
     // It has joined, and its state is older than that: nothing in it is worth telling.
     bool lacks_state() const { return identity_.member >= globals().next_member; }
@@ -95,6 +99,8 @@ private:
     void tick();
     void tell_time();
     void tell_time_after_a_pause();
+    void tend_mark();
+    void follow_level();
     void schedule_turn();
     void turn();
     void release(std::vector<core::Outgoing> messages);
@@ -131,6 +137,7 @@ private:
     std::map<paxos::MemberId, Address> addresses() const;
     bool has_proved(const proto::Hello& hello) const;
     void note_address(const proto::Hello& hello);
+    void follow_moves(const std::vector<statemachine::Ptr<statemachine::Change>>& changes);
     void tend_addresses();
     void add_addresses_to(api::Status& status) const;
 
@@ -228,6 +235,9 @@ private:
     mutable std::mutex schemas_mutex_;
     api::Gateway::Schemas schemas_;
     std::atomic<std::uint64_t> applied_{0};
+    std::atomic<statemachine::FormatLevel> level_{0};
+    // The agreed time when the monotonic clock showed 0.
+    std::atomic<statemachine::TimeMs> time_at_zero_{0};
     std::atomic<std::uint16_t> leader_{0};
     std::atomic<api::HistoryId> history_id_{0};
     std::thread thread_;

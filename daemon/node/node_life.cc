@@ -84,6 +84,7 @@ Node::Impl::Impl(Options options, persistence::LogStore log, persistence::StateS
       timer_(io_) {
     disk_.released = [this](std::vector<core::Outgoing> messages) { release(std::move(messages)); };
     applied_ = machine_->applied();
+    level_ = globals().level;
     note_history();
     make_peers();
 }
@@ -159,7 +160,7 @@ void Node::Impl::tell_founder(paxos::MemberId to, core::FoundingWord word) {
     proto::MemberReport report = word.as_report();
     // An older member shows these to its clients.
     report.client_address = options_.client_address;
-    report.version = options_.version;
+    report.version = hello().version;
     peers_->send(to, std::move(report));
     peers_->flush();
 }
@@ -172,6 +173,7 @@ void Node::Impl::make_core() {
                               .protocol = options_.protocol,
                               .client_address = options_.client_address,
                               .version = options_.version,
+                              .marked = disk_.marked(),
                               .limits = options_.limits,
                               .skipped = options_.skipped_slots};
     disk_.allow_waiting(true);  // Not before: a founder writes on this thread.

@@ -6,9 +6,8 @@
 #include "core/roster.h"
 #include "daemon/bootstrap.h"
 #include "daemon/log.h"
-#include "daemon/node/clock.h"
 #include "daemon/node/node_impl.h"
-#include "proto/codec.h"
+#include "proto/levels.h"
 
 namespace gavel::daemon {
 namespace {
@@ -42,13 +41,13 @@ bool is_beyond_next(const proto::PeerMessage& message, const paxos::Replica& rep
 }  // namespace
 
 proto::Hello Node::Impl::hello() const {
-    return {.format_level = proto::format_level,
+    return {.format_level = globals().level,
             .cluster_id = identity_.cluster_id,
             .member = identity_.member,
             .incarnation = identity_.incarnation,
             .boot = boot_,
             .alpha = identity_.alpha,
-            .version = options_.version,
+            .version = proto::with_levels(options_.version, statemachine::newest_level),
             .peer_address = to_string(book_.own()),
             .runs = disk_.log().runs()};
 }
@@ -176,7 +175,7 @@ void Node::Impl::follow_members() {
     const auto& epochs = globals().epochs;
     const std::pair window{epochs.front().number, epochs.back().number};
     if (std::exchange(followed_epochs_, window) == window) return;
-    book_.follow(globals(), wall_now());
+    book_.follow(globals(), core_->time());
     peers_->set_others(addresses());
 }
 

@@ -4,6 +4,7 @@
 
 #include "daemon/log.h"
 #include "proto/codec.h"
+#include "proto/levels.h"
 
 namespace gavel::daemon {
 
@@ -109,6 +110,12 @@ void AcceptedPeer::gone() {
     if (!connection_) return;
     connection_.reset();
     events_.on_gone(*this);
+}
+
+void AcceptedPeer::demand(statemachine::FormatLevel level) {
+    if (!connection_ || proto::newest_level_in(hello_.version) >= level) return;
+    connection_->close();
+    gone();
 }
 
 void AcceptedPeer::close() {

@@ -27,6 +27,8 @@ public:
 
     void start(boost::asio::ip::tcp::socket socket);
     void close();
+    // Ends the connection if it comes from a program that does not know the level.
+    void demand(statemachine::FormatLevel level);
 
     paxos::MemberId member() const { return member_; }
     std::uint64_t run() const { return hello_.runs.back().id; }

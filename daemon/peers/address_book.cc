@@ -169,6 +169,14 @@ void AddressBook::follow(const statemachine::Globals& globals, statemachine::Tim
         if (!told) told = one.second;
         return true;
     });
+    // This member may never have known them, for it came later or got a snapshot.
+    for (const auto& removed : globals.removed) {
+        const bool lately = globals.elapsed - removed.left_at <= call_on_ms;
+        if (removed.peer_address.empty() || !lately || !has_left(removed.id, globals)) continue;
+        if (!called_on_.insert(removed.id).second) continue;
+        auto& told = notes_[removed.id].told;
+        if (!told) told = address_in(removed.peer_address);
+    }
     for (auto& [member, note] : notes_) {
         if (note.left_at == 0 && has_left(member, globals)) note.left_at = now;
     }
@@ -194,6 +202,7 @@ std::map<AddressBook::Number, Address> AddressBook::to_call_on(
 void AddressBook::on_aware(Number member) {
     notes_.erase(member);
     followed_.erase(member);
+    called_on_.insert(member);
 }
 
 }  // namespace gavel::daemon

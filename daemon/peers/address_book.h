@@ -2,6 +2,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -20,8 +21,8 @@ struct GivenAddresses {
 };
 
 // Where members are now (docs/operating.md, "Moving members"). The replicated state has only where
-// they were when they came. A wrong address costs time and nothing else, for the handshake shows
-// who answers there. Pure; owned by the core thread.
+// they were when they came, or when an operator said so. A wrong address costs time and nothing
+// else, for the handshake shows who answers there. Pure; owned by the core thread.
 class AddressBook {
 public:
     using Number = statemachine::MemberNumber;
@@ -71,6 +72,7 @@ private:
     Address own_;
     std::map<Number, Address> contacts_{};  // When this member joined.
     std::map<Number, Address> followed_{};  // The members at the last follow().
+    std::set<Number> called_on_{};  // In this run: the state keeps their addresses for longer.
 };
 
 }  // namespace gavel::daemon

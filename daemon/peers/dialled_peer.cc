@@ -5,6 +5,7 @@
 
 #include "daemon/log.h"
 #include "proto/codec.h"
+#include "proto/levels.h"
 
 namespace gavel::daemon {
 
@@ -102,7 +103,8 @@ void DialledPeer::shake_hands(tcp::socket socket) {
                         .on_broken = [self](const std::string& why) { self->on_broken(why); }},
                        options_.unacknowledged);
     connection_->break_if_stalled(options_.redial);
-    connection_->write(FrameKind::hello, {proto::encode(handshake_.self())});
+    const auto hello = retired_ ? handshake_.self_for_any_program() : handshake_.self();
+    connection_->write(FrameKind::hello, {proto::encode(hello)});
 }
 
 void DialledPeer::on_frame(const Frame& frame) {
@@ -133,6 +135,7 @@ void DialledPeer::on_hello(const Frame& frame) {
     handshake_.forget_complaints(who());
     doubts_.erase(at_);
     up_ = true;
+    newest_level_ = proto::newest_level_in(hello->version);
     broke_at_.reset();
     up_since_ = std::chrono::steady_clock::now();
     log::debug("connected to a member", {{"peer", who()}, {"boot", hello->boot}});
@@ -176,6 +179,10 @@ void DialledPeer::refuse(const proto::Refusal& refusal) {
     const auto connection = std::exchange(connection_, nullptr);
     handshake_.say_no(*connection, refusal);
     on_broken("refused: " + refusal.reason, true);
+}
+
+void DialledPeer::demand(statemachine::FormatLevel level) {
+    if (up_ && newest_level_ < level) on_broken("its program does not know the format level");
 }
 
 void DialledPeer::set_retired(bool retired) {

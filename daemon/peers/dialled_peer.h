@@ -31,6 +31,8 @@ public:
     // It is there, and reached this member: no wait before the next attempt.
     void hurry();
     void close();
+    // Ends the connection if it leads to a program that does not know the level.
+    void demand(statemachine::FormatLevel level);
     // Whether it is left alone once its connection breaks.
     void set_retired(bool retired);
     void dial_once() {
@@ -45,6 +47,7 @@ public:
     void flush();
 
     bool connected() const { return up_; }
+    statemachine::FormatLevel newest_level() const { return newest_level_; }
     std::chrono::steady_clock::time_point up_since() const { return up_since_; }
     const Address& reached_at() const { return at_; }
     std::string who() const;
@@ -90,6 +93,7 @@ private:
     std::shared_ptr<Connection> connection_{};
     std::chrono::steady_clock::time_point up_since_{};
     bool up_ = false;
+    statemachine::FormatLevel newest_level_{};  // That the program at the other end knows.
     std::optional<Address> broke_at_{};  // And nobody was told yet whether the process is dead.
     bool retired_ = false;
     bool closed_ = false;

@@ -24,11 +24,19 @@ proto::Hello Handshake::self() const {
     return hello;
 }
 
+proto::Hello Handshake::self_for_any_program() const {
+    proto::Hello hello = self();
+    hello.format_level = statemachine::first_level;
+    return hello;
+}
+
 std::optional<proto::Refusal> Handshake::refuse(const proto::Hello& hello) const {
-    // The format level first: it says what the other fields mean.
-    if (hello.format_level != self_.format_level) {
-        return differs("format level", std::to_string(hello.format_level),
-                       std::to_string(self_.format_level));
+    // One that is merely behind is welcome.
+    if (hello.format_level > statemachine::newest_level) {
+        return proto::Refusal{"its format level is " + std::to_string(hello.format_level) +
+                              ", and the program of member " + std::to_string(self_.member) +
+                              " knows level " + std::to_string(statemachine::newest_level) +
+                              ": start that member with a newer gaveld"};
     }
     if (hello.cluster_id != self_.cluster_id) {
         return differs("cluster", hello.cluster_id,
@@ -64,9 +72,9 @@ void Handshake::say_no(Connection& connection, proto::Refusal refusal) const {
     const std::size_t room = refusal.farewell ? proto::reason_bytes_max : hello_payload_max;
     refusal.reason.resize(std::min(refusal.reason.size(), room));
     if (refusal.farewell) {
-        connection.close_with(
-            FrameKind::farewell,
-            proto::encode(proto::Farewell{self(), *refusal.farewell, std::move(refusal.reason)}));
+        connection.close_with(FrameKind::farewell, proto::encode(proto::Farewell{
+                                                       self_for_any_program(), *refusal.farewell,
+                                                       std::move(refusal.reason)}));
     } else {
         connection.close_with(FrameKind::refusal, std::move(refusal.reason));
     }

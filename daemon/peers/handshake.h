@@ -27,6 +27,9 @@ public:
 
     // As it is to be said now.
     proto::Hello self() const;
+    // For a member that was removed: it may have been away during a rise, with an older program.
+    proto::Hello self_for_any_program() const;
+    void set_level(statemachine::FormatLevel level) { self_.format_level = level; }
     void set_self(proto::Hello self) { self_ = std::move(self); }
     std::uint64_t writes() const { return writes_(); }
 

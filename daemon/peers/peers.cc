@@ -11,6 +11,7 @@
 #include "daemon/peers/dialled_peer.h"
 #include "net/listen.h"
 #include "proto/codec.h"
+#include "proto/levels.h"
 
 namespace gavel::daemon {
 
@@ -34,6 +35,8 @@ public:
     void stop();
     void begin_anew(proto::Hello self, std::map<paxos::MemberId, Address> others);
     void set_others(const std::map<paxos::MemberId, Address>& others);
+    void set_level(statemachine::FormatLevel level);
+    void redirect(paxos::MemberId member, const Address& address);
     bool send(paxos::MemberId to, const proto::PeerMessage& message);
     void flush();
     void on_leader(paxos::Ballot ballot) { leading_ = ballot; }
@@ -138,6 +141,20 @@ void Peers::Impl::set_others(const std::map<paxos::MemberId, Address>& others) {
         peer->set_retired(!others.contains(member));
     }
     std::erase_if(dialled_, [](const auto& entry) { return entry.second->gone(); });
+}
+
+void Peers::Impl::set_level(statemachine::FormatLevel level) {
+    handshake_.set_level(level);
+    // Copies, for a connection that ends leaves its map.
+    for (const auto& [member, peer] : std::map(dialled_)) peer->demand(level);
+    for (const auto& peers : {accepted_, successors_}) {
+        for (const auto& [member, peer] : peers) peer->demand(level);
+    }
+}
+
+void Peers::Impl::redirect(paxos::MemberId member, const Address& address) {
+    const auto found = dialled_.find(member);
+    if (found != dialled_.end()) found->second->is_at(address, {});
 }
 
 void Peers::Impl::accept(Listener& listener) {
@@ -257,6 +274,7 @@ const std::string& Peers::Impl::encoded(const proto::PeerMessage& message) {
 bool Peers::Impl::send(paxos::MemberId to, const proto::PeerMessage& message) {
     const auto found = dialled_.find(to);
     if (found == dialled_.end() || !found->second->connected()) return false;
+    if (proto::level_of(message) > found->second->newest_level()) return false;
     const auto cargo = cargo_of(message, leading_);
     if (cargo && found->second->carries(*cargo)) return false;
     return found->second->send(urgency(message), encoded(message), cargo);
@@ -292,6 +310,10 @@ void Peers::begin_anew(proto::Hello self, std::map<paxos::MemberId, Address> oth
 }
 void Peers::set_others(const std::map<paxos::MemberId, Address>& others) {
     impl_->set_others(others);
+}
+void Peers::set_level(statemachine::FormatLevel level) { impl_->set_level(level); }
+void Peers::redirect(paxos::MemberId member, const Address& address) {
+    impl_->redirect(member, address);
 }
 bool Peers::send(paxos::MemberId to, const proto::PeerMessage& message) {
     return impl_->send(to, message);

@@ -95,11 +95,17 @@ public:
     // alone once its connection breaks, for it may have something to hand on still.
     void set_others(const std::map<paxos::MemberId, Address>& others);
 
+    // The state has risen to that level. Connections of programs that do not know it end: such a
+    // member was removed, and is told so when it dials again.
+    void set_level(statemachine::FormatLevel level);
+    // A member that is not connected is looked for there first.
+    void redirect(paxos::MemberId member, const Address& address);
+
     // One attempt at a member that was removed: if it is there, it dials back and is told.
     void call_on(paxos::MemberId member, const Address& address);
 
-    // Queued until flush(). False: it was dropped, for want of a connection or of room, or as a
-    // copy of what is still under way.
+    // Queued until flush(). False: it was dropped, for want of a connection or of room, as a
+    // copy of what is still under way, or because the member's program does not know it.
     bool send(paxos::MemberId to, const proto::PeerMessage& message);
     // The end of a turn: what was queued leaves, one frame per peer. Also due at each tick, for it
     // finds out what has arrived.

@@ -23,7 +23,6 @@
 #include "daemon/recover/testimony.h"
 #include "persistence/failure.h"
 #include "persistence/new_member.h"
-#include "proto/codec.h"
 #include "statemachine/refounding.h"
 
 namespace gavel::daemon {
@@ -142,15 +141,16 @@ Refusal still_alive(const std::vector<statemachine::Member>& members,
 
 persistence::Identity recovered_identity(const RecoverOptions& options,
                                          statemachine::MemberNumber number,
-                                         const std::string& old_name, std::uint64_t alpha) {
+                                         const std::string& old_name,
+                                         const statemachine::Globals& globals) {
     const std::string name = options.name.value_or(old_name);
     const std::string address = to_string(*options.peer_address);
     return {.cluster_id = hex(random_number()) + hex(random_number()),
             .name = name,
             .member = number,
             .incarnation = random_number() | 1,
-            .alpha = alpha,
-            .format_level = proto::format_level,
+            .alpha = globals.alpha,
+            .format_level = globals.level,
             .initial_cluster = name + '=' + address,
             .peer_address = address};
 }
@@ -208,7 +208,7 @@ int look_and_make(const RecoverOptions& options) {
     }
     if (!refusal) {
         const auto identity = recovered_identity(options, recovery->next_member, best.identity.name,
-                                                 best.identity.alpha);
+                                                 recovery->state.globals());
         if (const auto error = make(options, recovery->state, recovery->base,
                                     best.survivor->state_map_bytes(), identity)) {
             refusal = error->what;
@@ -247,8 +247,8 @@ int restore(const RecoverOptions& options) {
     if (!refusal) {
         // Members that joined after the backup had numbers above this; none of them comes back, for
         // it is another cluster.
-        const auto identity = recovered_identity(options, globals.next_member, backup->header.name,
-                                                 backup->header.alpha);
+        const auto identity =
+            recovered_identity(options, globals.next_member, backup->header.name, globals);
         if (const auto error = make(options, backup->state, *base, 0, identity)) {
             refusal = error->what;
         } else {

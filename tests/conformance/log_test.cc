@@ -53,7 +53,7 @@ TEST(Log, S27_EqualCommandsLeaveEqualStatesOverCrashesAndReplay) {
     std::set<std::size_t> outcomes;
     for (std::uint64_t seed = 1; seed <= 20; ++seed) {
         Executors executors(statemachine::tight, 64);
-        statemachine::Chance chance(seed);
+        statemachine::Chance chance(seed, 1 + seed % statemachine::newest_level);
         Cluster cluster({.seed = seed, .executor = &executors});
 
         ASSERT_TRUE(run_chaos(

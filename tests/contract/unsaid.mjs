@@ -5,7 +5,7 @@ import {createServer} from 'node:net';
 
 const conditions = ['If-Match', 'If-None-Match'];
 const founders = [1, 2, 3];
-const changes = ['addMember', 'removeMember', 'promoteMember', 'demoteMember', 'replaceVoters'];
+const changes = ['addMember', 'updateMember', 'removeMember', 'promoteMember', 'demoteMember', 'replaceVoters'];
 
 const addressBytesMax = 256;
 export const partsMax = 128;
@@ -97,6 +97,9 @@ const rules = {
         const schemas = [true, {}, {type: ['object', 'array']}, {type: 'object', maxProperties: 2}, 'no schema'];
         request.body = Buffer.from(JSON.stringify(chance.pick(schemas)));
         if (chance.often(50)) request.headers['Content-Type'] = 'application/schema+json';
+    },
+    updateMember(request, values, chance) {
+        setBody(request, {peer_address: peerAddress(chance.between(20, 200))});
     },
     putKey: oneCondition,
     deleteKey(request, values, chance) {

@@ -12,7 +12,7 @@ statemachine::Machine fresh_machine() {
 std::vector<Sample> samples() {
     std::vector<Sample> made(12);
     for (std::size_t seed = 0; seed < made.size(); ++seed) {
-        statemachine::Chance chance(seed);
+        statemachine::Chance chance(seed, 1 + seed % statemachine::newest_level);
         statemachine::Machine machine = fresh_machine();
         for (statemachine::Revision slot = 1; slot <= 30; ++slot) {
             machine.apply(slot, made[seed].entries.emplace_back(chance.entry(machine)));

@@ -96,7 +96,7 @@ Inputs some_peer_messages() {
         proto::LeasesAnswer{1, {{2, 7}}},
         proto::SnapshotAsk{1, key},
         proto::SnapshotChunk{.applied = 1, .rows = {{key, "value"}}}};
-    const proto::Hello hello{.format_level = proto::format_level,
+    const proto::Hello hello{.format_level = statemachine::first_level,
                              .cluster_id = "c0ffee",
                              .member = 2,
                              .boot = 1,
@@ -164,7 +164,7 @@ void execute_entries(std::string_view input) {
     statemachine::Machine machine = fresh_machine();
     while (!input.empty()) {
         const std::string_view bytes = take_until(input, part_mark);
-        decode_twice(bytes, proto::decode_entry);
+        decode_twice(bytes, [](std::string_view input) { return proto::decode_entry(input); });
         const auto entry = proto::decode_entry(bytes);
         // A stamp is the time of a leader's clock, which counts nanoseconds in 64 bits.
         if (!entry || entry->stamp > INT64_MAX / 1'000'000) continue;

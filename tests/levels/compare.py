@@ -11,7 +11,7 @@ def test_fresh_commands_do_what_they_did_at_the_commit(run: Run) -> None:
         older = built(level, 'level-play')
         end, entries = time.monotonic() + run.seconds, 0
         while time.monotonic() < end:
-            scripts = drawn(run.programs, (run.chance.getrandbits(48) for _ in range(20)))
+            scripts = drawn(run.programs, level, (run.chance.getrandbits(48) for _ in range(20)))
             wanted = played(older, scripts)
             differs = difference(wanted, played(run.programs / 'gavel-play', scripts))
             assert not differs, f'level {level}, {differs}'

@@ -16,8 +16,9 @@ def recorded(level: int) -> list[str]:
     return lzma.decompress(recording_of(level).read_bytes()).decode().splitlines()
 
 
-def drawn(programs: Path, scripts: Iterable[object]) -> list[str]:
-    return subprocess.check_output([programs / 'gavel-draw', *map(str, scripts)], text=True).splitlines()
+def drawn(programs: Path, level: int, scripts: Iterable[object]) -> list[str]:
+    words = map(str, [level, *scripts])
+    return subprocess.check_output([programs / 'gavel-draw', *words], text=True).splitlines()
 
 
 def played(player: Path, lines: list[str]) -> list[str]:

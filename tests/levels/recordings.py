@@ -2,26 +2,26 @@
 import re
 
 from checkout import ROOT
-from levels import COMMITS
+from levels import COMMITS, LEVELS
 from parts import Run
 from playing import difference, drawn, kinds_missing, played, recorded
 
 
 def test_commands_have_the_recorded_outcomes_rows_and_hashes(run: Run) -> None:
-    for level in COMMITS:
+    for level in LEVELS:
         recording = recorded(level)
         differs = difference(recording, played(run.programs / 'gavel-play', recording))
         assert not differs, f'level {level}, {differs}'
 
 
 def test_every_kind_of_command_outcome_and_row_is_recorded(run: Run) -> None:
-    missing = kinds_missing(run.programs / 'gavel-play', [line for at in COMMITS for line in recorded(at)])
+    missing = kinds_missing(run.programs / 'gavel-play', [line for at in LEVELS for line in recorded(at)])
     assert not missing, f'{", ".join(missing)}: a new kind needs a new level and its recording'
 
 
 def test_a_difference_in_any_kind_of_line_is_noticed(run: Run) -> None:
     player = run.programs / 'gavel-play'
-    recording = played(player, drawn(run.programs, [1]))
+    recording = played(player, drawn(run.programs, 1, [1]))
     for verb in 'limit', 'answer', 'repeat', 'got', 'row', 'gone', 'state':
         at = next(at for at, line in enumerate(recording) if line.startswith(f' {verb} '))
         for kept in 1, 0:

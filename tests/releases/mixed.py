@@ -7,20 +7,12 @@ from pathlib import Path
 from asking import await_that
 from levels import gaveld_of
 from parts import Run
-from rig import Cluster, Member
-from usage import call, expect_one_state, let_sessions_lapse, start, use_everything
-
-JSON = {'Content-Type': 'application/json'}
+from rig import Cluster
+from usage import JSON, call, expect_one_state, let_lead, let_sessions_lapse, start, use_everything
 
 
 def both_ways(run: Run) -> list[tuple[Path, ...]]:
     return list(permutations([gaveld_of(1), run.programs / 'gaveld']))
-
-
-def let_lead(member: Member) -> None:
-    wish = json.dumps({'member_id': member.status()['member_id']}).encode()
-    await_that(f'{member.name} leads', lambda: member.ask('POST', '/v1/leader', wish, JSON).ok)
-    assert member.status()['role'] == 'leader'
 
 
 def test_members_go_from_the_release_to_this_build_and_back(run: Run) -> None:
@@ -80,6 +72,8 @@ def test_a_keyed_write_is_repeated_at_the_other_program_and_not_done_again(run: 
 def test_a_member_joins_and_leaves_a_cluster_of_the_other_program(run: Run) -> None:
     for founding, joining in both_ways(run):
         with Cluster(run) as cluster:
+            start(cluster, *3 * [gaveld_of(1)])  # Else the cluster would rise.
+            cluster.stop()
             start(cluster, *3 * [founding])
             first, _, leaving = cluster.members
             use_everything(cluster, first)

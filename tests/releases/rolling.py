@@ -1,4 +1,5 @@
-"""Three members under load are upgraded one after the other, taken back, and upgraded again."""
+"""Three members under load are upgraded one after the other, taken back, and upgraded again. Then the
+level rises."""
 import itertools
 import random
 import threading
@@ -13,7 +14,7 @@ from history import Operation, flaw_in, operations_of
 from levels import gaveld_of
 from parts import Run
 from rig import Cluster
-from usage import expect_one_state, start
+from usage import await_level, change_program, expect_one_state, gavel, start
 
 CLIENTS = 3
 KEYS = 2
@@ -79,9 +80,7 @@ def upgrade(run: Run, order: tuple[int, ...]) -> list[float]:
         def change_all_to(program: Path) -> float:
             before = len(load.waits)
             for member in (places[each] for each in order):
-                assert member.stop() == 0
-                member.gaveld = program
-                cluster.start()
+                change_program(cluster, member, program)
                 let_all_be_served()
             return max(load.waits[before:], default=0)
 
@@ -89,6 +88,11 @@ def upgrade(run: Run, order: tuple[int, ...]) -> list[float]:
             let_all_be_served()
             new = run.programs / 'gaveld'
             waits = [change_all_to(program) for program in (new, gaveld_of(1), new)]
+            before = len(load.waits)
+            assert 'rose from format level 1 to 2' in gavel(cluster, 'upgrade')
+            await_level(cluster, 2)
+            let_all_be_served()
+            waits.append(max(load.waits[before:], default=0))
         finally:
             load.over.set()
         for client in clients:
@@ -99,7 +103,7 @@ def upgrade(run: Run, order: tuple[int, ...]) -> list[float]:
         for history in load.histories:
             assert not flaw_in(history), flaw_in(history)
         expect_one_state(cluster)
-        print(f'  order {order}: {len(load.waits):,} requests; the longest forth, back and forth took',
+        print(f'  order {order}: {len(load.waits):,} requests; the longest forth, back, forth and rise:',
               ', '.join(f'{each * 1000:.0f}' for each in waits), 'ms', flush=True)
         return waits
 

@@ -7,6 +7,8 @@ from typing import Any
 from asking import await_that
 from rig import Cluster, Member
 
+JSON = {'Content-Type': 'application/json'}
+
 
 def start(cluster: Cluster, *programs: Path) -> None:
     for member, program in zip(cluster.members, programs, strict=True):
@@ -16,9 +18,35 @@ def start(cluster: Cluster, *programs: Path) -> None:
 
 def call(member: Member, method: str, target: str, body: object = None, status: int = 0) -> Any:
     text = b'' if body is None else json.dumps(body).encode()
-    answer = member.ask(method, f'/v1/{target}', text, {'Content-Type': 'application/json'})
+    answer = member.ask(method, f'/v1/{target}', text, JSON)
     assert answer.status == status if status else answer.ok, f'{method} {target}: {answer}'
     return answer.json() if answer.body else None
+
+
+def let_lead(member: Member) -> None:
+    wish = json.dumps({'member_id': member.status()['member_id']}).encode()
+    await_that(f'{member.name} leads', lambda: member.ask('POST', '/v1/leader', wish, JSON).ok)
+    assert member.status()['role'] == 'leader'
+
+
+def change_program(cluster: Cluster, member: Member, program: Path) -> None:
+    assert member.stop() == 0
+    member.gaveld = program
+    cluster.start()
+
+
+def gavel(cluster: Cluster, *words: str, code: int = 0) -> str:
+    """All that it prints."""
+    endpoints = [f'--endpoint=http://127.0.0.1:{each.port}' for each in cluster.members]
+    ran = subprocess.run([cluster.run.programs / 'gavel', *endpoints, *words], text=True,
+                         stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=60)
+    assert ran.returncode == code, f'gavel {" ".join(words)} ended with {ran.returncode}: {ran.stdout}'
+    return ran.stdout
+
+
+def await_level(cluster: Cluster, level: int) -> None:
+    await_that(f'all are at level {level}',
+               lambda: all(each.status().get('format_level', 1) == level for each in cluster.members))
 
 
 def use_keys(member: Member, name: str) -> None:

@@ -1,9 +1,12 @@
-// Sets the wall clock of a process back by GAVEL_SECONDS_AGO, by LD_PRELOAD. With libfaketime a
-// gaveld never gets ready.
+// Sets the wall clock of a process back by GAVEL_SECONDS_AGO, by LD_PRELOAD; or by the number in
+// the file GAVEL_CLOCK_FILE, which may be replaced at any time. With libfaketime a gaveld never
+// gets ready.
 
+#include <fcntl.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include <array>
 #include <cstdlib>
 #include <ctime>
 
@@ -13,6 +16,13 @@ extern "C" int clock_gettime(clockid_t clock, timespec* time) noexcept {
     if (result != 0 || clock != CLOCK_REALTIME) return result;
     if (const char* ago = std::getenv("GAVEL_SECONDS_AGO")) {
         time->tv_sec -= std::strtol(ago, nullptr, 10);
+    }
+    if (const char* path = std::getenv("GAVEL_CLOCK_FILE")) {
+        std::array<char, 32> ago{};
+        const int file = ::open(path, O_RDONLY | O_CLOEXEC);
+        if (::read(file, ago.data(), ago.size() - 1) > 0)
+            time->tv_sec -= std::strtol(ago.data(), nullptr, 10);
+        ::close(file);
     }
     return 0;
 }

@@ -20,6 +20,9 @@ public:
          statemachine::Revision applied, std::uint64_t bytes)
         : rows_(std::move(rows)), globals_(std::move(globals)), applied_(applied), bytes_(bytes) {}
 
+    statemachine::FormatLevel level() const override {
+        return proto::decode_globals(globals_).value().level;
+    }
     std::uint64_t applied() const override { return applied_; }
 
     std::optional<proto::SnapshotChunk> read(const statemachine::RowKey& after) override {

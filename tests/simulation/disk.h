@@ -26,6 +26,9 @@ struct Directory {
     using Rows = std::map<statemachine::RowKey, std::string>;
 
     std::uint64_t incarnation{};
+    // The state is marked before the log: either keeps an old program out, the log's is told.
+    statemachine::FormatLevel state_marked = statemachine::first_level;
+    statemachine::FormatLevel marked = statemachine::first_level;
     std::uint64_t boot{};
     std::vector<proto::Run> runs{};  // All of them.
     std::uint64_t writes{};
@@ -70,6 +73,9 @@ public:
     void remember(std::uint16_t member, const proto::Acquaintance& acquaintance) {
         kept_.others[member] = acquaintance;
     }
+
+    void mark_state(statemachine::FormatLevel level) { kept_.state_marked = level; }
+    void mark_log() { kept_.marked = kept_.state_marked; }
 
     void append(std::vector<paxos::Record> records, std::vector<core::Outgoing> once_durable);
     bool state_is_idle() const { return !state_busy_ && !held_state_; }

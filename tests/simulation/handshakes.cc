@@ -23,6 +23,8 @@ bool is_more(const Acquaintance& known, const Directory& directory) {
     return known.writes > (next == runs.end() ? directory.writes : next->began);
 }
 
+bool lacks_level(const Member& one, const Member& of) { return one.program() < of.globals().level; }
+
 // By what it shows that it has forgotten something.
 const char* evidence(const Acquaintance& known, const proto::Hello& hello) {
     if (known.incarnation != hello.incarnation) return "refused: another directory";
@@ -51,6 +53,9 @@ bool Handshakes::knows_more(const Member& member, paxos::MemberId other,
 
 bool Handshakes::let_through(Member& from, std::uint64_t run, Member& to) {
     if (!to.runs()) return false;
+    if (from.runs() && (lacks_level(from, to) || lacks_level(to, from))) {
+        disconnect(from.id(), to.id());
+    }
     if (are_connected(from.id(), run, to)) return true;
     // What is late comes on a connection that broke, or gave way to the one of a later run.
     if (!from.runs() || from.run() != run) return false;
@@ -96,8 +101,18 @@ std::optional<proto::Refusal> Handshakes::ask(Member& by, Member& who) {
     const auto found = by.others().find(hello.member);
     const std::optional<Acquaintance> known =
         found == by.others().end() ? std::nullopt : std::optional(found->second);
+    if (lacks_level(by, who)) return proto::Refusal{"its format level differs"};
     auto refusal = by.admit(hello);
-    if (refusal && refusal->farewell == proto::Farewell::Why::removed) return refusal;
+    if (refusal && refusal->farewell == proto::Farewell::Why::removed) {
+        if (lacks_level(who, by)) reached_.count("removed old program told so");
+        return refusal;
+    }
+    if (lacks_level(who, by)) {
+        expect(refusal.has_value(), "a program that does not know the level is refused");
+        reached_.count("refused: an old program");
+        if (who.has_forgotten()) refused_(who);
+        return refusal;
+    }
     if (!known && core::is_gone(by.globals(), hello.member)) {
         // Nothing tells its directory from that of another founding.
         expect(refusal.has_value(), "no unknown directory is let in under a removed number");

@@ -7,12 +7,12 @@
 #include "base/invariant.h"
 #include "core/admission.h"
 #include "proto/codec.h"
+#include "proto/levels.h"
 #include "tests/simulation/failure.h"
 
 namespace gavel::simulation {
 namespace {
 
-constexpr std::int64_t epoch_ms = 1'700'000'000'000;
 // Of everything that a member holds; of what it does every turn is checked.
 constexpr std::uint64_t turns_between_checks = 256;
 constexpr Time greet_every = 50 * millisecond;
@@ -67,8 +67,10 @@ Member::Member(Surroundings around, paxos::MemberId id, std::uint64_t incarnatio
 void Member::start() {
     if (ended_ || runs()) return;
     const Settings& settings = around_.settings;
+    if (!others_) choose_program();
     auto machine = Observer::fresh_machine(settings);
     disk_.restore(machine);
+    expect(machine.globals().level <= program_, "no program meets a state beyond its level");
     if (settings.sabotage == Sabotage::acceptor_forgets) disk_.forget_log();
     const std::uint64_t boot = disk_.next_boot();
     around_.trace.line(around_.schedule.now(), id_.number, "starts", boot, machine.applied());
@@ -101,6 +103,8 @@ void Member::make_core(statemachine::Machine machine) {
                                         .learner_mode = learner_mode()},
                            .client_address = {},
                            .version = {},
+                           .newest_level = program_,
+                           .marked = disk_.directory().marked,
                            .limits = settings.core_limits,
                            .paxos_limits = settings.paxos_limits},
         std::move(machine), disk_.recover(applied), monotonic(), wall());
@@ -291,6 +295,66 @@ void Member::jump_clock(std::int64_t by_ms) {
     clock_offset_ms_ += by_ms;
 }
 
+void Member::leap_clock(std::int64_t wrong_by_ms) {
+    around_.trace.line(around_.schedule.now(), id_.number, "clock is wrong by", wrong_by_ms);
+    around_.reached.count(wrong_by_ms < clock_leap_ms_ ? "clock leapt back by years"
+                                                       : "clock leapt ahead by years");
+    clock_leap_ms_ = wrong_by_ms;
+}
+
+// An operator who is refused installs the new one.
+void Member::choose_program() {
+    if (installed_ < disk_.directory().state_marked) {
+        around_.reached.count("old program refused a marked directory");
+        installed_ = statemachine::newest_level;
+    }
+    if (installed_ != program_ && disk_.directory().boot > 0) {
+        around_.reached.count(installed_ < program_ ? "member went back to the old program"
+                                                    : "member got the new program");
+    }
+    program_ = installed_;
+}
+
+void Member::mark(statemachine::FormatLevel level) {
+    disk_.mark_state(level);
+    disk_.mark_log();
+    around_.observer.on_marked(id_, level);
+}
+
+void Member::begin_rise() {
+    enter([](core::Core& core) { core.begin_rise(); });
+}
+
+// Two transactions, and a crash may come between them or right behind them.
+void Member::tend_mark() {
+    core_->on_marked(disk_.directory().marked);
+    const statemachine::FormatLevel level = core_->mark_wanted();
+    if (level <= disk_.directory().marked || !disk_.state_is_idle() || marks_in_run_ == run_)
+        return;
+    marks_in_run_ = run_;
+    around_.schedule.after(
+        1 + own_fate_.below(4 * around_.settings.sync), [this, level, run = run_] {
+            if (run != run_) return;
+            const bool may_crash = around_.settings.crash_every > 0 && !disk_.is_healed();
+            disk_.mark_state(level);
+            if (may_crash && own_fate_.chance(10)) {
+                around_.reached.count("crash between the two marks");
+                return crash_for_a_while();
+            }
+            around_.trace.line(around_.schedule.now(), id_.number, "marks", level);
+            mark(level);
+            if (may_crash && own_fate_.chance(20)) crash_in_ = own_fate_.below(60);
+            if (crash_in_) restart_once_crashed();
+        });
+}
+
+void Member::restart_once_crashed() {
+    around_.schedule.after(1 + own_fate_.below(2 * around_.settings.down_for), [this] {
+        if (runs() && is_doomed() && !disk_.is_healed()) return restart_once_crashed();
+        start();
+    });
+}
+
 void Member::begin_shutdown() {
     enter([](core::Core& core) { core.begin_shutdown(); });
 }
@@ -332,7 +396,7 @@ paxos::LearnerMode Member::learner_mode() {
 
 statemachine::TimeMs Member::wall() const {
     const auto now = static_cast<std::int64_t>(around_.schedule.now() / millisecond);
-    return epoch_ms + now + now * clock_drift_percent_ / 100 + clock_offset_ms_;
+    return epoch_ms + now + now * clock_drift_percent_ / 100 + clock_offset_ms_ + clock_leap_ms_;
 }
 
 // ---- Who the others are -------------------------------------------------------------------------
@@ -351,11 +415,12 @@ void Member::end() {
 proto::Hello Member::hello() const {
     const Directory& kept = disk_.directory();
     const auto first = kept.runs.size() - std::min(kept.runs.size(), proto::runs_max);
-    return {.format_level = proto::format_level,
+    return {.format_level = globals().level,
             .member = id_.number,
             .incarnation = kept.incarnation,
             .boot = kept.boot,
             .alpha = around_.settings.alpha,
+            .version = proto::with_levels({}, program_),
             .runs = {kept.runs.begin() + static_cast<std::ptrdiff_t>(first), kept.runs.end()},
             .writes = kept.writes};
 }
@@ -466,6 +531,8 @@ void Member::receive(paxos::MemberId from, std::string bytes) {
     enter([this, from, bytes = std::move(bytes)](core::Core& core) {
         auto message = proto::decode_peer_message(bytes);
         expect(message.has_value(), "what a member encoded another can decode");
+        // As the sender's connection does.
+        if (proto::level_of(*message) > program_) return;
         around_.trace.line(around_.schedule.now(), id_.number, "receives from", from.number,
                            message->index(), bytes.size());
         core.receive(from, std::move(*message));
@@ -500,6 +567,7 @@ void Member::tick() {
     core_->tick(monotonic(), wall());
     turn();
     if (run != run_) return;
+    tend_mark();
     const Time now = around_.schedule.now();
     if (disk_.state_is_idle() && core_->dirty_rows() > 0 &&
         now - state_handed_at_ >= around_.settings.state_commit_every) {
@@ -511,7 +579,7 @@ void Member::tick() {
     core_->on_state_durable(disk_.durable_applied());
     source_->tick(monotonic());
     if (around_.settings.move_every > 0 && own_fate_.chance(5))
-        whereabouts_.tend(globals(), wall());
+        whereabouts_.tend(globals(), wall() - clock_leap_ms_);
     disk_.cut(core_->cut_point(around_.settings.log_kept, source_->fetched()));
     const auto& fetched = core_->snapshot_sink().reached();
     if (fetched.resumed > fetched_.resumed) around_.reached.count("snapshot fetch resumed");
@@ -533,6 +601,14 @@ void Member::turn() {
     for (auto& input : std::exchange(inbox_, {})) input.take(*core_);
     core::Turn turn = core_->end_turn();
     invariant(!turn.diverged, "no member finds its state different from the others'");
+    // It joined while a rise was under way, or was removed before: the observer demands the marks
+    // of all others.
+    if (!turn.undecodable.empty() && program_ < statemachine::newest_level) {
+        around_.reached.count("old program met a rise that it had no part in");
+        installed_ = statemachine::newest_level;
+        crash();
+        return around_.schedule.after(1 + prng_.below(second), [this] { start(); });
+    }
     invariant(turn.undecodable.empty(), "every member can decode what is chosen");
     around_.observer.on_turn(id_, *core_, turn);
     if (turn.retired) {

@@ -65,6 +65,13 @@ public:
     void stall_disk(Time lasts);
     void freeze_disk();
     void jump_clock(std::int64_t by_ms);
+    void leap_clock(std::int64_t wrong_by_ms);
+    // The newest level that its program knows. Another one takes effect at the next start.
+    statemachine::FormatLevel program() const { return program_; }
+    void install(statemachine::FormatLevel program) { installed_ = program; }
+    // As a newcomer's directory is, before its first start.
+    void mark(statemachine::FormatLevel level);
+    void begin_rise();
     // In its state's environment.
     void lack_room(Time lasts) { lacks_room_until_ = around_.schedule.now() + lasts; }
     void begin_shutdown();
@@ -110,6 +117,8 @@ private:
     };
 
     void make_core(statemachine::Machine machine);
+    void choose_program();
+    void tend_mark();
     void greet_founders();
     bool may_vote() const;
     void note_others();
@@ -125,6 +134,7 @@ private:
     void begin_anew_from(std::unique_ptr<statemachine::Machine> snapshot);
     void install_once_idle();
     void crash_for_a_while();
+    void restart_once_crashed();
     void drop_clients();
     void send(paxos::MemberId to, const proto::PeerMessage& message);
     void release(std::vector<core::Outgoing> messages);
@@ -142,6 +152,9 @@ private:
     Prng own_fate_;  // Of what it notes of others.
     Prng own_ways_;  // Of what it has unlike the others.
     Disk disk_;
+    statemachine::FormatLevel installed_ = statemachine::newest_level;
+    statemachine::FormatLevel program_ = statemachine::newest_level;
+    std::uint64_t marks_in_run_ = 0;  // A mark is on its way to the disk in that run.
     bool forgetful_ = false;
     Whereabouts whereabouts_;
 
@@ -164,6 +177,7 @@ private:
     std::uint64_t weight_paid_ = 0;  // Of what the core executed since then.
     Time lacks_room_until_ = 0;
     std::int64_t clock_offset_ms_ = 0;
+    std::int64_t clock_leap_ms_ = 0;
     std::int64_t clock_drift_percent_ = 0;
     std::uint64_t speed_permille_ = 1'000;  // Of the monotonic clock.
     std::optional<std::uint64_t> crash_in_;

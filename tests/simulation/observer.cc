@@ -220,7 +220,9 @@ void Observer::execute_chosen() {
         } else {
             const auto entry = proto::decode_entry(next->second.command.view());
             expect(entry.has_value(), "a chosen command can be decoded");
+            levels_.before(*entry, machine_.globals());
             const auto applied = machine_.apply(slot, *entry);
+            levels_.after(applied, machine_.globals());
             if (applied.repeated) reached_.count("command repeated");
             if (std::holds_alternative<statemachine::RequestTooOld>(applied.outcome)) {
                 reached_.count("request too old");
@@ -252,11 +254,11 @@ void Observer::execute_chosen() {
 
 void Observer::tell(Revision slot, const statemachine::Entry& entry,
                     const statemachine::Applied& applied) {
-    constexpr std::array commands{"LeaderStart",  "OpenSession", "EndSession",    "ExpireSession",
-                                  "AcquireLock",  "ReleaseLock", "LeaveQueue",    "EndLockDelay",
-                                  "PutKey",       "DeleteKey",   "ChangeMembers", "PinMembers",
-                                  "AcquireLocks", "Transact",    "DeletePrefix",  "RollBack",
-                                  "SetQuota",     "SetSchema",   "ExpireSessions"};
+    constexpr std::array commands{"LeaderStart",  "OpenSession", "EndSession",     "ExpireSession",
+                                  "AcquireLock",  "ReleaseLock", "LeaveQueue",     "EndLockDelay",
+                                  "PutKey",       "DeleteKey",   "ChangeMembers",  "PinMembers",
+                                  "AcquireLocks", "Transact",    "DeletePrefix",   "RollBack",
+                                  "SetQuota",     "SetSchema",   "ExpireSessions", "RaiseLevel"};
 
     trace_.line(schedule_.now(), "chosen", slot, commands.at(entry.command.index()), "of",
                 entry.request.member, entry.request.boot, entry.request.number, "outcome",
@@ -382,6 +384,9 @@ void Observer::on_carried_over(const core::CarriedOver& carried, Slot applied,
 void Observer::on_send(MemberId from, MemberId to, const proto::PeerMessage& message) {
     if (const auto* inner = std::get_if<paxos::Message>(&message)) check_message(from, *inner);
     if (from != to && std::holds_alternative<proto::Forward>(message)) {
+        const auto& entry = std::get<proto::Forward>(message).entry;
+        expect(proto::decode_entry(entry.view(), machine_.globals().level).has_value(),
+               "nothing is forwarded that the level lacks");
         reached_.count("command forwarded");
     }
 }

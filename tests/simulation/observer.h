@@ -15,6 +15,7 @@
 #include "tests/simulation/epochs.h"
 #include "tests/simulation/known.h"
 #include "tests/simulation/leaders.h"
+#include "tests/simulation/levels.h"
 #include "tests/simulation/reached.h"
 #include "tests/simulation/schedule.h"
 #include "tests/simulation/settings.h"
@@ -45,6 +46,9 @@ public:
     // A member's directory is another one from now on. What it accepted counted, but nobody may
     // count it again.
     void on_forgotten(paxos::MemberId member);
+    void on_marked(paxos::MemberId member, statemachine::FormatLevel level) {
+        levels_.on_marked(member, level);
+    }
     // A member ends because another one says that it was removed, and is needed no more.
     void on_dismissed(paxos::MemberId member, paxos::MemberId by) const;
     // It is a member no more, and what the set that it was in held stands on the disks of a
@@ -179,6 +183,7 @@ private:
     std::map<paxos::MemberId, statemachine::Revision> installed_;
     Archive archive_;
     Leaders leaders_;
+    Levels levels_{settings_, schedule_, reached_};
 };
 
 }  // namespace gavel::simulation

@@ -198,6 +198,20 @@ void set_moves(Settings& settings) {
     if (prng.chance(30)) settings.move_every = prng.between(500, 6'000) * millisecond;
 }
 
+// By numbers of its own.
+void set_levels(Settings& settings) {
+    Prng prng(settings.seed ^ 0x6c65'7665'6cULL);
+    if (prng.chance(50)) settings.leap_every = prng.between(200, 5'000) * millisecond;
+    settings.one_clock_leaps = prng.chance(50);
+    // It takes up to a thousand slots each time.
+    if (!prng.chance(10)) settings.core_limits.compared_within_ms = UINT64_MAX;
+    if (!prng.chance(60)) return;
+    settings.old_percent = prng.between(30, 100);
+    settings.change_program_every = prng.between(200, 2'500) * millisecond;
+    settings.upgrade_every = prng.between(500, 15'000) * millisecond;
+    settings.stays_mixed = prng.chance(30);
+}
+
 void set_clients(Settings& settings, Prng& prng) {
     settings.clients = prng.between(2, 10);
     if (prng.chance(20)) settings.clients = prng.between(10, 30);
@@ -236,6 +250,7 @@ Settings Settings::of_seed(std::uint64_t seed) {
     settings.chaos = prng.between(10, 40) * second;
     set_loss(settings, prng);
     set_moves(settings);
+    set_levels(settings);
     return settings;
 }
 

@@ -12,6 +12,8 @@ namespace gavel::simulation {
 inline constexpr Time millisecond = 1'000;
 inline constexpr Time second = 1'000 * millisecond;
 
+inline constexpr std::int64_t epoch_ms = 1'700'000'000'000;  // The true date when a run begins.
+
 inline Time cost_of(std::uint64_t bytes, Time mib) { return bytes * mib >> 20U; }
 
 // Something broken on purpose: the simulator has to notice.
@@ -68,6 +70,14 @@ struct Settings {
     bool clocks_drift{};
     std::uint64_t speeds_permille{};  // By up to so much monotonic clocks run too fast or slowly.
     bool founders_have_met{true};     // Before the run; else they meet first.
+    // Their programs. Without old ones the cluster rises when it is founded.
+    std::uint64_t old_percent{};
+    Time change_program_every{};
+    Time upgrade_every{};  // An operator asks for the rise.
+    bool stays_mixed{};    // When all is healed, unless a rise has begun.
+    // From level 2 on: a clock is wrong by years, or right again.
+    Time leap_every{};
+    bool one_clock_leaps{};  // Always that of member 1.
     // Their directories.
     Time copy_every{};
     Time set_back_every{};  // To a copy.

@@ -39,6 +39,7 @@ public:
     // The state forgets the address of a removed member. Who never met it has that only by having
     // looked at its members while it was one, and again before a crash.
     bool has_the_place_of_removed(const Whereabouts& other) const;
+    bool has_moved() const { return has_moved_; }
 
     void start();
     void stop() { book_.reset(); }

@@ -46,6 +46,7 @@ World::World(const Settings& settings, Trace& trace)
 }
 
 void World::run() {
+    begin_upgrades();
     for (auto& member : members_) {
         schedule_.after(prng_.below(100 * millisecond), [one = member.get()] { one->start(); });
     }
@@ -342,7 +343,15 @@ void World::reconfigure() {
 
 void World::propose(Member& at, const statemachine::ChangeMembers& change) {
     undecided_.insert(change.based_on);
-    const api::Submission submission{change, {}, std::chrono::seconds(4)};
+    // As the API does it: only from level 2 on can a command say what a newcomer knows.
+    statemachine::ChangeMembers asked = change;
+    for (auto& one : asked.changes) {
+        auto* add = std::get_if<statemachine::AddMember>(&one);
+        if (add != nullptr && at.runs() && at.globals().level > statemachine::first_level) {
+            add->newest_level = statemachine::newest_level;
+        }
+    }
+    const api::Submission submission{asked, {}, std::chrono::seconds(4)};
     at.call(
         [submission](core::Core& core, std::uint64_t ticket) { core.submit(ticket, submission); },
         [this, change](const core::Core*, const core::Turn::Answer* answer) {
@@ -369,6 +378,10 @@ void World::admit(MemberId id, std::uint64_t registered, Time after) {
     members_.push_back(std::make_unique<Member>(
         surroundings(), id, registered != 0 ? registered : Settings::incarnation_of(id.number),
         whereabouts_of(id)));
+    members_.back()->mark(observer_.machine().globals().level);
+    if (!healed_ && upgrades_.chance(settings_.old_percent / 2)) {
+        members_.back()->install(statemachine::first_level);
+    }
     schedule_.after(after, [one = members_.back().get()] {
         if (!one->is_up()) one->start();
     });

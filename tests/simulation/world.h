@@ -79,6 +79,12 @@ private:
     void hand_over();
     void ask_for_a_hand_over();
     void spoil_an_entry();
+    void begin_upgrades();
+    void change_a_program();
+    void ask_for_the_rise();
+    void leap_a_clock();
+    void record_an_address();
+    void finish_the_upgrade();
     void move_some();
     void move_several();
     Address fresh_address();
@@ -105,6 +111,7 @@ private:
     void demand_service(Member& member);
     bool agrees(const Member& member) const;
     bool all_agree() const;
+    bool rise_is_open() const;
     bool may_find_out(const Member& removed) const;
     Time patience() const;
 
@@ -136,6 +143,7 @@ private:
     std::vector<Copied> copies_;
     Prng losses_;
     Prng moves_;
+    Prng upgrades_{settings_.seed ^ 0x7269'7365ULL};
     std::uint64_t addresses_;                   // That were given out.
     std::set<paxos::MemberId> forgot_;          // Something, at some time.
     std::optional<paxos::MemberId> forgetful_;  // The last one.

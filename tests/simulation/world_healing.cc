@@ -59,6 +59,7 @@ void World::demand_progress() {
         if (!member->is_up()) member->start();
         member->heal();
     }
+    finish_the_upgrade();
     demand_replacement();
     demand_idle_clients();
 
@@ -112,7 +113,11 @@ bool World::may_find_out(const Member& removed) const {
     const Whereabouts& own = removed.whereabouts();
     return std::ranges::any_of(members_, [&](const auto& other) {
         const Whereabouts& theirs = other->whereabouts();
-        const bool meet = theirs.has_the_place_of_removed(own) ||
+        const auto* recorded =
+            core::find_removed(observer_.machine().globals(), removed.id().number);
+        const bool is_recorded = recorded != nullptr && !own.has_moved() &&
+                                 recorded->peer_address == to_string(own.place());
+        const bool meet = is_recorded || theirs.has_the_place_of_removed(own) ||
                           own.has_seen_the_place_of(theirs) || own.was_given_the_place_of(theirs);
         return meet && is_member(*other) && std::ranges::binary_search(everyone, other->id()) &&
                removed.would_believe(other->id());
@@ -152,7 +157,7 @@ void World::demand_agreement() {
     };
     const auto settled = [&] {
         return state.sessions().empty() && state.ending_sessions().empty() &&
-               state.globals().epochs.size() == 1 && !waits_for_a_vote();
+               state.globals().epochs.size() == 1 && !waits_for_a_vote() && !rise_is_open();
     };
     while (schedule_.now() < deadline && (!all_agree() || !settled())) {
         run_until(schedule_.now() + 100 * millisecond);
@@ -163,6 +168,7 @@ void World::demand_agreement() {
         throw Failure(is_member(*member) ? "healed, all members agree"
                                          : "healed, a member that was removed ends");
     }
+    expect(!rise_is_open(), "healed, a rise that has begun is done");
     expect(!waits_for_a_vote(), "healed, a newcomer that is to vote does");
     expect(state.sessions().empty(), "healed, sessions lapse that nobody keeps");
     expect(state.ending_sessions().empty(), "healed, what ended sessions held is free");

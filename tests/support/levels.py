@@ -10,6 +10,8 @@ from checkout import ROOT
 
 # docs/storage.md names them, too.
 COMMITS = {1: '705a2b5cf90c5fa4f82aabcfa76594997e2759d2'}
+# The last one has no commit while it may still change.
+LEVELS = [1, 2]
 GIT = ['git', '-C', str(ROOT)]
 
 

@@ -165,6 +165,9 @@ PeerMessage draw(std::size_t kind, Edges& edges) {
                                {statemachine::Table::holders, edges.text(row_key_bytes_max)}};
         case 22:
             return chunk(edges);
+        case 23:
+            return Standing{
+                edges.duration() >> 3, edges.number(), {edges.number(), edges.number()}};
         default:
             return HandOverAsk{edges.either() ? std::uint16_t{0} : std::uint16_t{65'535},
                                edges.either()};
@@ -174,7 +177,7 @@ PeerMessage draw(std::size_t kind, Edges& edges) {
 constexpr std::size_t kinds = std::variant_size_v<PeerMessage> - 1 + std::variant_size_v<Message>;
 
 Hello hello(Edges& edges) {
-    Hello made{.format_level = format_level,
+    Hello made{.format_level = statemachine::newest_level,
                .cluster_id = edges.text(label_bytes_max),
                .member = 65'535,
                .incarnation = edges.number(),

@@ -433,7 +433,9 @@ statemachine::Command Requests::own_command(const Machine& state) {
     const Revision started = state.globals().leader_start;
     const auto waiters = state.waiters();
     const auto delayed = state.delayed_locks();
-    switch (prng_.below(6)) {
+    switch (prng_.below(7)) {
+        case 6:
+            return RaiseLevel{newest_level, state.globals().epochs.back().number};
         case 0:
             return LeaderStart{1};
         case 1:

@@ -58,6 +58,7 @@ public:
         : reader_(std::move(reader)) {}
 
     std::uint64_t applied() const override { return reader_->globals().applied; }
+    statemachine::FormatLevel level() const override { return reader_->globals().level; }
     std::optional<proto::SnapshotChunk> read(const statemachine::RowKey& after) override {
         auto piece = reader_->read(after, proto::snapshot_chunk_bytes);
         if (!piece) return std::nullopt;

@@ -110,21 +110,23 @@ Limits limits_of(std::uint64_t seed) {
 
 }  // namespace
 
-void print_drawn_script(std::uint64_t seed) {
+void print_drawn_script(FormatLevel level, std::uint64_t seed) {
     constexpr std::array<std::uint64_t, 3> alphas{1, 8, 64};
     const Limits limits = limits_of(seed);
     Script script("seed-" + std::to_string(seed), limits, alphas.at(seed % alphas.size()));
-    Chance chance(seed);
+    Chance chance(seed, level);
     Trimmer trimmer(~seed, script.machine());
     // Under the product's limits only days make anything old.
     const DurationMs leap = limits.version_ms == Limits{}.version_ms ? 23 * hour_ms : 0;
-    TimeMs ahead = 1'700'000'000'000;
+    constexpr TimeMs first_stamp = 1'700'000'000'000;
+    TimeMs ahead = first_stamp;
     for (int i = 0; i < commands_per_script; ++i) {
         if (chance.percent(3)) script.noop();
         if (chance.percent(3)) Script::restart();
         if (chance.percent(10)) ahead += leap;
         Entry entry = chance.entry(script.machine());
-        entry.stamp += ahead;
+        if (entry.stamp != 0) entry.stamp += ahead;
+        if (entry.reading) entry.reading->at += ahead - first_stamp;
         std::visit(trimmer, entry.command);
         script.run(entry);
     }

@@ -19,7 +19,8 @@ inline constexpr std::array json_texts{R"({"a":"\" b"})", "{ \"a\"\t:\r\n\"\\\" 
 // sessions and tokens that there are.
 class Script {
 public:
-    Script(const std::string& name, const Limits& limits, std::uint64_t alpha)
+    Script(const std::string& name, const Limits& limits, std::uint64_t alpha,
+           statemachine::FormatLevel level = statemachine::first_level)
         : machine_(limits, alpha, founders()) {
         std::cout << "script " << name << '\n';
         for_each_limit([&](std::string_view limit, auto field) {
@@ -27,6 +28,7 @@ public:
             std::cout << "limit " << limit << ' ' << limits.*field << '\n';
         });
         std::cout << "found " << alpha << '\n';
+        if (level > statemachine::first_level) run(statemachine::RaiseLevel{level, 1});
     }
 
     // What cannot be decoded takes no slot.
@@ -55,8 +57,8 @@ private:
 };
 
 // Commands at random, under small limits or those of the product.
-void print_drawn_script(std::uint64_t seed);
+void print_drawn_script(statemachine::FormatLevel level, std::uint64_t seed);
 // What chance does not come upon: each size at its bound and beyond it, and long stories.
-void print_written_scripts();
+void print_written_scripts(statemachine::FormatLevel level);
 
 }  // namespace gavel::levels

@@ -10,8 +10,8 @@ using namespace statemachine;  // NOLINT(google-build-using-namespace)
 using Text = const std::string&;
 
 // The numbers are written out: they belong to the level, whatever limits.h comes to say.
-void print_texts_at_their_bounds() {
-    Script script("texts", {}, 8);
+void print_texts_at_their_bounds(FormatLevel level) {
+    Script script("texts", {}, 8, level);
     const SessionId session = script.run(OpenSession{.ttl = 1'000});
     const auto up_to = [&](std::size_t bound, const std::function<Command(Text)>& command_with) {
         script.run(command_with(std::string(bound, 'x')));
@@ -42,8 +42,8 @@ void print_texts_at_their_bounds() {
     Script::restart();
 }
 
-void print_lists_at_their_bounds() {
-    Script script("lists", {}, 8);
+void print_lists_at_their_bounds(FormatLevel level) {
+    Script script("lists", {}, 8, level);
     for (const std::size_t beyond : {0U, 1U}) {
         script.run(Transact{.compares = std::vector<Compare>(64 + beyond, {.name = "k"}),
                             .otherwise = std::vector<Operation>(64, PutOperation{.key = "k"})});
@@ -61,9 +61,9 @@ void print_lists_at_their_bounds() {
 }
 
 // Each session holds a lock and waits for the next one's. The cycle is longer than what is told.
-void print_a_long_deadlock() {
+void print_a_long_deadlock(FormatLevel level) {
     constexpr std::size_t length = 18;
-    Script script("deadlock", {}, 8);
+    Script script("deadlock", {}, 8, level);
     std::vector<SessionId> sessions;
     for (std::size_t i = 0; i < length; ++i) {
         sessions.push_back(script.run(OpenSession{.ttl = 1'000}));
@@ -76,9 +76,9 @@ void print_a_long_deadlock() {
     Script::restart();
 }
 
-void print_small_limits_met() {
-    Script script("small", {.locks_per_session = 1, .keys_per_session = 1, .removed_members = 1},
-                  1);
+void print_small_limits_met(FormatLevel level) {
+    Script script("small", {.locks_per_session = 1, .keys_per_session = 1, .removed_members = 1}, 1,
+                  level);
     const SessionId session = script.run(OpenSession{.ttl = 1'000});
     for (const char* name : {"a", "b"}) {
         script.run(AcquireLock{.name = name, .session = session});
@@ -92,8 +92,8 @@ void print_small_limits_met() {
     Script::restart();
 }
 
-void print_writes_under_a_lost_lock() {
-    Script script("fenced", {}, 8);
+void print_writes_under_a_lost_lock(FormatLevel level) {
+    Script script("fenced", {}, 8, level);
     const Token lost = script.run(AcquireLock{.name = "l", .ttl = 1'000});
     script.run(ReleaseLock{.name = "l", .token = lost});
     const Token live = script.run(AcquireLock{.name = "l", .ttl = 1'000});
@@ -109,8 +109,8 @@ void print_writes_under_a_lost_lock() {
     Script::restart();
 }
 
-void print_json_compared() {
-    Script script("json", {}, 8);
+void print_json_compared(FormatLevel level) {
+    Script script("json", {}, 8, level);
     for (const char* stored : json_texts) {
         script.run(PutKey{.key = "k", .value = stored});
         for (const char* other : json_texts) {
@@ -119,15 +119,36 @@ void print_json_compared() {
     }
 }
 
+// What level 2 corrected, in the smallest stories.
+void print_what_level_2_changed(FormatLevel level) {
+    Script script("level-2", {.versions_per_key = 2}, 8, level);
+    for (const std::size_t size : {256U, 257U}) {
+        script.run(ChangeMembers{1, {SetAddress{1, std::string(size, 'x')}}});
+    }
+    script.run(ChangeMembers{1, {AddMember{"n2", "n2", 9, false, level}}});
+    const SessionId session = script.run(OpenSession{.ttl = 1'000});
+    for (int i = 0; i < 4; ++i) script.run(PutKey{.key = "app/busy", .session = session});
+    script.run(RollBack{.target = "app/", .is_prefix = true, .to = session + 1});
+    std::vector<SessionId> holders;
+    for (const DurationMs delay : {60'000, 1'000}) {
+        holders.push_back(script.run(OpenSession{.ttl = 1'000, .lock_delay = delay}));
+        script.run(AcquireLock{.name = "l", .session = holders.back(), .mode = LockMode::shared});
+    }
+    script.run({.command = ExpireSession{holders[0], 0}, .reading = Reading{1, 1}});
+    script.run({.command = ExpireSession{holders[1], 0}, .reading = Reading{1, 50'001}});
+    Script::restart();
+}
+
 }  // namespace
 
-void print_written_scripts() {
-    print_texts_at_their_bounds();
-    print_lists_at_their_bounds();
-    print_a_long_deadlock();
-    print_small_limits_met();
-    print_writes_under_a_lost_lock();
-    print_json_compared();
+void print_written_scripts(FormatLevel level) {
+    print_texts_at_their_bounds(level);
+    print_lists_at_their_bounds(level);
+    print_a_long_deadlock(level);
+    print_small_limits_met(level);
+    print_writes_under_a_lost_lock(level);
+    print_json_compared(level);
+    if (level > first_level) print_what_level_2_changed(level);
 }
 
 }  // namespace gavel::levels

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "proto/codec.h"
+#include "proto/levels.h"
 #include "statemachine/repeats.h"
 
 namespace gavel::api::testing {
@@ -57,12 +58,13 @@ FakeGateway::FakeGateway(statemachine::Limits limits, std::vector<statemachine::
     status_.cluster_id = "c1";
     status_.version = "0.1.0";
     status_.initial_cluster = "n1=127.0.0.1:7500,n2=127.0.0.1:7501";
-    status_.format_level = 1;
+    status_.marked = 1;
     status_.ready = true;
     views[1] = {.client_address = "127.0.0.1:7400",
                 .applied = 3,
                 .last_contact = std::chrono::milliseconds(120),
-                .version = "0.1.0"};
+                .version = "0.1.0",
+                .newest_level = statemachine::newest_level};
 }
 
 FakeGateway::~FakeGateway() = default;
@@ -77,6 +79,7 @@ void FakeGateway::submit(Submission submission, std::function<void(SubmitResult)
                       spares_room};
     expect_to_travel(entry);
     if (failure) return done(*failure);
+    EXPECT_LE(proto::level_of(entry), level()) << "command " << entry.command.index();
     if (hold_submits) return held_.push_back(std::move(done));
     auto applied = execute(entry);
     lags = false;
@@ -146,6 +149,16 @@ void FakeGateway::hand_over(HandOverWish wish, std::chrono::milliseconds,
     done(Led{status_.leader_id, status_.ballot});
 }
 
+void FakeGateway::begin_rise() {
+    ++rises_begun;
+    if (rises) raise_level();
+}
+
+void FakeGateway::raise_level() {
+    run(statemachine::RaiseLevel{statemachine::newest_level,
+                                 machine_.globals().epochs.back().number});
+}
+
 void FakeGateway::status(std::function<void(Status)> done) {
     const std::lock_guard lock(mutex_);
     Status status = status_;
@@ -153,6 +166,8 @@ void FakeGateway::status(std::function<void(Status)> done) {
     status.chosen = machine_.applied();
     status.epochs = machine_.globals().epochs;
     status.epoch = status.epochs.front().number;
+    status.format_level = machine_.globals().level;
+    status.claimable_from = machine_.globals().claimable_from;
     status.removed = machine_.globals().removed;
     status.next_member = machine_.globals().next_member;
     status.settled = settled.value_or(status.applied);
@@ -247,6 +262,7 @@ void FakeGateway::end_waits(const statemachine::LockHeld& held) {
 statemachine::Applied FakeGateway::execute(const Entry& entry) {
     const auto slot = machine_.applied() + 1;
     auto applied = machine_.apply(slot, entry);
+    level_ = machine_.globals().level;
     if (on_applied) on_applied(entry, applied);
     if (applied.revision == 0) applied.revision = slot;
     while (fills && machine_.globals().epochs.size() > 1) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <map>
 #include <memory>
@@ -39,11 +40,13 @@ public:
                 std::function<void(Leases)> done) override;
     void hand_over(HandOverWish wish, std::chrono::milliseconds,
                    std::function<void(HandOverResult)> done) override;
+    void begin_rise() override;
     void status(std::function<void(Status)> done) override;
     void backup(statemachine::Revision least, std::chrono::milliseconds,
                 std::function<void(BackupResult)> done) override;
     std::shared_ptr<void> subscribe(std::function<void(Changes)> sink) override;
     std::uint64_t applied() const override;
+    statemachine::FormatLevel level() const override { return level_; }
     std::uint16_t leader() const override { return status_.leader_id; }
     HistoryId history_id() const override { return history; }
     statemachine::TimeMs time() const override { return now; }
@@ -57,6 +60,7 @@ public:
     // As when this member goes on from the state of another.
     void skip();
     statemachine::SessionId open_session(const std::string& name = "");
+    void raise_level();
     // Answers what was held.
     void answer_held(const SubmitResult& result);
     // The waits of everybody here end without the lock.
@@ -79,6 +83,8 @@ public:
     std::optional<std::chrono::milliseconds> lease{};  // Of every session; none: no leader answers.
     std::vector<std::vector<statemachine::SessionId>> leases_asked{};
     std::vector<HandOverWish> hand_overs{};
+    int rises_begun{};
+    bool rises = true;  // At once, when that is begun.
     statemachine::TimeMs now = 1'700'000'000'123;
 
     // What a backup consists of; an empty piece cannot be read.
@@ -95,6 +101,7 @@ private:
 
     mutable std::mutex mutex_{};
     statemachine::Machine machine_;
+    std::atomic<statemachine::FormatLevel> level_ = statemachine::first_level;
     std::uint64_t number_{};
     struct Waiter {
         std::function<void(SubmitResult)> done{};

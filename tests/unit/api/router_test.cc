@@ -559,6 +559,30 @@ void see_members(Rounds& rounds) {
     rounds.see(desk, M::post, "/v1/members", n3, key);
 }
 
+void see_levels(Rounds& rounds) {
+    using M = Method;
+    Desk alone({}, {}, {testing::a_member(1)});
+    rounds.see_failures(alone, M::post, "/v1/upgrade");
+    rounds.see(alone, M::post, "/v1/upgrade?dry_run");
+    Desk mixed;
+    mixed.gateway.views[2] = {.last_contact = std::chrono::milliseconds(-1), .newest_level = 1};
+    rounds.see(mixed, M::post, "/v1/upgrade");
+
+    const std::string moved = R"({"peer_address":"db2:7500"})";
+    Desk desk({.request_timeout = {}}, {.idempotency_keys = 1});
+    rounds.see(desk, M::put, "/v1/members/2", moved);
+    desk.gateway.raise_level();
+    rounds.see_failures(desk, M::put, "/v1/members/2", moved);
+    rounds.see(desk, M::put, "/v1/members/9", moved);
+    rounds.see(desk, M::put, "/v1/members/2", moved, {{"content-encoding", "gzip"}});
+    rounds.see(desk, M::put, "/v1/members/2", moved, {{"idempotency-key", "k"}});
+    rounds.see(desk, M::put, "/v1/members/1", moved, {{"idempotency-key", "k"}});
+    rounds.see(desk, M::put, "/v1/members/2", moved, {{"idempotency-key", "another"}});
+    desk.gateway.fills = false;
+    desk.post("/v1/members/2/demote?force");
+    rounds.see(desk, M::put, "/v1/members/2", moved);
+}
+
 TEST(OpenApi, HasEachStatusThatComesUpAndNoOther) {
     Rounds rounds;
 
@@ -569,6 +593,7 @@ TEST(OpenApi, HasEachStatusThatComesUpAndNoOther) {
     see_history(rounds);
     see_schemas(rounds);
     see_quotas(rounds);
+    see_levels(rounds);
     see_operations(rounds);
     see_members(rounds);
 
@@ -591,6 +616,7 @@ TEST(OpenApi, HasEachHeaderFieldThatIsLookedAtAndNoOther) {
                                                          {"Gavel-Lock", "x"},
                                                          {"Gavel-Author", "\x01"},
                                                          {"Gavel-Reason", "\xff"},
+                                                         {"Gavel-Levels", "x"},
                                                          {"Last-Event-ID", "x"}};
     for (const auto& route : routes()) {
         std::set<std::string> documented, looked_at;
@@ -615,6 +641,7 @@ TEST(OpenApi, HasEachHeaderFieldThatIsLookedAtAndNoOther) {
                                  : path.starts_with("/v1/quotas")  ? R"({"keys":1})"
                                  : path.starts_with("/v1/schemas") ? "{}"
                                  : !members                        ? ""
+                                 : path == "/v1/members/{id}" ? R"({"peer_address":"db1:7500"})"
                                  : route.method == Method::put
                                      ? R"({"voters":[1]})"
                                      : R"({"name":"n3","peer_address":"db3:7500"})";

@@ -160,6 +160,22 @@ TEST(Diagnosis, SeesEvenVotersVersionsAndLag) {
     EXPECT_THAT(found(survey), ElementsAre("warning lagging n3", "warning versions-differ"));
 }
 
+TEST(Diagnosis, TellsTheNextStepOfAnUpgrade) {
+    auto survey = healthy();
+    survey.asked[0].status.newest_level = 2;
+    EXPECT_THAT(found(survey), ElementsAre("warning not-compared n1"));
+    survey.asked[0].status.compared = 90;
+    EXPECT_THAT(found(survey), ElementsAre("note upgrade-next n2, n3"));
+    for (auto& asked : survey.asked) {
+        asked.status.newest_level = 2;
+        asked.status.alarms = {"all members know format level 2: run gavel upgrade"};
+    }
+    EXPECT_THAT(found(survey), ElementsAre("warning upgrade-due"));
+    for (auto& asked : survey.asked) asked.status.alarms.clear();
+    survey.asked[1].status.level = 2;
+    EXPECT_THAT(found(survey), ElementsAre());
+}
+
 TEST(Diagnosis, SeesWhatFillsAndWhatRaisesAlarms) {
     auto survey = healthy();
     survey.asked[0].status.log_bytes = 13ULL << 30;

@@ -80,7 +80,7 @@ TEST(Tone, MarksInListsWhatIsToBeSeen) {
         return run(std::move(line), {server.endpoint()}, true).out;
     };
 
-    EXPECT_THAT(shown({"status"}), HasSubstr("  leader  \x1b[32mleader\x1b[0m\n"));
+    EXPECT_THAT(shown({"status"}), HasSubstr("  leader  \x1b[32mleader\x1b[0m  "));
     EXPECT_THAT(shown({"member", "ls"}), HasSubstr("n2    \x1b[32mvoter, leader\x1b[0m\n"));
     EXPECT_THAT(shown({"member", "ls"}), HasSubstr("n1    voter\n"));
     EXPECT_THAT(shown({"locks", "show", "free"}), HasSubstr("\x1b[32mfree\x1b[0m\n"));

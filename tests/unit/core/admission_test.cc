@@ -34,6 +34,18 @@ TEST_F(Admission, LetsAMemberInAndRemembersIt) {
     EXPECT_TRUE(admit(hello(2, 13), globals, false, others));
 }
 
+TEST_F(Admission, RefusesAProgramThatLacksTheLevelButTellsARemovedOneOfThatFirst) {
+    globals.level = 2;
+    Hello behind = hello(2, 12);
+    EXPECT_THAT(admit(behind, globals, false, others).value().reason, HasSubstr("is at level 2"));
+    EXPECT_FALSE(others.known().contains(2));
+    EXPECT_EQ(admit(hello(3, 13), globals, true, others).value().farewell, Farewell::Why::removed);
+
+    behind.format_level = 1;
+    behind.version = "0.2.0 (levels 1-2)";
+    EXPECT_FALSE(admit(behind, globals, false, others));
+}
+
 TEST_F(Admission, LetsOneInThatWasRemovedUntilNobodyNeedsItAnyMore) {
     others.admit(hello(3, 13), 0);
     EXPECT_FALSE(admit(hello(3, 13), globals, false, others));

@@ -25,7 +25,7 @@ using paxos::Tick;
 class CoreCluster {
 public:
     explicit CoreCluster(std::uint16_t size, paxos::LearnerMode learner_mode = {},
-                         const Core::Limits& limits = {}) {
+                         const Core::Limits& limits = {}, const std::set<std::uint16_t>& old = {}) {
         for (std::uint16_t id = 1; id <= size; ++id) {
             members_.push_back({.id = id, .name = "n" + std::to_string(id)});
         }
@@ -34,6 +34,7 @@ public:
                                 .boot = 1,
                                 .seed = id,
                                 .protocol = {.learner_mode = learner_mode},
+                                .newest_level = old.contains(id) ? 1 : statemachine::newest_level,
                                 .limits = limits};
             cores_[{id}] = std::make_unique<Core>(config, statemachine::Machine({}, 8, members_),
                                                   paxos::Durable{}, now_, wall_);
@@ -66,7 +67,8 @@ public:
             now_ = now_ + 10;
             wall_ += 10;
             for (auto& [id, core] : cores_) {
-                core->tick(now_, wall_);
+                core->tick(now_, wall_ + clock_errors[id.number]);
+                if (marks) core->on_marked(core->mark_wanted());
                 core->on_state_durable(core->machine().applied());
             }
             settle();
@@ -117,12 +119,16 @@ public:
     }
     std::uint16_t follower() { return static_cast<std::uint16_t>(leader() % cores_.size() + 1); }
 
+    statemachine::TimeMs true_time() const { return wall_; }
+
     // Submits at the member and gives the answer, if it came within the time.
     std::optional<api::SubmitResult> submit(std::uint16_t id, statemachine::Command command,
-                                            std::uint64_t patience_ms = 2'000) {
+                                            std::uint64_t patience_ms = 2'000,
+                                            std::optional<statemachine::IdempotencyKey> key = {}) {
         const std::uint64_t ticket = ++ticket_;
-        core(id).submit(ticket,
-                        {.command = std::move(command), .timeout = std::chrono::seconds(1)});
+        core(id).submit(ticket, {.command = std::move(command),
+                                 .idempotency = std::move(key),
+                                 .timeout = std::chrono::seconds(1)});
         settle();
         for (std::uint64_t passed = 0; passed < patience_ms && !submitted.contains(ticket);
              passed += 10) {
@@ -154,6 +160,8 @@ public:
     std::map<MemberId, std::vector<statemachine::Ptr<statemachine::Change>>> changes;
     std::map<MemberId, paxos::Slot> diverged;
     std::set<MemberId> retired;
+    bool marks = true;  // Else the level cannot rise.
+    std::map<std::uint16_t, statemachine::DurationMs> clock_errors;
 
 private:
     void take(Turn::Answer& answer) {

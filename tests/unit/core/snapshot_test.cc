@@ -45,6 +45,7 @@ public:
         : rows_(machine.rows()), globals_(machine.globals()) {}
 
     std::uint64_t applied() const override { return globals_.applied; }
+    statemachine::FormatLevel level() const override { return globals_.level; }
     std::optional<proto::SnapshotChunk> read(const RowKey& after) override {
         proto::SnapshotChunk chunk{.applied = applied(), .after = after, .rows = {}, .globals = {}};
         for (const auto& row : rows_) {

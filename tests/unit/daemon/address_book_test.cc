@@ -54,6 +54,19 @@ TEST_F(AddressBookTest, CallsOnARemovedMemberForAWeek) {
     EXPECT_TRUE(book.to_call_on(globals).empty());
 }
 
+TEST_F(AddressBookTest, CallsForAWeekOnARemovedMemberThatOnlyTheStateKnows) {
+    globals.next_member = 5;
+    globals.elapsed = 2 + AddressBook::call_on_ms;
+    globals.removed = {{.id = 3, .peer_address = "c:1", .left_at = 1},
+                       {.id = 4, .peer_address = "d:1", .left_at = 2}};
+    book.follow(globals, 1);
+    EXPECT_THAT(book.to_call_on(globals), testing::ElementsAre(testing::Pair(4, on("d"))));
+
+    book.on_aware(4);
+    book.follow(globals, 2);
+    EXPECT_TRUE(book.to_call_on(globals).empty());
+}
+
 TEST_F(AddressBookTest, CallsOnNobodyWhoKnowsOfItsRemoval) {
     remove_the_second();
 

@@ -25,6 +25,7 @@ public:
         : rows_(std::move(rows)), globals_(std::move(globals)) {}
 
     std::uint64_t applied() const override { return globals_.applied; }
+    statemachine::FormatLevel level() const override { return globals_.level; }
     std::optional<proto::SnapshotChunk> read(const statemachine::RowKey& after) override {
         proto::SnapshotChunk chunk{.applied = applied(), .after = after, .globals = {}};
         auto at = rows_.begin();
@@ -56,7 +57,7 @@ protected:
     ~BackupOfAMember() override { ::unlink(file_.c_str()); }
 
     static BackupHeader header() {
-        return {.format_level = proto::format_level,
+        return {.format_level = statemachine::first_level,
                 .cluster_id = "c1",
                 .alpha = 64,
                 .member = 2,
@@ -189,6 +190,7 @@ TEST_F(BackupOfAMember, IsRefusedWhenItIsNotWhatItsHashSays) {
     public:
         explicit OneShort(const Machine& state) : rows_(state), applied_(state.applied()) {}
         std::uint64_t applied() const override { return applied_; }
+        statemachine::FormatLevel level() const override { return rows_.level(); }
         std::optional<proto::SnapshotChunk> read(const statemachine::RowKey& after) override {
             auto chunk = rows_.read(after);
             if (after == statemachine::RowKey{}) chunk->rows.erase(chunk->rows.begin());
@@ -205,7 +207,7 @@ TEST_F(BackupOfAMember, IsRefusedWhenItIsNotWhatItsHashSays) {
     EXPECT_THAT(trouble(bytes), HasSubstr("not the one that its hash says"));
 
     auto newer = header();
-    newer.format_level = proto::format_level + 1;
+    newer.format_level = statemachine::newest_level + 1;
     EXPECT_THAT(trouble(write(newer)), HasSubstr("format level"));
     auto elsewhere = header();
     elsewhere.applied = 8;

@@ -131,7 +131,7 @@ TEST(NewIdentity, IsAClusterOfOneWithoutAnInitialCluster) {
     EXPECT_EQ(identity->member, 1);
     EXPECT_EQ(identity->incarnation, 7U);
     EXPECT_EQ(identity->alpha, alpha_default);
-    EXPECT_EQ(identity->format_level, proto::format_level);
+    EXPECT_EQ(identity->format_level, statemachine::first_level);
     EXPECT_EQ(identity->initial_cluster, "default=127.0.0.1:7500");
 }
 

@@ -28,7 +28,7 @@ using namespace std::chrono_literals;
 constexpr MemberId m1{1}, m2{2}, m3{3};
 
 Hello hello_of(MemberId member) {
-    return {.format_level = proto::format_level,
+    return {.format_level = statemachine::first_level,
             .cluster_id = "c0ffee",
             .member = member.number,
             .incarnation = 100U + member.number,
@@ -347,7 +347,8 @@ INSTANTIATE_TEST_SUITE_P(
     testing::Values(
         BadHello{"its cluster is", [](Peers::Options& o) { o.self.cluster_id = "badcafe"; }},
         BadHello{"its alpha is", [](Peers::Options& o) { o.self.alpha = 8; }},
-        BadHello{"its format level is", [](Peers::Options& o) { ++o.self.format_level; }},
+        BadHello{"its format level is",
+                 [](Peers::Options& o) { o.self.format_level = statemachine::newest_level + 1; }},
         BadHello{"calls itself member 1", [](Peers::Options& o) { o.self.member = 1; }}),
     [](const auto& refusal) { return "Reason" + std::to_string(refusal.index); });
 

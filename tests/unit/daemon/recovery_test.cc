@@ -77,7 +77,7 @@ protected:
                 .member = left.member,
                 .incarnation = 100U + left.member,
                 .alpha = 8,
-                .format_level = proto::format_level,
+                .format_level = statemachine::first_level,
                 .initial_cluster = initial_cluster,
                 .peer_address = "127.0.0.1:1"};
     }

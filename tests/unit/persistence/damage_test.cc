@@ -124,14 +124,14 @@ TEST_F(DataDirectory, OfANewerFormatIsRefusedAndLeftAlone) {
         const lmdb::Environment environment((data / "log").string(), small_map, 8);
         lmdb::Transaction transaction(environment, lmdb::Transaction::Kind::write);
         Identity newer = sample_identity();
-        newer.format_level = proto::format_level + 1;
+        newer.format_level = statemachine::newest_level + 1;
         write_owner(transaction, transaction.table("meta", 0), newer);
         transaction.commit();
     }
     const std::string before = file_bytes(log_file);
 
-    EXPECT_THAT(refusal(), HasSubstr("format level 2, but this gaveld knows level 1"));
-    EXPECT_THAT(refusal(std::nullopt), HasSubstr("format level 2"));
+    EXPECT_THAT(refusal(), HasSubstr("format level 3, but this gaveld knows level 2"));
+    EXPECT_THAT(refusal(std::nullopt), HasSubstr("format level 3"));
     EXPECT_EQ(file_bytes(log_file), before);
 }
 

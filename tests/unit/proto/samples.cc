@@ -168,7 +168,12 @@ std::vector<Command> command_samples() {
         SetQuota{.bounds = {.bytes = 1, .keys = 2, .sessions = 3}},
         SetQuota{},
         ExpireSessions{.sessions = {9, 1ULL << 40, 9}, .leader_start = 4},
-        ExpireSessions{}};
+        ExpireSessions{},
+        RaiseLevel{.level = 2, .epoch = 7},
+        SetSchema{.prefix = "app/", .text = "{}", .only_replaces = true},
+        SetQuota{.prefix = "app/", .bounds = {.keys = 1}, .only_replaces = true},
+        ChangeMembers{1, {AddMember{"n4", "n4:1", 4, true, 2}}},
+        ChangeMembers{1, {SetAddress{2, "n2:7500"}}}};
 }
 
 Entry entry_sample(Command command) {
@@ -228,6 +233,7 @@ std::vector<PeerMessage> peer_samples() {
                             .leader_start = 13},
             KeepAliveAnswer{.number = 10, .verdict = KeepAliveAnswer::Verdict::not_found},
             KeepAliveAnswer{.number = 10, .verdict = KeepAliveAnswer::Verdict::not_leader},
+            Standing{.clock = 1'700'000'000'000, .marked = 2, .state = {13, 14}},
             MemberReport{.applied = 13,
                          .client_address = "127.0.0.1:7400",
                          .version = "0.1.0",
@@ -302,7 +308,7 @@ std::vector<Outcome> outcome_samples() {
         outcomes.emplace_back(
             QuotaExceeded{static_cast<QuotaExceeded::What>(what), "app/", 3, 2, 4});
     }
-    for (int reason = 0; reason <= static_cast<int>(MembersRefused::Reason::ids_used_up);
+    for (int reason = 0; reason <= static_cast<int>(MembersRefused::Reason::old_program);
          ++reason) {
         outcomes.emplace_back(MembersRefused{static_cast<MembersRefused::Reason>(reason), 3});
     }
@@ -404,7 +410,8 @@ std::vector<std::pair<Table, RowValue>> row_samples() {
                                                                              .comment = "stuck"},
                                                  .delay = 5,
                                                  .delayed_at = 6,
-                                                 .delayed_since = 1'700'000'000'000}));
+                                                 .delayed_since = 1'700'000'000'000,
+                                                 .delay_ends = 1'700'000'000'500}));
     }
     for (const auto& outcome : outcome_samples()) {
         rows.emplace_back(Table::requests,
@@ -434,21 +441,26 @@ Hello hello_sample() {
 }
 
 Globals globals_sample() {
-    return {.applied = 1,
-            .time = 2,
-            .leader_start = 3,
-            .founded_at = 9,
-            .alpha = 4,
-            .epochs = {{.number = 1,
-                        .first_slot = 1,
-                        .members = {{1, "a", "127.0.0.1:7401", Role::voter},
-                                    {2, "b", "127.0.0.1:7402", Role::learner, 7, true}}},
-                       {.number = 2, .first_slot = 9, .members = {}}},
-            .next_member = 4,
-            .removed = {{.id = 3, .name = "c", .first_slot = 8}},
-            .history_floor = 5,
-            .rows_hash = 6,
-            .versions_floor = 7};
+    return {
+        .applied = 1,
+        .time = 2,
+        .leader_start = 3,
+        .founded_at = 9,
+        .alpha = 4,
+        .epochs = {{.number = 1,
+                    .first_slot = 1,
+                    .members = {{1, "a", "127.0.0.1:7401", Role::voter},
+                                {2, "b", "127.0.0.1:7402", Role::learner, 7, true}}},
+                   {.number = 2, .first_slot = 9, .members = {}}},
+        .next_member = 4,
+        .removed = {{.id = 3, .name = "c", .first_slot = 8, .peer_address = "c:1", .left_at = 10}},
+        .history_floor = 5,
+        .rows_hash = 6,
+        .versions_floor = 7,
+        .level = 2,
+        .elapsed = 11,
+        .reading = {12, 13},
+        .claimable_from = 3};
 }
 
 Entry random_entry(Prng& prng) {

@@ -14,10 +14,38 @@ Entry Chance::entry(const Machine& machine) {
     if (prng_.chance(15)) {
         entry.idempotency = IdempotencyKey{name("k", 9), prng_.below(3)};
     }
+    if (level_ > first_level) add_level_2(machine, entry);
     if (prng_.chance(10) && !sent_.empty()) return sent_[prng_.below(sent_.size())];
     sent_.push_back(entry);
     if (sent_.size() > 20) sent_.pop_front();
     return entry;
+}
+
+void Chance::add_level_2(const Machine& machine, Entry& entry) {
+    const Globals& globals = machine.globals();
+    if (prng_.chance(globals.level < level_ ? 3 : 1)) {
+        entry.command = RaiseLevel{level_, globals.epochs.back().number - prng_.below(2)};
+    }
+    if (globals.level == first_level) return;
+    // Leaders come and go, and some commands are those of the last one, or of level 1.
+    if (prng_.chance(4)) reading_ = {reading_.ballot + 1, 1};
+    reading_.at += static_cast<DurationMs>(prng_.below(140));
+    if (prng_.chance(95))
+        entry.reading = {reading_.ballot - (prng_.chance(4) ? 1 : 0), reading_.at};
+    if (prng_.chance(3)) entry.stamp = static_cast<TimeMs>(prng_.below(3)) * 9'000;
+
+    if (auto* schema = std::get_if<SetSchema>(&entry.command)) schema->only_replaces = percent(30);
+    if (auto* quota = std::get_if<SetQuota>(&entry.command)) quota->only_replaces = percent(30);
+    auto* members = std::get_if<ChangeMembers>(&entry.command);
+    if (members == nullptr) return;
+    if (auto* add = std::get_if<AddMember>(&members->changes.front())) {
+        add->newest_level = prng_.below(4);
+    }
+    if (prng_.chance(50)) {
+        const auto who = static_cast<MemberNumber>(1 + prng_.below(4));
+        members->changes.resize(prng_.below(2));
+        members->changes.emplace_back(SetAddress{who, name("n", 9)});
+    }
 }
 
 std::string Chance::name(const char* prefix, std::uint64_t count) {

@@ -42,7 +42,9 @@ inline constexpr Limits tight{.sessions = 5,
 // them repeats.
 class Chance {
 public:
-    explicit Chance(std::uint64_t seed) : prng_(seed) {}
+    // The state rises to that level at some time.
+    explicit Chance(std::uint64_t seed, FormatLevel level = first_level)
+        : prng_(seed), level_(level) {}
 
     // The next one for a machine in this state.
     Entry entry(const Machine& machine);
@@ -65,12 +67,15 @@ private:
     Command acquire_several(SessionId who);
     std::uint64_t limit(LockMode mode);
     Command open_session();
+    void add_level_2(const Machine& machine, Entry& entry);
     bool is_lonely(const Machine& machine);
     Command quota();
     Command schema();
     Revision schema_of(const Machine& machine, const std::string& key);
 
     Prng prng_;
+    FormatLevel level_;
+    Reading reading_{1, 1};
     std::deque<Entry> sent_;
     std::map<MemberNumber, std::uint64_t> boot_, number_;
 };

@@ -92,7 +92,7 @@ struct Line {
                (event.comment.empty() ? "" : ": " + event.comment);
     }
     std::string operator()(const MemberEvent& event) const {
-        constexpr const char* changes[] = {" added ", " removed ", " role of "};
+        constexpr const char* changes[] = {" added ", " removed ", " role of ", " moved "};
         return changes[static_cast<int>(event.change)] + event.name + " m" +
                std::to_string(event.member) + (event.role == Role::voter ? "" : "?") + " e" +
                std::to_string(event.epoch) + " from " + std::to_string(event.first_slot);

@@ -41,7 +41,7 @@ void expect_same(const Applied& one, const Applied& other) {
 struct RandomCommands : testing::TestWithParam<std::uint64_t> {};
 
 TEST_P(RandomCommands, LeaveEqualStatesAndOutcomesWhateverIsRestoredOnTheWay) {
-    Chance chance(GetParam());
+    Chance chance(GetParam(), 1 + GetParam() % newest_level);
     Driver steady(tight), restarted(tight);
     for (int i = 0; i < 400; ++i) {
         if (chance.percent(5)) {
@@ -61,7 +61,7 @@ TEST_P(RandomCommands, LeaveEqualStatesAndOutcomesWhateverIsRestoredOnTheWay) {
 }
 
 TEST_P(RandomCommands, ChangeTheRowsTheySayAndNoOthers) {
-    Chance chance(GetParam());
+    Chance chance(GetParam(), 1 + GetParam() % newest_level);
     Driver driver(tight);
     for (int i = 0; i < 400; ++i) {
         driver.run(chance.entry(driver.machine()));
@@ -137,7 +137,7 @@ private:
 };
 
 TEST_P(RandomCommands, KeepTheRulesOfLocks) {
-    Chance chance(GetParam());
+    Chance chance(GetParam(), 1 + GetParam() % newest_level);
     Driver driver(tight);
     Referee referee;
     for (int i = 0; i < 2'000; ++i) {
@@ -154,7 +154,7 @@ TEST_P(RandomCommands, KeepTheRulesOfLocks) {
 }
 
 TEST_P(RandomCommands, HaveNoEffectWhenRepeated) {
-    Chance chance(GetParam());
+    Chance chance(GetParam(), 1 + GetParam() % newest_level);
     Driver driver(tight);
     for (int i = 0; i < 400; ++i) {
         Entry entry = chance.entry(driver.machine());

@@ -1,0 +1,50 @@
+#include "api/rise_plan.h"
+
+#include <optional>
+
+namespace gavel::api {
+namespace {
+
+std::optional<Obstacle> obstacle_at(const MemberView& view, bool is_heard) {
+    const auto id = view.member.id;
+    const std::string who = "member " + std::to_string(id) + " (" + view.member.name + ')';
+    if (!is_heard || view.newest_level == 0) {
+        return Obstacle{.code = "not-in-touch",
+                        .detail = who + " is not heard from",
+                        .remedy = "start it, or remove it: gavel member rm " + std::to_string(id),
+                        .member = id,
+                        .may_pass = true};
+    }
+    if (view.newest_level < statemachine::newest_level) {
+        return Obstacle{
+            .code = "old-program",
+            .detail = who + " knows only format level " + std::to_string(view.newest_level),
+            .remedy = "start it with the new gaveld",
+            .member = id};
+    }
+    if (!view.stands_still) return std::nullopt;
+    return Obstacle{.code = "cannot-write",
+                    .detail = who + " cannot write to its disk",
+                    .remedy = "make room on its volume",
+                    .member = id};
+}
+
+}  // namespace
+
+std::vector<Obstacle> obstacles_to_rise(const Status& status, std::chrono::milliseconds within) {
+    std::vector<Obstacle> obstacles;
+    for (const MemberView& view : status.members) {
+        const bool is_heard = view.member.id == status.member_id ||
+                              (view.last_contact && *view.last_contact < within);
+        if (auto obstacle = obstacle_at(view, is_heard)) obstacles.push_back(*std::move(obstacle));
+    }
+    if (status.epochs.size() > 1) {
+        obstacles.push_back({.code = "members-change",
+                             .detail = "a change of members does not govern yet",
+                             .remedy = "wait until it does: gavel member ls",
+                             .may_pass = true});
+    }
+    return obstacles;
+}
+
+}  // namespace gavel::api

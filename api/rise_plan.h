@@ -1,0 +1,25 @@
+#pragma once
+
+#include <chrono>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "api/gateway.h"
+
+namespace gavel::api {
+
+// Why a cluster cannot rise to the newest format level.
+struct Obstacle {
+    std::string_view code{};  // Stable.
+    std::string detail{};
+    std::string remedy{};
+    statemachine::MemberNumber member{};  // 0: nobody in particular.
+    bool may_pass{};                      // Within a moment, and by itself.
+};
+
+// Pure. A member counts only if it was heard `within` that time: one that has just stopped may be
+// on its way back to its old program.
+std::vector<Obstacle> obstacles_to_rise(const Status& status, std::chrono::milliseconds within);
+
+}  // namespace gavel::api

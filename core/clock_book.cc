@@ -1,0 +1,57 @@
+#include "core/clock_book.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <vector>
+
+namespace gavel::core {
+
+using paxos::MemberId;
+using statemachine::DurationMs;
+using statemachine::TimeMs;
+
+namespace {
+
+TimeMs nearest_to(TimeMs time, std::span<const TimeMs> clocks) {
+    return std::ranges::min(clocks, {}, [time](TimeMs clock) { return std::abs(clock - time); });
+}
+
+}  // namespace
+
+ClockBook::ClockBook(MemberId self, paxos::Tick now, TimeMs wall)
+    : self_(self), at_(now), time_(wall) {}
+
+void ClockBook::forget_all_but(std::span<const MemberId> members) {
+    std::erase_if(offsets_,
+                  [&](const auto& one) { return std::ranges::count(members, one.first) == 0; });
+}
+
+void ClockBook::tick(paxos::Tick now, TimeMs wall, std::span<const MemberId> voters,
+                     TimeMs logged) {
+    time_ += static_cast<DurationMs>(now - at_);
+    at_ = now;
+    const auto monotonic = static_cast<DurationMs>(now - paxos::Tick{});
+    told_[self_] = wall;
+    for (const auto& [member, clock] : told_) offsets_[member] = clock - monotonic;
+    told_.clear();
+
+    std::vector<TimeMs> clocks;
+    for (const MemberId voter : voters) {
+        const auto offset = offsets_.find(voter);
+        if (offset != offsets_.end()) clocks.push_back(monotonic + offset->second);
+    }
+    const std::size_t majority = voters.size() / 2 + 1;
+    if (clocks.size() >= majority) {
+        std::ranges::sort(clocks);
+        const std::size_t outvoted = clocks.size() - majority;
+        time_ = nearest_to(is_agreed_ ? time_ : logged,
+                           std::span(clocks).first(majority).subspan(outvoted));
+        is_agreed_ = true;
+    } else if (!is_agreed_ && logged != 0) {
+        // Nobody confirms a jump, so only one towards the log passes for a correction.
+        time_ = nearest_to(logged, std::vector{time_, wall});
+    }
+    if (std::abs(wall - time_) <= near_ms) time_ = wall;
+}
+
+}  // namespace gavel::core

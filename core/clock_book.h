@@ -1,0 +1,47 @@
+#pragma once
+
+#include <map>
+#include <optional>
+#include <span>
+
+#include "paxos/types.h"
+#include "statemachine/types.h"
+
+namespace gavel::core {
+
+// What time it is, by the wall clocks of the voters. A clock counts only if a majority shows no
+// later time, and a majority no earlier one, or would if the silent voters were heard. Between two
+// reports each clock is taken to run as this member's monotonic one does. Pure.
+class ClockBook {
+public:
+    // A clock that is so near to the agreed time is taken as it is: the others are heard late.
+    static constexpr statemachine::DurationMs near_ms = 1'000;
+
+    ClockBook(paxos::MemberId self, paxos::Tick now, statemachine::TimeMs wall);
+
+    // It counts from the next tick on, for the last one may lie before a pause.
+    void note(paxos::MemberId from, statemachine::TimeMs clock) { told_[from] = clock; }
+    bool has_heard(paxos::MemberId from) const {
+        return told_.contains(from) || offsets_.contains(from);
+    }
+    void forget_all_but(std::span<const paxos::MemberId> members);
+
+    // `logged`, the date of the latest command, decides where the clocks cannot.
+    void tick(paxos::Tick now, statemachine::TimeMs wall, std::span<const paxos::MemberId> voters,
+              statemachine::TimeMs logged);
+
+    // As of the last tick.
+    statemachine::TimeMs time() const { return time_; }
+    // A majority's clocks were known at some tick. Until then the time rests on this member's.
+    bool is_agreed() const { return is_agreed_; }
+
+private:
+    paxos::MemberId self_;
+    paxos::Tick at_;
+    statemachine::TimeMs time_;
+    bool is_agreed_ = false;
+    std::map<paxos::MemberId, statemachine::TimeMs> told_{};
+    std::map<paxos::MemberId, statemachine::DurationMs> offsets_{};  // From the monotonic clock.
+};
+
+}  // namespace gavel::core

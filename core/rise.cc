@@ -1,0 +1,112 @@
+#include "core/rise.h"
+
+#include <algorithm>
+
+#include "core/roster.h"
+
+namespace gavel::core {
+
+using paxos::MemberId;
+using paxos::Tick;
+using statemachine::FormatLevel;
+using statemachine::Globals;
+
+Rise::Rise(const Config& config, Tick now)
+    : self_(config.self),
+      wanted_(config.marked),
+      members_{{config.self, {config.newest, config.marked}}} {
+    if (config.is_fresh) founds_until_ = now + founding_ms;
+}
+
+void Rise::on_report(MemberId from, FormatLevel newest, bool at_the_beginning) {
+    members_[from].newest = newest;
+    saw_the_beginning_ = saw_the_beginning_ || at_the_beginning;
+}
+
+void Rise::on_marked(MemberId member, FormatLevel level) {
+    FormatLevel& marked = members_[member].marked;
+    marked = std::max(marked, level);
+}
+
+void Rise::begin() { wanted_ = newest_of(self_); }
+
+void Rise::tick(Tick now, const Globals& globals) {
+    std::erase_if(members_, [&](const auto& one) {
+        return one.first != self_ && is_gone(globals, one.first.number);
+    });
+    if (!led_since_ && globals.leader_start != 0) led_since_ = now;
+    tend_founding(now, globals);
+    wanted_ = std::max(wanted_, globals.level);
+    for (const auto& [member, levels] : members_) {
+        if (levels.marked <= newest_of(self_) && is_member(globals, member.number)) {
+            wanted_ = std::max(wanted_, levels.marked);
+        }
+    }
+    if (std::max(wanted_, known_by_all(globals)) <= globals.level) {
+        open_since_.reset();
+    } else if (!open_since_) {
+        open_since_ = now;
+    }
+}
+
+// A new cluster has nothing to go back to. But a founder may be fresh only because it was away ever
+// since: then it finds no other one at the beginning.
+void Rise::tend_founding(Tick now, const Globals& globals) {
+    if (!founds_until_) return;
+    const auto& epoch = globals.epochs.back();
+    const bool may_found =
+        now < *founds_until_ && is_member(globals, self_.number) && epoch.number == 1;
+    const FormatLevel known = known_by_all(globals);
+    if (may_found && known == 0) return;
+    founds_until_.reset();
+    if (may_found && (saw_the_beginning_ || epoch.members.size() == 1)) {
+        founded_for_ = known;
+        wanted_ = std::max(wanted_, known);
+    }
+}
+
+bool Rise::is_awaited(Tick now, const Globals& globals) const {
+    if (led_since_ && now - *led_since_ >= awaited_ms) return false;
+    return globals.level < (founds_until_ ? newest_of(self_) : founded_for_);
+}
+
+FormatLevel Rise::newest_of(MemberId member) const {
+    const auto found = members_.find(member);
+    return found == members_.end() ? 0 : found->second.newest;
+}
+
+FormatLevel Rise::marked_by(MemberId member) const {
+    const auto found = members_.find(member);
+    return found == members_.end() ? 0 : found->second.marked;
+}
+
+FormatLevel Rise::known_by_all(const Globals& globals) const {
+    FormatLevel known = newest_of(self_);
+    for (const auto& epoch : globals.epochs) {
+        for (const auto& member : epoch.members) known = std::min(known, newest_of({member.id}));
+    }
+    return known;
+}
+
+std::optional<statemachine::RaiseLevel> Rise::due(const Globals& globals) const {
+    if (globals.epochs.size() > 1) return std::nullopt;
+    FormatLevel marked = marked_by(self_);
+    for (const auto& member : globals.epochs.front().members) {
+        marked = std::min(marked, marked_by({member.id}));
+    }
+    if (marked <= globals.level) return std::nullopt;
+    return statemachine::RaiseLevel{marked, globals.epochs.front().number};
+}
+
+std::optional<std::string> Rise::alarm(Tick now, const Globals& globals) const {
+    if (!open_since_ || now - *open_since_ < alarm_after_ms) return std::nullopt;
+    if (wanted_ > globals.level) {
+        return "the rise to format level " + std::to_string(wanted_) +
+               " has begun and is not done: gavel upgrade tells what it waits for";
+    }
+    const FormatLevel known = known_by_all(globals);
+    if (known <= globals.level) return std::nullopt;
+    return "all members know format level " + std::to_string(known) + ": run gavel upgrade";
+}
+
+}  // namespace gavel::core

@@ -1,0 +1,99 @@
+#include "proto/levels.h"
+
+#include <algorithm>
+#include <charconv>
+#include <variant>
+
+#include "base/complete.h"
+
+namespace gavel::proto {
+namespace {
+
+using namespace statemachine;  // NOLINT(google-build-using-namespace)
+
+constexpr std::string_view levels_begin = " (levels 1-";
+
+// The counts stop the compiler at a new field, which needs its level here.
+struct LevelOfCommand {
+    FormatLevel operator()(const RaiseLevel& rise) const {
+        static_assert(fields_of<RaiseLevel> == 2);
+        return std::max<FormatLevel>(rise.level, 2);
+    }
+    FormatLevel operator()(const SetSchema& command) const {
+        static_assert(fields_of<SetSchema> == 4);
+        return command.only_replaces ? 2 : 1;
+    }
+    FormatLevel operator()(const SetQuota& command) const {
+        static_assert(fields_of<SetQuota> == 3 && fields_of<QuotaBounds> == 3);
+        return command.only_replaces ? 2 : 1;
+    }
+    FormatLevel operator()(const ChangeMembers& command) const {
+        static_assert(fields_of<ChangeMembers> == 2);
+        FormatLevel level = first_level;
+        for (const MemberChange& change : command.changes) {
+            level = std::max(level, std::visit(*this, change));
+        }
+        return level;
+    }
+    FormatLevel operator()(const AddMember& change) const {
+        static_assert(fields_of<AddMember> == 5);
+        return change.newest_level != 0 ? 2 : 1;
+    }
+    FormatLevel operator()(const SetAddress&) const {
+        static_assert(fields_of<SetAddress> == 2);
+        return 2;
+    }
+
+    template <OneOf<LeaderStart, OpenSession, EndSession, ExpireSession, AcquireLock, ReleaseLock,
+                    LeaveQueue, EndLockDelay, PutKey, DeleteKey, PinMembers, AcquireLocks, Transact,
+                    DeletePrefix, RollBack, ExpireSessions, SetRole, RemoveMember>
+                  Unchanged>
+    FormatLevel operator()(const Unchanged&) const {
+        static_assert(
+            fields_of<LeaderStart> + fields_of<OpenSession> + fields_of<EndSession> +
+                fields_of<ExpireSession> + fields_of<AcquireLock> + fields_of<LockDetails> +
+                fields_of<ReleaseLock> + fields_of<LeaveQueue> + fields_of<EndLockDelay> +
+                fields_of<PutKey> + fields_of<Precondition> + fields_of<Guard> +
+                fields_of<DeleteKey> + fields_of<PinMembers> + fields_of<PinMembers::Pin> +
+                fields_of<AcquireLocks> + fields_of<AcquireLocks::Wanted> + fields_of<Transact> +
+                fields_of<Compare> + fields_of<PutOperation> + fields_of<DeleteOperation> +
+                fields_of<GetOperation> + fields_of<DeletePrefix> + fields_of<RollBack> +
+                fields_of<ExpireSessions> + fields_of<SetRole> + fields_of<RemoveMember> ==
+            93);
+        return first_level;
+    }
+};
+
+}  // namespace
+
+std::string with_levels(std::string_view version, FormatLevel newest) {
+    std::string text(version);
+    if (newest == first_level) return text;
+    return text.append(levels_begin).append(std::to_string(newest)).append(")");
+}
+
+std::string_view without_levels(std::string_view version) {
+    return version.substr(0, version.rfind(levels_begin));
+}
+
+FormatLevel newest_level_in(std::string_view version) {
+    const auto at = version.rfind(levels_begin);
+    if (at == std::string_view::npos) return first_level;
+    version.remove_prefix(at + levels_begin.size());
+    FormatLevel newest = first_level;
+    std::from_chars(version.data(), version.data() + version.size(), newest);
+    return std::max(newest, first_level);
+}
+
+FormatLevel level_of(const Entry& entry) {
+    static_assert(fields_of<Entry> == 6);
+    return std::max<FormatLevel>(entry.reading ? 2 : 1,
+                                 std::visit(LevelOfCommand{}, entry.command));
+}
+
+FormatLevel level_of(const PeerMessage& message) {
+    static_assert(std::variant_size_v<PeerMessage> == 11);
+    return std::holds_alternative<Standing>(message) ? 2 : 1;
+}
+
+}  // namespace gavel::proto

@@ -1,0 +1,40 @@
+#include "statemachine/clocks.h"
+
+#include <algorithm>
+
+#include "statemachine/level_1.h"
+
+namespace gavel::statemachine {
+
+TimeMs date_at(const Globals& globals, TimeMs stamp) {
+    if (level_1::governs(globals.level)) return level_1::time_after(globals.time, stamp);
+    if (stamp <= 0) return globals.time;
+    return globals.time - stamp >= step_back_ms_min ? stamp : std::max(globals.time, stamp);
+}
+
+TimeMs age_clock(const Globals& globals) {
+    return level_1::governs(globals.level) ? globals.time : globals.elapsed;
+}
+
+void pass_time(Globals& globals, const Entry& entry) {
+    globals.time = date_at(globals, entry.stamp);
+    if (level_1::governs(globals.level)) return;
+    Reading& last = globals.reading;
+    // A deposed leader's command may be chosen among its successor's. Nobody knows when that was,
+    // so the time around it does not count: it would make the command older than it is.
+    if (!entry.reading || entry.reading->ballot < last.ballot) {
+        last.at = 0;
+    } else if (entry.reading->ballot > last.ballot || last.at == 0) {
+        last = *entry.reading;
+    } else if (entry.reading->at > last.at) {
+        globals.elapsed += entry.reading->at - last.at;
+        last.at = entry.reading->at;
+    }
+}
+
+DurationMs delay_left(const Lock& lock, TimeMs now) {
+    if (lock.delay_ends == 0) return level_1::delay_left(lock);
+    return std::max<DurationMs>(lock.delay_ends - now, 0);
+}
+
+}  // namespace gavel::statemachine

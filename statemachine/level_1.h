@@ -1,0 +1,24 @@
+#pragma once
+
+#include "statemachine/commands.h"
+#include "statemachine/state.h"
+
+// The rules of level 1 that level 2 replaced. They stay while data of that level opens, and
+// tests/levels/ holds them to what the release did.
+namespace gavel::statemachine::level_1 {
+
+constexpr bool governs(FormatLevel level) { return level == 1; }
+
+// One clock dates and ages everything: the largest stamp so far.
+constexpr TimeMs time_after(TimeMs logged, TimeMs stamp) { return logged < stamp ? stamp : logged; }
+
+// A lock-delay has no known end, so it always counts whole.
+inline DurationMs delay_left(const Lock& lock) { return lock.delay; }
+
+// Any member without a directory can be claimed, a founder included.
+inline bool may_be_claimed(const Member& member) { return member.incarnation == 0; }
+
+// A rollback needs the past of an ephemeral key, though it leaves the key alone.
+constexpr bool needs_the_past_of_ephemeral_keys(FormatLevel level) { return governs(level); }
+
+}  // namespace gavel::statemachine::level_1

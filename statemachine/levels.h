@@ -1,0 +1,16 @@
+#pragma once
+
+#include <cstdint>
+
+namespace gavel::statemachine {
+
+// One number for the rules, limits, formats and messages in force (docs/storage.md). The state
+// holds it, so what a command does never depends on the program.
+using FormatLevel = std::uint64_t;
+
+// Every state begins there, and the release at 705a2b5 knows no other.
+inline constexpr FormatLevel first_level = 1;
+// This program executes all levels up to here.
+inline constexpr FormatLevel newest_level = 2;
+
+}  // namespace gavel::statemachine

@@ -1,0 +1,214 @@
+"""The rise to level 2 as an operator makes it, and what the release does before and after."""
+import json
+import signal
+import subprocess
+
+from answers import expect_kept, told_by
+from asking import await_that
+from levels import gaveld_of
+from parts import Run
+from rig import Cluster, Member
+from usage import (await_level, call, change_program, expect_one_state, gavel, let_sessions_lapse, start,
+                   use_everything)
+
+TOLD_THE_LEVEL = 'written at format level 2, but this gaveld knows level 1'
+
+
+def upgrade_programs(cluster: Cluster) -> None:
+    """The release founds the cluster, which stays at level 1."""
+    start(cluster, *len(cluster.members) * [gaveld_of(1)])
+    use_everything(cluster, cluster.members[0])
+    for member in cluster.members:
+        change_program(cluster, member, cluster.run.programs / 'gaveld')
+
+
+def expect_refusal_of_the_release(member: Member) -> None:
+    new, member.gaveld = member.gaveld, gaveld_of(1)
+    before = len(member.log())
+    member.start()
+    assert member.wait() == 1
+    said = member.log()[before:]
+    assert TOLD_THE_LEVEL in said and 'damaged' not in said, said
+    member.gaveld = new
+
+
+def test_an_operator_is_told_each_step_and_all_data_stays(run: Run) -> None:
+    with Cluster(run) as cluster:
+        start(cluster, *3 * [gaveld_of(1)])
+        first, *others = cluster.members
+        use_everything(cluster, first)
+        before = told_by(first)
+        assert 'know only format level 1' in gavel(cluster, 'upgrade', code=125)
+
+        change_program(cluster, first, run.programs / 'gaveld')
+        await_that('the quiet state is compared', lambda: first.status()['compared'] > 0)
+        assert 'n2, n3: its program does not know format level 2' in gavel(cluster, 'doctor')
+        assert [line.split()[-2] for line in gavel(cluster, 'status').splitlines()[1:2]] == ['1-2']
+        assert gavel(cluster, 'upgrade', code=125).count('knows only format level 1') == 2
+        refusal = gavel(cluster, 'member', 'update', 'n2', '--peer-address=127.0.0.1:1', code=125)
+        assert 'needs-level' in refusal, refusal
+
+        for member in others:
+            change_program(cluster, member, run.programs / 'gaveld')
+        await_that('the rise is recalled', lambda: first.has_alarm('run gavel upgrade'))
+        assert 'Run gavel upgrade' in gavel(cluster, 'doctor')
+        assert 'can rise' in gavel(cluster, 'upgrade', '--dry-run')
+        others[0].stop()
+        assert 'member 2 (n2) is not heard from' in gavel(cluster, 'upgrade', code=125)
+        cluster.start()
+        assert [each.status()['marked_level'] for each in cluster.members] == [1, 1, 1]
+
+        assert 'rose from format level 1 to 2' in gavel(cluster, 'upgrade')
+
+        await_level(cluster, 2)
+        assert 'already' in gavel(cluster, 'upgrade')
+        await_that('no alarm is left', lambda: not any(each.status()['alarms'] for each in cluster.members))
+        expect_kept(before, told_by(first))
+        assert not any('malformed' in each.log() for each in cluster.members)
+        for member, end in zip(cluster.members, [signal.SIGKILL, signal.SIGTERM, signal.SIGKILL]):
+            use_everything(cluster, member)
+            member.stop(end)
+            expect_refusal_of_the_release(member)
+            cluster.start()
+        let_sessions_lapse(first)
+        expect_one_state(cluster)
+
+
+def test_a_new_cluster_rises_by_itself_unless_the_release_is_among_its_founders(run: Run) -> None:
+    for size in 1, 3:
+        with Cluster(run, size) as cluster:
+            cluster.start()
+            await_level(cluster, 2)
+    with Cluster(run) as cluster:
+        start(cluster, run.programs / 'gaveld', run.programs / 'gaveld', gaveld_of(1))
+        change_program(cluster, cluster.members[2], run.programs / 'gaveld')
+        await_that('the rise is recalled', lambda: cluster.members[0].has_alarm('run gavel upgrade'))
+        change_program(cluster, cluster.members[0], gaveld_of(1))
+        expect_one_state(cluster)
+
+
+def test_a_rise_that_all_members_die_in_goes_on_by_itself(run: Run) -> None:
+    with Cluster(run) as cluster:
+        upgrade_programs(cluster)
+        first = cluster.members[0]
+        connection = first.connect()
+        connection.request('POST', '/v1/upgrade')
+        while first.status()['marked_level'] == 1:
+            assert first.runs()
+        cluster.stop(signal.SIGKILL)
+        connection.close()
+        expect_refusal_of_the_release(first)
+        cluster.start()
+        await_level(cluster, 2)
+        expect_one_state(cluster)
+
+
+def test_only_a_newcomer_that_knows_the_level_joins_by_log_or_by_snapshot(run: Run) -> None:
+    with Cluster(run, options=['--log-map-size=16MiB']) as cluster:
+        upgrade_programs(cluster)
+        gavel(cluster, 'upgrade')
+        for fillers in 0, 40:
+            for _ in range(fillers):
+                cluster.write('filler', 500_000)
+            newcomer = cluster.add()
+            newcomer.gaveld = gaveld_of(1)
+            newcomer.start()
+            assert newcomer.wait() == 1 and "does not know the cluster's format level" in newcomer.log()
+            newcomer.gaveld = run.programs / 'gaveld'
+            cluster.start()
+            assert ('installed a snapshot' in newcomer.log()) == bool(fillers)
+            newcomer.kill()
+            expect_refusal_of_the_release(newcomer)
+            cluster.start()
+            expect_one_state(cluster)
+
+
+def test_the_release_is_told_that_it_was_removed_while_the_level_rose(run: Run) -> None:
+    with Cluster(run) as cluster:
+        start(cluster, *3 * [gaveld_of(1)])
+        away = cluster.members.pop()
+        cluster.write('known', through=away)
+        away.stop()
+        for member in cluster.members:
+            member.stop()
+        start(cluster, *2 * [run.programs / 'gaveld'])
+        gavel(cluster, 'member', 'rm', away.name, '--force')
+        gavel(cluster, 'upgrade')
+        away.start()
+        assert away.wait() == 0 and 'was removed' in away.log()
+
+
+def test_a_recovered_cluster_has_the_level_of_its_state(run: Run) -> None:
+    with Cluster(run) as cluster:
+        upgrade_programs(cluster)
+        first = cluster.members[0]
+        files = [cluster.folder / 'level-1', cluster.folder / 'level-2']
+        files[0].write_bytes(first.ask('GET', '/v1/backup').body)
+        gavel(cluster, 'upgrade')
+        cluster.write('after')
+        files[1].write_bytes(first.ask('GET', '/v1/backup').body)
+        cluster.stop()
+        for level, file in enumerate(files, 1):
+            assert f'format_level={level}\n'.encode() in file.read_bytes()[:200]
+            member = cluster.make_member()
+            recover = [str(member.gaveld), 'recover', '-o', 'json', f'--backup={file}']
+            name = json.loads(subprocess.check_output(recover))['backup']['cluster_id']
+            subprocess.run([*recover, f'--make-cluster={member.directory}', f'--name={member.name}',
+                            f'--peer-address=127.0.0.1:{member.peer_port}', f'--accept-loss={name}'],
+                           check=True, capture_output=True)
+            member.start()
+            assert member.serves() and member.status()['format_level'] == level
+            member.stop()
+            if level == 1:
+                member.gaveld = gaveld_of(1)
+                member.start()
+                assert member.serves()
+            else:
+                expect_refusal_of_the_release(member)
+        member = cluster.make_member()
+        assert cluster.recover([first.directory], member)[0] == 0
+        member.start()
+        assert member.serves() and member.status()['format_level'] == 2
+        assert member.ask('GET', '/v1/config/after').ok
+
+
+def test_recover_reads_directories_of_both_levels_together(run: Run) -> None:
+    with Cluster(run, 5) as cluster:
+        upgrade_programs(cluster)
+        first, second, *_ = cluster.members
+        second.stop()
+        older = cluster.folder / 'older'
+        subprocess.run(['cp', '-a', second.directory, older], check=True)
+        cluster.start()
+        gavel(cluster, 'upgrade')
+        cluster.write('after')
+        cluster.stop(signal.SIGKILL)
+        member = cluster.make_member()
+        assert cluster.recover([older, first.directory], member)[0] == 0
+        member.start()
+        assert member.serves() and member.status()['format_level'] == 2
+        assert member.ask('GET', '/v1/config/after').ok
+
+
+def test_a_member_is_found_and_claimed_at_the_address_that_an_operator_records(run: Run) -> None:
+    with Cluster(run) as cluster:
+        cluster.start()
+        await_level(cluster, 2)
+        first = cluster.members[0]
+        mistyped = cluster.make_member()
+        newcomer = cluster.make_member()
+        gavel(cluster, 'member', 'add', newcomer.name, f'--peer-address=127.0.0.1:{mistyped.peer_port}')
+        since = first.status()['applied']
+        address = f'127.0.0.1:{newcomer.peer_port}'
+
+        assert 'updated member 4' in gavel(cluster, 'member', 'update', '4', f'--peer-address={address}')
+
+        told = call(first, 'GET', 'members/4')
+        assert told['peer_address'] == told['recorded_address'] == address, told
+        events = call(first, 'GET', f'watch?members=true&since={since}&wait=5s')['events']
+        assert (events[-1]['change'], events[-1]['peer_address']) == ('moved', address), events
+        newcomer.options.append(f'--join=http://127.0.0.1:{first.port}')
+        cluster.members.append(newcomer)
+        cluster.start()
+        assert newcomer.status()['member_id'] == 4
+        expect_one_state(cluster)

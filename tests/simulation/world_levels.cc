@@ -1,0 +1,90 @@
+// World: members change their programs, the level rises, and clocks go wrong by years.
+
+#include <algorithm>
+
+#include "api/rise_plan.h"
+#include "tests/simulation/world.h"
+
+namespace gavel::simulation {
+
+using statemachine::first_level;
+using statemachine::newest_level;
+
+void World::begin_upgrades() {
+    for (auto& member : members_) {
+        if (upgrades_.chance(settings_.old_percent)) member->install(first_level);
+    }
+    every(settings_.change_program_every, [this] { change_a_program(); });
+    every(settings_.upgrade_every, [this] { ask_for_the_rise(); });
+    every(settings_.leap_every, [this] { leap_a_clock(); });
+    every(settings_.move_every, [this] { record_an_address(); });
+}
+
+// Mostly forth. The way back is tried at any time, after the rise too.
+void World::change_a_program() {
+    Member& one = member(upgrades_.next());
+    const bool goes_back = one.program() == newest_level;
+    if (goes_back && !upgrades_.chance(15)) return;
+    one.install(goes_back ? first_level : newest_level);
+    if (!one.runs()) return;
+    one.crash();
+    schedule_.after(upgrades_.between(1, 300) * millisecond, [this, &one] { restart(one); });
+}
+
+// An operator's look at the members is out of date when the marks are made, so some do not look.
+void World::ask_for_the_rise() {
+    Member& at = member(upgrades_.next());
+    if (!at.is_up() || at.program() < newest_level || at.globals().level == newest_level) return;
+    const bool is_clear =
+        api::obstacles_to_rise(at.core().status(), std::chrono::seconds(2)).empty();
+    if (!is_clear && !upgrades_.chance(20)) return;
+    reached_.count(is_clear ? "rise asked for" : "rise begun beside an obstacle");
+    at.begin_rise();
+    if (settings_.reconfigure_every == 0) return;
+    schedule_.after(upgrades_.below(4 * settings_.tick_ms * millisecond), [this] {
+        if (!healed_) reconfigure();
+    });
+}
+
+// At level 1 an old leader's stamps age everything, and nobody can help that.
+void World::leap_a_clock() {
+    constexpr std::int64_t year_ms = 365LL * 86'400'000;
+    if (observer_.machine().globals().level == first_level) return;
+    Member& one = settings_.one_clock_leaps ? *members_.front() : member(upgrades_.next());
+    one.leap_clock((static_cast<std::int64_t>(upgrades_.below(21)) - 10) * year_ms);
+}
+
+void World::record_an_address() {
+    Member& at = member(upgrades_.next());
+    const Member& whose = member(upgrades_.next());
+    if (!at.is_up() || at.globals().level == first_level) return;
+    reached_.count("address recorded anew");
+    propose(at, {.based_on = at.globals().epochs.back().number,
+                 .changes = {statemachine::SetAddress{whose.id().number,
+                                                      to_string(whose.whereabouts().place())}}});
+}
+
+// Removed members keep their programs: they have to be told in terms that those know.
+void World::finish_the_upgrade() {
+    const bool has_begun = std::ranges::any_of(members_, [](const auto& one) {
+        return one->directory().state_marked > first_level ||
+               (one->is_up() && one->core().mark_wanted() > first_level);
+    });
+    if (settings_.stays_mixed && !has_begun) return reached_.count("cluster stayed mixed");
+    for (auto& one : members_) {
+        if (!is_member(*one)) continue;
+        one->install(newest_level);
+        if (one->program() == newest_level) continue;
+        one->crash();
+        one->start();
+    }
+    if (observer_.machine().globals().level == first_level) member(upgrades_.next()).begin_rise();
+}
+
+bool World::rise_is_open() const {
+    return std::ranges::any_of(members_, [this](const auto& one) {
+        return is_member(*one) && one->directory().marked > observer_.machine().globals().level;
+    });
+}
+
+}  // namespace gavel::simulation

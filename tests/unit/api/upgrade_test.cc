@@ -1,0 +1,117 @@
+#include <gmock/gmock.h>
+
+#include "tests/unit/api/desk.h"
+
+namespace gavel::api {
+namespace {
+
+class UpgradeOverHttp : public ::testing::Test {
+protected:
+    using Ms = std::chrono::milliseconds;
+
+    UpgradeOverHttp() {
+        for (std::uint16_t id = 2; id <= 3; ++id) {
+            desk.gateway.views[id] = {.applied = 0, .last_contact = Ms(50), .newest_level = 2};
+        }
+    }
+    std::shared_ptr<testing::FakeCall> upgrade(const std::string& query = "") {
+        auto call = desk.post("/v1/upgrade" + query);
+        for (int looks = 0; looks < 1'000 && !call->answer; ++looks) desk.pass(Ms(20));
+        return call;
+    }
+    std::vector<std::string> obstacles() {
+        const auto call = upgrade();
+        EXPECT_EQ(call->code(), "upgrade-blocked");
+        EXPECT_EQ(desk.gateway.rises_begun, 0);
+        std::vector<std::string> codes;
+        for (const auto answer = call->json(); const auto& each : answer["obstacles"]) {
+            codes.push_back(each["code"]);
+        }
+        return codes;
+    }
+    std::shared_ptr<testing::FakeCall> join(const testing::Desk::Headers& headers) {
+        return desk.post("/v1/members",
+                         R"({"name":"n4","peer_address":"db4:1","incarnation":"00000000000000ff"})",
+                         headers);
+    }
+
+    testing::Desk desk{{}, {}, {testing::a_member(1), testing::a_member(2), testing::a_member(3)}};
+};
+
+TEST_F(UpgradeOverHttp, RaisesTheLevelOnceAndNotInADryRun) {
+    EXPECT_EQ(upgrade("?dry_run=true")->json()["dry_run"], true);
+    EXPECT_EQ(desk.gateway.level(), 1U);
+    EXPECT_EQ(upgrade()->json()["from_level"], 1);
+    EXPECT_EQ(upgrade()->json()["from_level"], 2);
+    EXPECT_EQ(desk.gateway.rises_begun, 1);
+}
+
+TEST_F(UpgradeOverHttp, NamesEachObstacle) {
+    desk.gateway.views[2].newest_level = 1;
+    desk.gateway.views[3].stands_still = true;
+    desk.gateway.fills = false;
+    desk.post("/v1/members", R"({"name":"n4","peer_address":"db4:1"})");
+    EXPECT_THAT(obstacles(), ::testing::ElementsAre("old-program", "cannot-write", "not-in-touch",
+                                                    "members-change"));
+}
+
+TEST_F(UpgradeOverHttp, CountsNoContactFromBeforeTheRequest) {
+    const auto call = desk.post("/v1/upgrade");
+    for (int looks = 0; looks < 1'000 && !call->answer; ++looks) {
+        *desk.gateway.views[3].last_contact += Ms(20);
+        desk.pass(Ms(20));
+    }
+    EXPECT_EQ(call->json()["obstacles"][0]["member_id"], 3);
+}
+
+TEST_F(UpgradeOverHttp, SaysThatARiseGoesOnWhenItTakesTooLong) {
+    desk.gateway.rises = false;
+    desk.gateway.views[1].marked = desk.gateway.views[2].marked = 2;
+    const auto call = upgrade();
+    EXPECT_EQ(call->code(), "outcome-unknown");
+    EXPECT_THAT(call->json()["detail"], ::testing::EndsWith("not marked yet: n3"));
+}
+
+TEST_F(UpgradeOverHttp, IsNeededBeforeAnAddressIsChanged) {
+    const std::string body = R"({"peer_address":"db2:7500"})";
+    EXPECT_EQ(desk.put("/v1/members/2", body)->code(), "needs-level");
+    EXPECT_EQ(desk.put("/v1/members/2?dry_run=true", body)->code(), "needs-level");
+    EXPECT_TRUE(desk.gateway.submissions.empty());
+    upgrade();
+    EXPECT_EQ(desk.put("/v1/members/2", body)->status(), 200U);
+    EXPECT_EQ(desk.get("/v1/members/2")->json()["recorded_address"], "db2:7500");
+    EXPECT_EQ(desk.put("/v1/members/3", body)->json()["reason"], "address-taken");
+    EXPECT_EQ(desk.put("/v1/members/3", R"({"peer_address":"0.0.0.0:1"})")->status(), 400U);
+}
+
+TEST_F(UpgradeOverHttp, KeepsAnOldNewcomerOutFromTheMarkOn) {
+    desk.gateway.edit_status().marked = 2;
+    EXPECT_EQ(join({})->json()["reason"], "old-program");
+    upgrade();
+    EXPECT_EQ(join({})->json()["reason"], "old-program");
+    EXPECT_EQ(join({{"gavel-levels", "2"}})->code(), "bad-header");
+    EXPECT_EQ(join({{"gavel-levels", "1-2"}})->json()["format_level"], 2);
+}
+
+TEST_F(UpgradeOverHttp, LetsANewcomerAskAgainWhenTheRiseOvertookIt) {
+    const auto call =
+        desk.send(Method::post, "/v1/members",
+                  R"({"name":"n4","peer_address":"db4:1","incarnation":"00000000000000ff"})",
+                  {{"gavel-levels", "1-2"}});
+    desk.take_one();  // The status is taken at level 1.
+    desk.gateway.raise_level();
+    desk.take_mail();
+    EXPECT_EQ(call->code(), "not-ready");
+}
+
+TEST_F(UpgradeOverHttp, MakesIfMatchOfAQuotaPartOfItsCommand) {
+    upgrade();
+    desk.put("/v1/quotas/a/", R"({"keys":1})");
+    const auto call = desk.send(Method::put, "/v1/quotas/a/", R"({"keys":2})", {{"if-match", "*"}});
+    desk.gateway.run(statemachine::SetQuota{"a/", {}});
+    desk.take_mail();
+    EXPECT_EQ(call->code(), "precondition-failed");
+}
+
+}  // namespace
+}  // namespace gavel::api

@@ -1,0 +1,163 @@
+#include "tests/unit/core/core_cluster.h"
+
+namespace gavel::core {
+namespace {
+
+using statemachine::DurationMs;
+using testing::ElementsAre;
+using testing::HasSubstr;
+using testing::IsEmpty;
+
+constexpr DurationMs a_day = 86'400'000;
+constexpr DurationMs a_decade = 3'650 * a_day;
+
+CoreCluster at_level_one(const std::set<std::uint16_t>& old = {}) {
+    CoreCluster cluster(3, {}, {}, old);
+    cluster.marks = false;
+    cluster.leader();
+    return cluster;
+}
+
+bool is_repeated_at(CoreCluster& cluster, std::uint16_t member) {
+    const auto result = cluster.submit(member, put("k", "v"), 2'000, {{"once", 1}});
+    return std::get<api::Executed>(result.value()).repeated;
+}
+
+DurationMs error_of_date(CoreCluster& cluster, std::uint16_t member) {
+    return std::abs(cluster.globals(member).time - cluster.true_time());
+}
+
+TEST(CoreLevels, RisesInANewClusterUnlessAFounderIsOld) {
+    CoreCluster all_new(3);
+    CoreCluster mixed(3, {}, {}, {2});
+    all_new.leader();
+    all_new.run_for(50);
+    mixed.run_for(5'000);
+    for (std::uint16_t id = 1; id <= 3; ++id) {
+        EXPECT_EQ(all_new.globals(id).level, 2U);
+        EXPECT_EQ(mixed.core(id).mark_wanted(), 1U);
+        EXPECT_THAT(mixed.core(id).status().alarms, IsEmpty());
+    }
+}
+
+TEST(CoreLevels, ProposesTheRiseOnlyWhenAllHaveMarked) {
+    CoreCluster cluster = at_level_one();
+    const std::uint16_t last = cluster.follower();
+    for (std::uint16_t id = 1; id <= 3; ++id) {
+        if (id != last) cluster.core(id).on_marked(2);
+    }
+    cluster.run_for(4'000);
+    EXPECT_EQ(cluster.globals(last).level, 1U);
+    EXPECT_THAT(cluster.core(last).status().alarms, ElementsAre(HasSubstr("has begun")));
+
+    cluster.core(last).on_marked(2);
+    cluster.run_for(300);
+    EXPECT_EQ(cluster.globals(last).level, 2U);
+    EXPECT_THAT(cluster.core(last).status().alarms, IsEmpty());
+}
+
+TEST(CoreLevels, RefusesACommandThatTheLevelLacksBeforeItIsProposed) {
+    CoreCluster cluster = at_level_one();
+    const auto before = cluster.core(cluster.leader()).status().proposals;
+    for (const auto member : {cluster.leader(), cluster.follower()}) {
+        const auto result = cluster.submit(
+            member, statemachine::ChangeMembers{1, {statemachine::SetAddress{1, "a:1"}}});
+        EXPECT_EQ(std::get<api::Failure>(result.value()).kind, api::Failure::Kind::needs_level);
+    }
+    EXPECT_EQ(cluster.core(cluster.leader()).status().proposals, before);
+}
+
+TEST(CoreLevels, ComparesAQuietStateWithOlderProgramsWithinSeconds) {
+    CoreCluster cluster = at_level_one({1, 2});
+    EXPECT_EQ(cluster.core(3).status().compared, 0U);
+    cluster.run_for(5'000);
+    EXPECT_EQ(cluster.core(3).status().compared, HashBook::every_slots);
+    const auto applied = cluster.globals(3).applied;
+    cluster.run_for(5'000);
+    EXPECT_EQ(cluster.globals(3).applied, applied);
+}
+
+TEST(CoreLevels, ComparesAQuietStateWithNewProgramsWhereItStands) {
+    CoreCluster cluster = at_level_one();
+    cluster.run_for(5'000);
+    EXPECT_EQ(cluster.core(3).status().compared, cluster.globals(3).applied);
+    EXPECT_LT(cluster.globals(3).applied, 10U);
+}
+
+struct WrongClock : testing::TestWithParam<DurationMs> {};
+
+TEST_P(WrongClock, OfALeaderRepeatsNoWriteAndDatesNothingAtEitherLevel) {
+    for (const bool rises : {false, true}) {
+        CoreCluster cluster(3);
+        cluster.marks = rises;
+        const std::uint16_t leader = cluster.leader();
+        EXPECT_FALSE(is_repeated_at(cluster, leader));
+        cluster.clock_errors[leader] = GetParam();
+        cluster.run_for(3'000);
+        ASSERT_EQ(cluster.globals(leader).level, rises ? 2U : 1U);
+        EXPECT_TRUE(is_repeated_at(cluster, leader));
+        EXPECT_LT(error_of_date(cluster, leader), 100);
+    }
+}
+
+TEST_P(WrongClock, ThatJumpsBesideOldProgramsIsNotFollowed) {
+    CoreCluster cluster = at_level_one({1, 2});
+    cluster.core(3).hand_over(99, {.to = 3}, 1'000);
+    cluster.run_for(500);
+    ASSERT_EQ(cluster.leader(), 3);
+    EXPECT_FALSE(is_repeated_at(cluster, 3));
+    cluster.clock_errors[3] = GetParam();
+    cluster.run_for(500);
+    EXPECT_TRUE(is_repeated_at(cluster, 3));
+    EXPECT_LT(error_of_date(cluster, 3), 100);
+}
+
+TEST_P(WrongClock, OfAllMembersRepeatsNoWriteAtLevelTwoAndLeavesNoTrace) {
+    CoreCluster cluster(3);
+    const std::uint16_t leader = cluster.leader();
+    cluster.run_for(100);
+    EXPECT_FALSE(is_repeated_at(cluster, leader));
+    for (const DurationMs error : {GetParam(), DurationMs{0}}) {
+        cluster.clock_errors = {{1, error}, {2, error}, {3, error}};
+        cluster.run_for(1'500);
+        EXPECT_TRUE(is_repeated_at(cluster, leader));
+    }
+    EXPECT_LT(error_of_date(cluster, leader), 100);
+}
+
+INSTANTIATE_TEST_SUITE_P(ByADayOrADecade, WrongClock,
+                         testing::Values(a_day, -a_day, a_decade, -a_decade));
+
+TEST(CoreLevels, LetsALoggedTimeThatIsAheadGoOnAtLevelOne) {
+    CoreCluster cluster(3);
+    cluster.marks = false;
+    cluster.clock_errors = {{1, a_decade}, {2, a_decade}, {3, a_decade}};
+    const std::uint16_t leader = cluster.leader();
+    const auto ahead = cluster.globals(leader).time;
+    cluster.clock_errors.clear();
+    cluster.run_for(10'000);
+    cluster.submit(leader, put("k", "v"));
+    EXPECT_GE(cluster.globals(leader).time - ahead, 5'000);
+    EXPECT_LT(cluster.globals(leader).time - ahead, 6'000);
+}
+
+TEST(CoreLevels, AgesByWhatALeaderMeasuredAndGivesTheNextOneTheRestOfALockDelay) {
+    CoreCluster cluster(3);
+    const std::uint16_t first = cluster.leader();
+    const std::uint16_t other = cluster.follower();
+    const auto session = cluster.outcome<statemachine::SessionOpened>(
+        cluster.submit(first, statemachine::OpenSession{.ttl = 100, .lock_delay = 20'000}));
+    cluster.submit(first,
+                   statemachine::AcquireLock{.name = "l", .session = session.value().session});
+    cluster.run_for(15'000);
+    cluster.submit(first, put("k", "v"));
+    cluster.kill(first);
+
+    cluster.run_for(4'500);
+    EXPECT_EQ(cluster.core(other).machine().delayed_locks().size(), 1U);
+    cluster.run_for(3'000);
+    EXPECT_THAT(cluster.core(other).machine().delayed_locks(), IsEmpty());
+}
+
+}  // namespace
+}  // namespace gavel::core

@@ -1,0 +1,50 @@
+#include "proto/levels.h"
+
+#include <gtest/gtest.h>
+
+#include "proto/codec.h"
+
+namespace gavel::proto {
+namespace {
+
+using namespace statemachine;  // NOLINT(google-build-using-namespace)
+
+TEST(LevelsInAVersion, AreReadAsTheyWereWrittenAndAreOneWithoutThem) {
+    EXPECT_EQ(with_levels("0.2.0", 2), "0.2.0 (levels 1-2)");
+    EXPECT_EQ(newest_level_in("9.0 (levels 1-12)"), 12U);
+    EXPECT_EQ(without_levels("9.0 (levels 1-12)"), "9.0");
+    for (const char* text : {"0.1.0", "", " (levels 1-", " (levels 1-0)", " (levels 1--2)"}) {
+        EXPECT_EQ(newest_level_in(text), 1U) << text;
+    }
+}
+
+TEST(CodecAtLevelOne, NeitherWritesNorReadsWhatLevelTwoBrought) {
+    for (const Entry& entry : {Entry{.command = RaiseLevel{2, 1}},
+                               Entry{.command = ChangeMembers{1, {SetRole{}, SetAddress{1, "a"}}}},
+                               Entry{.command = ChangeMembers{1, {AddMember{.newest_level = 2}}}},
+                               Entry{.command = SetSchema{.only_replaces = true}},
+                               Entry{.command = SetQuota{.only_replaces = true}},
+                               Entry{.command = PutKey{}, .reading = Reading{}}}) {
+        EXPECT_FALSE(encode_at(1, entry));
+        const std::string bytes = encode_at(2, entry).value();
+        EXPECT_FALSE(decode_entry(bytes, 1));
+        EXPECT_EQ(decode_entry(bytes, 2).value(), entry);
+    }
+}
+
+TEST(CodecAtLevelTwo, RefusesALevelThatThisProgramDoesNotKnow) {
+    EXPECT_FALSE(decode_entry(encode(Entry{.command = RaiseLevel{newest_level + 1, 1}})));
+    EXPECT_FALSE(decode_globals(encode(Globals{.level = newest_level + 1})));
+}
+
+TEST(CodecAtLevelTwo, StampsAnEntryToTheBytesThatItWouldEncode) {
+    Entry entry{.request = {1, 2, 3}, .command = PutKey{.key = "k"}};
+    const std::string stamped = with_stamp(encode(entry), 7, true, Reading{65'537, 9});
+    entry.stamp = 7;
+    entry.spares_room = true;
+    entry.reading = Reading{65'537, 9};
+    EXPECT_EQ(stamped, encode(entry));
+}
+
+}  // namespace
+}  // namespace gavel::proto
