@@ -154,7 +154,7 @@ struct Status {
     std::vector<statemachine::Epoch> epochs{};  // Of the window: the first governs, others will.
     std::string initial_cluster{};              // As the cluster was made: name=host:port,…
     statemachine::FormatLevel format_level{};   // Of the state.
-    std::vector<MemberView> members{};                   // Of any of these epochs, ordered by id.
+    std::vector<MemberView> members{};          // Of any of these epochs, ordered by id.
     std::vector<statemachine::RemovedMember> removed{};  // The latest, the oldest first.
     statemachine::MemberNumber next_member{};            // Lower numbers were given out.
     statemachine::MemberNumber claimable_from{};

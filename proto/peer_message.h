@@ -132,7 +132,7 @@ using PeerMessage =
 // The first frame in each direction of a connection between members. It keeps its form for ever.
 struct Hello {
     std::uint64_t format_level{};  // Of the sender's state.
-    std::string cluster_id{};  // Hexadecimal.
+    std::string cluster_id{};      // Hexadecimal.
     std::uint16_t member{};
     std::uint64_t incarnation{};  // Random, made with the data directory.
     std::uint64_t boot{};
