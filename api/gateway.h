@@ -105,6 +105,7 @@ struct MemberView {
     std::uint64_t durable{};  // The slot of the state on its disk, as it last said.
     statemachine::FormatLevel newest_level{};  // That its program knows; 0: not heard yet.
     statemachine::FormatLevel marked{};        // Its directory, as far as it has told.
+    std::optional<std::chrono::milliseconds> last_report{};  // Since; it told its levels then.
 };
 
 // A snapshot of what the member knows of itself and the others.

@@ -42,6 +42,18 @@ bool same_address(const std::string& one, const std::string& other) {
     return first && second && *first == *second;
 }
 
+// Whoever had it has moved away. Every release reads a port with leading zeros.
+std::string unlike_the_others(const MemberList& present, const std::string& name,
+                              std::string text) {
+    const auto has_it = [&](const Member& other) {
+        return other.name != name && other.peer_address == text;
+    };
+    while (std::ranges::any_of(present, has_it) && text.size() < statemachine::address_bytes_max) {
+        text.insert(text.rfind(':') + 1, "0");
+    }
+    return text;
+}
+
 // The state machine knows where members were when they came, and compares bytes. So a member's
 // address is written in the way that gives the right outcome there.
 std::string address_to_record(const Status& status, const std::string& name, std::string text) {
@@ -54,11 +66,21 @@ std::string address_to_record(const Status& status, const std::string& name, std
         if (member.name != name && same_address(address_now(status, member), text))
             return member.peer_address;
     }
-    // Whoever had it has moved away. Every release reads a port with leading zeros.
-    while (std::ranges::count(present, text, &Member::peer_address) > 0 &&
-           text.size() < statemachine::address_bytes_max)
-        text.insert(text.rfind(':') + 1, "0");
-    return text;
+    return unlike_the_others(present, name, std::move(text));
+}
+
+// Another member's record may be ahead of a move. It gives way only to a member that is there.
+std::string new_address_to_record(const Status& status, const Member& member, std::string text) {
+    const MemberList& present = status.epochs.back().members;
+    const bool is_there = same_address(address_now(status, member), text);
+    for (const Member& other : present) {
+        if (other.id == member.id || is_there) continue;
+        if (same_address(address_now(status, other), text) ||
+            same_address(other.peer_address, text)) {
+            return other.peer_address;
+        }
+    }
+    return unlike_the_others(present, member.name, std::move(text));
 }
 
 struct ChangesOf {
@@ -99,7 +121,7 @@ struct ChangesOf {
     }
     std::vector<statemachine::MemberChange> operator()(statemachine::SetAddress set) const {
         if (const auto* member = find_member(present, set.member)) {
-            set.peer_address = address_to_record(status, member->name, set.peer_address);
+            set.peer_address = new_address_to_record(status, *member, set.peer_address);
         }
         return {set};
     }

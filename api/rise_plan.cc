@@ -11,7 +11,8 @@ std::optional<Obstacle> obstacle_at(const MemberView& view, bool is_heard) {
     if (!is_heard || view.newest_level == 0) {
         return Obstacle{.code = "not-in-touch",
                         .detail = who + " is not heard from",
-                        .remedy = "start it, or remove it: gavel member rm " + std::to_string(id),
+                        .remedy = "start it with the new gaveld, or remove it: gavel member rm " +
+                                  std::to_string(id),
                         .member = id,
                         .may_pass = true};
     }
@@ -34,8 +35,8 @@ std::optional<Obstacle> obstacle_at(const MemberView& view, bool is_heard) {
 std::vector<Obstacle> obstacles_to_rise(const Status& status, std::chrono::milliseconds within) {
     std::vector<Obstacle> obstacles;
     for (const MemberView& view : status.members) {
-        const bool is_heard = view.member.id == status.member_id ||
-                              (view.last_contact && *view.last_contact < within);
+        const bool is_heard =
+            view.member.id == status.member_id || (view.last_report && *view.last_report < within);
         if (auto obstacle = obstacle_at(view, is_heard)) obstacles.push_back(*std::move(obstacle));
     }
     if (status.epochs.size() > 1) {

@@ -18,8 +18,8 @@ struct Obstacle {
     bool may_pass{};                      // Within a moment, and by itself.
 };
 
-// Pure. A member counts only if it was heard `within` that time: one that has just stopped may be
-// on its way back to its old program.
+// Pure. A member counts only if it reported `within` that time: it may have gone back to its old
+// program since an earlier report, or be on its way there.
 std::vector<Obstacle> obstacles_to_rise(const Status& status, std::chrono::milliseconds within);
 
 }  // namespace gavel::api

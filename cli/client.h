@@ -59,6 +59,7 @@ public:
     bool pause(std::chrono::milliseconds duration) const;
 
     const std::vector<Endpoint>& endpoints() const { return endpoints_; }
+    const Endpoint& present() const { return endpoints_[present_]; }
 
 private:
     Result<HttpResponse, Failure> repeat(const Call& call, bool& may_be_done);

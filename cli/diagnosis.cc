@@ -262,39 +262,41 @@ private:
 
     // What comes next in an upgrade.
     void levels() {
-        std::vector<const Asked*> members;
+        MemberStatus highest;
         for (const auto& member : best_->members) {
-            if (const Asked* asked = survey_.find(member.id)) members.push_back(asked);
+            const Asked* asked = survey_.find(member.id);
+            if (asked == nullptr) continue;
+            highest.level = std::max(highest.level, asked->status.level);
+            highest.marked_level = std::max(highest.marked_level, asked->status.marked_level);
+            highest.newest_level = std::max(highest.newest_level, asked->status.newest_level);
         }
-        std::uint64_t newest = 0;
-        std::uint64_t level = 0;
-        for (const Asked* asked : members) {
-            newest = std::max(newest, asked->status.newest_level);
-            level = std::max(level, asked->status.level);
-        }
-        if (level >= newest) return;
+        if (highest.level >= highest.newest_level) return;
         std::string older;
         std::string uncompared;
-        for (const Asked* asked : members) {
-            const bool is_older = asked->status.newest_level < newest;
-            if (!is_older && asked->status.compared != 0) continue;
+        for (const auto& member : best_->members) {
+            const Asked* asked = survey_.find(member.id);
+            const auto known = asked != nullptr ? asked->status.newest_level : member.newest_level;
+            const bool is_older = known < highest.newest_level;
+            if (!is_older && (asked == nullptr || asked->status.compared != 0)) continue;
             std::string& list = is_older ? older : uncompared;
-            list += (list.empty() ? "" : ", ") + called(*asked);
+            list += (list.empty() ? "" : ", ") + called(member);
         }
-        const std::string named = "format level " + std::to_string(newest);
-        if (older.empty()) {
+        const std::string named = "format level " + std::to_string(highest.newest_level);
+        if (highest.marked_level > highest.level) {
+            add(Level::warning, "upgrade-due", "", "the rise to " + named + " has begun",
+                "Start every member with the new gaveld: gavel upgrade names those that lack.");
+        } else if (older.empty()) {
             add(Level::warning, "upgrade-due", "",
-                "the cluster is at format level " + std::to_string(level) + ", and " +
-                    (members.size() == best_->members.size() ? "all members" : "all that answer") +
-                    " know level " + std::to_string(newest),
+                "the cluster is at format level " + std::to_string(highest.level) +
+                    ", and all members know " + named,
                 "Run gavel upgrade. After that no member can go back to its old program.");
         } else if (!uncompared.empty()) {
             add(Level::warning, "not-compared", uncompared,
                 "its state was not yet found equal to the others'",
                 "Wait some seconds before you upgrade the next member.");
         } else {
-            add(Level::note, "upgrade-next", older, "its program does not know " + named,
-                "Upgrade one member, then ask again.");
+            add(Level::note, "upgrade-next", older, "it has not said that it knows " + named,
+                "Upgrade one member, the leader last, then ask again.");
         }
     }
 

@@ -401,7 +401,7 @@ void add_update(CLI::App& group, Action& action) {
             const json body{{"peer_address", *address}};
             if (const auto failure = check_utf8(body)) return context.fail(*failure);
             return change_one(context, *member, {.method = "PUT", .body = body.dump()}, *terms,
-                              "updated");
+                              "recorded " + printable(*address) + " for");
         };
     });
 }

@@ -1,5 +1,4 @@
 #include <CLI/CLI.hpp>
-#include <algorithm>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <ostream>
@@ -7,6 +6,7 @@
 #include "cli/api_call.h"
 #include "cli/commands.h"
 #include "cli/exit_code.h"
+#include "cli/json.h"
 #include "cli/render.h"
 
 namespace gavel::cli {
@@ -16,13 +16,14 @@ namespace {
 Result<nlohmann::json, Failure> ask_for_rise(std::vector<Endpoint> endpoints, bool dry_run) {
     const Call call{.method = "POST",
                     .target = dry_run ? "/v1/upgrade?dry_run=true" : "/v1/upgrade",
-                    .attempt_limit = std::chrono::seconds(25),
+                    .attempt_limit = std::chrono::seconds(12),
                     .patience = std::chrono::seconds(35)};
-    for (std::size_t tries = 0; tries < endpoints.size(); ++tries) {
+    for (bool met_an_old_one = false; !endpoints.empty(); met_an_old_one = true) {
         Client client(endpoints);
         auto answer = call_json(client, call);
+        if (!answer && met_an_old_one && answer.error().code == "unreachable") break;
         if (answer || answer.error().code != "not-found") return answer;
-        std::rotate(endpoints.begin(), endpoints.begin() + 1, endpoints.end());
+        std::erase(endpoints, client.present());
     }
     return Failure{.code = "upgrade-blocked",
                    .detail =
@@ -32,7 +33,13 @@ Result<nlohmann::json, Failure> ask_for_rise(std::vector<Endpoint> endpoints, bo
 
 int raise_level(const Context& context, bool dry_run) {
     const auto answer = ask_for_rise(context.endpoints, dry_run);
-    if (!answer) return context.fail(answer.error());
+    if (!answer) {
+        const auto problem = parse_json(answer.error().body);
+        if (context.format == Format::json && problem.contains("obstacles")) {
+            print_json(context, problem);
+        }
+        return context.fail(answer.error());
+    }
     const std::string from = text_of(*answer, "from_level");
     const std::string level = text_of(*answer, "format_level");
     if (context.format == Format::value) {

@@ -21,24 +21,20 @@ TimeMs nearest_to(TimeMs time, std::span<const TimeMs> clocks) {
 ClockBook::ClockBook(MemberId self, paxos::Tick now, TimeMs wall)
     : self_(self), at_(now), time_(wall) {}
 
-void ClockBook::forget_all_but(std::span<const MemberId> members) {
-    std::erase_if(offsets_,
-                  [&](const auto& one) { return std::ranges::count(members, one.first) == 0; });
-}
-
 void ClockBook::tick(paxos::Tick now, TimeMs wall, std::span<const MemberId> voters,
                      TimeMs logged) {
     time_ += static_cast<DurationMs>(now - at_);
     at_ = now;
     const auto monotonic = static_cast<DurationMs>(now - paxos::Tick{});
     told_[self_] = wall;
-    for (const auto& [member, clock] : told_) offsets_[member] = clock - monotonic;
+    for (const auto& [member, clock] : told_) offsets_[member] = {clock - monotonic, now};
     told_.clear();
+    std::erase_if(offsets_, [now](const auto& one) { return now - one.second.at > valid_ms; });
 
     std::vector<TimeMs> clocks;
     for (const MemberId voter : voters) {
         const auto offset = offsets_.find(voter);
-        if (offset != offsets_.end()) clocks.push_back(monotonic + offset->second);
+        if (offset != offsets_.end()) clocks.push_back(monotonic + offset->second.from_monotonic);
     }
     const std::size_t majority = voters.size() / 2 + 1;
     if (clocks.size() >= majority) {

@@ -17,6 +17,9 @@ public:
     // A clock that is so near to the agreed time is taken as it is: the others are heard late.
     static constexpr statemachine::DurationMs near_ms = 1'000;
 
+    // After so long a voter counts as silent again. Each reports once a second.
+    static constexpr std::uint64_t valid_ms = 5'000;
+
     ClockBook(paxos::MemberId self, paxos::Tick now, statemachine::TimeMs wall);
 
     // It counts from the next tick on, for the last one may lie before a pause.
@@ -24,7 +27,6 @@ public:
     bool has_heard(paxos::MemberId from) const {
         return told_.contains(from) || offsets_.contains(from);
     }
-    void forget_all_but(std::span<const paxos::MemberId> members);
 
     // `logged`, the date of the latest command, decides where the clocks cannot.
     void tick(paxos::Tick now, statemachine::TimeMs wall, std::span<const paxos::MemberId> voters,
@@ -36,12 +38,17 @@ public:
     bool is_agreed() const { return is_agreed_; }
 
 private:
+    struct Offset {
+        statemachine::DurationMs from_monotonic{};
+        paxos::Tick at{};
+    };
+
     paxos::MemberId self_;
     paxos::Tick at_;
     statemachine::TimeMs time_;
     bool is_agreed_ = false;
     std::map<paxos::MemberId, statemachine::TimeMs> told_{};
-    std::map<paxos::MemberId, statemachine::DurationMs> offsets_{};  // From the monotonic clock.
+    std::map<paxos::MemberId, Offset> offsets_{};
 };
 
 }  // namespace gavel::core

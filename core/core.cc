@@ -44,7 +44,8 @@ Core::Core(Config config, statemachine::Machine machine, const paxos::Durable& d
       rise_({.self = config_.self,
              .newest = config_.newest_level,
              .marked = config_.marked,
-             .is_fresh = machine_.globals().leader_start == 0 && durable.log.empty()},
+             .is_fresh = config_.rises_if_new && machine_.globals().leader_start == 0 &&
+                         durable.log.empty()},
             now),
       last_question_(config_.boot << 40),
       durable_applied_(machine_.applied()),

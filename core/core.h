@@ -147,6 +147,8 @@ public:
         // Lower only in tests, where the core stands for an older program.
         statemachine::FormatLevel newest_level = statemachine::newest_level;
         statemachine::FormatLevel marked = statemachine::first_level;  // The directory's.
+        // False: a founder had an older program, and a state at its beginning may be years old.
+        bool rises_if_new = true;
         Limits limits{};
         paxos::Limits paxos_limits{};
         // Slots that are executed as no-ops if their commands cannot be decoded, the same on all
@@ -419,7 +421,7 @@ private:
     void serve_ready_reads();
     void report_to_others();
     proto::MemberReport own_report() const;
-    proto::Standing own_standing() const;
+    void tell_standing(paxos::MemberId to);
     void tend_clocks();
     statemachine::TimeMs stamp() const;
     std::optional<statemachine::Reading> reading() const;

@@ -121,6 +121,8 @@ void Core::resend() {
 }
 
 void Core::connected(paxos::MemberId peer) {
+    // Before any vote or heartbeat: whoever leads or is ready by them has counted this clock.
+    tell_standing(peer);
     step(paxos::PeerMet{peer});
     if (peer != replica_.leader()) return;
     // What was sent may have gone with the last connection.

@@ -15,16 +15,23 @@ void Core::on(MemberId from, const proto::Standing& standing) {
     // It may have missed what this member told before it had a core.
     if (!clocks_.has_heard(from)) report_soon();
     clocks_.note(from, standing.clock);
+    if (!clocks_.is_agreed()) {
+        // This member may lead before its next tick.
+        tend_clocks();
+        clocks_.note(from, standing.clock);
+    }
     rise_.on_marked(from, standing.marked);
     if (standing.state.slot == machine_.applied() && machine_.globals().leader_start != 0) {
         hashes_.compare_now(from, standing.state, machine_.hash());
     }
 }
 
-proto::Standing Core::own_standing() const {
-    return {.clock = std::max<TimeMs>(wall_, 0),
-            .marked = rise_.marked_by(config_.self),
-            .state = {machine_.applied(), machine_.hash()}};
+// Only a connection knows which program it leads to, and drops this for an older one.
+void Core::tell_standing(MemberId to) {
+    if (config_.newest_level == statemachine::first_level) return;
+    send(to, proto::Standing{.clock = std::max<TimeMs>(wall_, 0),
+                             .marked = rise_.marked_by(config_.self),
+                             .state = {machine_.applied(), machine_.hash()}});
 }
 
 void Core::on_marked(FormatLevel level) {
@@ -71,12 +78,11 @@ void Core::propose_rise() {
 void Core::seek_comparison() {
     constexpr std::size_t at_once = 64;
     if (has_sought_comparison_ || now_ - started_at_ < config_.limits.compared_within_ms) return;
-    const FormatLevel known = rise_.known_by_all(machine_.globals());
     if (compared() != 0 || (sought_slot_ != 0 && machine_.applied() >= sought_slot_)) {
         has_sought_comparison_ = true;
     }
-    if (has_sought_comparison_ || known != statemachine::first_level ||
-        known == config_.newest_level || !hears_leader() || pending_.size() >= at_once) {
+    if (has_sought_comparison_ || !rise_.knows_of_an_old_program() || !hears_leader() ||
+        pending_.size() >= at_once) {
         return;
     }
     const std::uint64_t lacking =

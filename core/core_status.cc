@@ -47,14 +47,11 @@ void Core::report_to_others() {
         return !std::ranges::binary_search(everyone, one.first);
     });
 
-    clocks_.forget_all_but(everyone);
-
     const proto::MemberReport report = own_report();
     for (const MemberId member : everyone) {
         expected_since_.try_emplace(member, now_);
         if (member == config_.self) continue;
-        // Only a connection knows which program it leads to, and drops this for an older one.
-        if (config_.newest_level > statemachine::first_level) send(member, own_standing());
+        tell_standing(member);
         send(member, report);
     }
     // One that has just left waits for this.
@@ -247,6 +244,7 @@ api::Status Core::status() const {
             if (const auto report = reports_.find({member.id}); report != reports_.end()) {
                 view.client_address = report->second.report.client_address;
                 view.applied = report->second.report.applied;
+                view.last_report = std::chrono::milliseconds(now_ - report->second.at);
                 view.lag = report->second.lag;
                 view.durable = report->second.report.durable;
                 view.stands_still = report->second.volume == VolumeState::unwritable;

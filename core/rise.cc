@@ -42,7 +42,9 @@ void Rise::tick(Tick now, const Globals& globals) {
             wanted_ = std::max(wanted_, levels.marked);
         }
     }
-    if (std::max(wanted_, known_by_all(globals)) <= globals.level) {
+    // A newcomer may still be on its way through the log, to a rise that is long done.
+    if (std::max(wanted_, known_by_all(globals)) <= globals.level ||
+        !is_member(globals, self_.number)) {
         open_since_.reset();
     } else if (!open_since_) {
         open_since_ = now;
@@ -86,6 +88,13 @@ FormatLevel Rise::known_by_all(const Globals& globals) const {
         for (const auto& member : epoch.members) known = std::min(known, newest_of({member.id}));
     }
     return known;
+}
+
+bool Rise::knows_of_an_old_program() const {
+    return newest_of(self_) > statemachine::first_level &&
+           std::ranges::any_of(members_, [](const auto& one) {
+               return one.second.newest == statemachine::first_level;
+           });
 }
 
 std::optional<statemachine::RaiseLevel> Rise::due(const Globals& globals) const {

@@ -2051,8 +2051,8 @@ components:
               metadata: {$ref: '#/components/schemas/Metadata'}
         delay:
           description: |
-            Nobody new is granted the lock, for whose holder lapsed. A leader that takes over lets it begin
-            anew, so it ends at the earliest at `until`; an operator ends it by a release by force.
+            Nobody new is granted the lock, for whose holder lapsed. It may last beyond `until` when another
+            leader takes over; an operator ends it by a release by force.
           type: object
           required: [remaining, since, until]
           properties:
@@ -2549,6 +2549,7 @@ components:
         member_id: {$ref: '#/components/schemas/MemberId'}
         name: {type: string}
         peer_address: {type: string}
+        recorded_address: {description: The peer address in the replicated state if that is another one., type: string}
         role: {enum: [voter, learner]}
         wants_vote: {type: boolean}
     MemberAdded:
@@ -2751,6 +2752,7 @@ components:
         epoch: {description: The newest., type: integer}
         reason: {description: With `members-refused`., type: string}
         plan: {$ref: '#/components/schemas/MemberPlan'}
+        has_begun: {description: With `upgrade-blocked`; an earlier request began the rise., type: boolean}
         obstacles:
           description: With `upgrade-blocked`.
           type: array

@@ -19,7 +19,12 @@ bool is_left_behind(const Row& row) {
 void remove_members(const std::vector<Epoch>& epochs, Revision first_slot, std::size_t most,
                     std::vector<RemovedMember>& removed) {
     std::set<MemberNumber> listed;
-    for (const auto& one : removed) listed.insert(one.id);
+    for (auto& one : removed) {
+        listed.insert(one.id);
+        // The old cluster may live on at these addresses, and nobody there is to be called on.
+        one.peer_address.clear();
+        one.left_at = 0;
+    }
     for (const Epoch& epoch : epochs) {
         for (const Member& member : epoch.members) {
             if (listed.insert(member.id).second) {

@@ -35,6 +35,8 @@ struct LockView {
     std::vector<std::string> queue_names{};
     statemachine::TimeMs now{};
     statemachine::Revision revision{};  // Of the state.
+    statemachine::TimeMs logged{};  // The date of the latest command, or `now` if that is earlier.
+    statemachine::TimeMs age_clock{};  // At that command.
 
     std::size_t bytes() const {
         std::size_t sum = lock.name.size();
@@ -51,7 +53,11 @@ std::string session_name(const Machine& state, SessionId id) {
 
 // `now` may be a little behind the leaders' stamps, which stand in the state.
 LockView named(const Machine& state, Machine::LockView lock, statemachine::TimeMs now) {
-    LockView view{std::move(lock), {}, {}, date_at(state.globals(), now), state.applied()};
+    LockView view{.lock = std::move(lock),
+                  .now = date_at(state.globals(), now),
+                  .revision = state.applied(),
+                  .logged = std::min(state.globals().time, date_at(state.globals(), now)),
+                  .age_clock = age_clock(state.globals())};
     for (const auto& holder : view.lock.holders) {
         view.holder_names.push_back(session_name(state, holder->session));
     }
@@ -129,9 +135,12 @@ void write_last_release(JsonWriter& json, const statemachine::LastRelease& last)
     json.close('}');
 }
 
-// By when the state says that it began: a leader that takes over may let it last longer.
-void write_delay(JsonWriter& json, const statemachine::Lock& lock, statemachine::TimeMs now) {
-    const auto until = lock.delayed_since + lock.delay;
+// A leader that takes over may let it last longer. Of a delay that began at level 1 only the date
+// of its beginning is known, and dates may have gone back since.
+void write_delay(JsonWriter& json, const statemachine::Lock& lock, const LockView& view) {
+    const statemachine::TimeMs now = view.now;
+    const auto until = lock.delay_ends != 0 ? view.logged + delay_left(lock, view.age_clock)
+                                            : std::min(lock.delayed_since, now) + lock.delay;
     json.key("delay").open('{');
     json.text("remaining", format_duration(milliseconds(std::max<std::int64_t>(until - now, 0))));
     json.text("since", format_time(lock.delayed_since)).text("until", format_time(until));
@@ -155,7 +164,7 @@ Response explained(const LockView& view, const Leases& leases) {
     json.close(']').number("queue_length", view.lock.queue_length);
     json.number("revision", view.revision);
     const auto& record = view.lock.lock;
-    if (record != nullptr && record->delay > 0) write_delay(json, *record, view.now);
+    if (record != nullptr && record->delay > 0) write_delay(json, *record, view);
     if (record != nullptr && record->last_release) write_last_release(json, *record->last_release);
     return json_response(200, json.close('}').take());
 }

@@ -22,7 +22,11 @@ void write_members(JsonWriter& json, const Status& status) {
     for (const Member& member : status.epochs.back().members) {
         json.open('{').number("member_id", member.id).text("name", member.name);
         json.text("peer_address", address_now(status, member)).text("role", to_string(member.role));
-        json.flag("wants_vote", member.wants_vote).close('}');
+        json.flag("wants_vote", member.wants_vote);
+        if (member.peer_address != address_now(status, member)) {
+            json.text("recorded_address", member.peer_address);
+        }
+        json.close('}');
     }
     json.close(']');
 }

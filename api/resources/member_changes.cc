@@ -97,8 +97,8 @@ Result<MemberWish, Problem> parse_newcomer(const Call& call) {
     if (add.name.empty()) return bad_field("name", "is missing");
     if (add.peer_address.empty()) return bad_field("peer_address", "is missing");
     if (const auto* levels = call.request.header("gavel-levels")) {
-        const auto newest =
-            levels->starts_with("1-") ? parse_number(levels->substr(2)) : std::nullopt;
+        const bool is_range = levels->starts_with("1-") && levels->size() <= 11;
+        const auto newest = is_range ? parse_number(levels->substr(2)) : std::nullopt;
         if (!newest || *newest == 0)
             return Problem{ProblemCode::bad_header, "Gavel-Levels is a range such as 1-2"};
         add.newest_level = *newest;

@@ -21,8 +21,23 @@ struct Upgrade {
     bool has_begun{};
 };
 
-Problem blocked_by(const std::vector<Obstacle>& obstacles) {
+// Empty: no rise has begun.
+std::string marked_members(const Status& status) {
+    std::string names;
+    for (const MemberView& view : status.members) {
+        if (view.marked <= status.format_level) continue;
+        names += (names.empty() ? "" : ", ") + view.member.name;
+    }
+    return names;
+}
+
+Problem blocked_by(const std::vector<Obstacle>& obstacles, const Status& status) {
     Problem problem{ProblemCode::upgrade_blocked};
+    const std::string marked = marked_members(status);
+    if (!marked.empty()) {
+        problem.detail = "the rise has begun and goes on by itself, and " + marked +
+                         " cannot go back to an older program";
+    }
     JsonWriter json;
     json.open('[');
     for (const Obstacle& each : obstacles) {
@@ -32,7 +47,8 @@ Problem blocked_by(const std::vector<Obstacle>& obstacles) {
         if (each.member != 0) json.number("member_id", each.member);
         json.close('}');
     }
-    problem.members = ",\"obstacles\":" + json.close(']').take();
+    problem.members = ",\"obstacles\":" + json.close(']').take() +
+                      ",\"has_begun\":" + (marked.empty() ? "false" : "true");
     return problem;
 }
 
@@ -84,7 +100,7 @@ void go_on_upgrading(const CallPtr& call, Upgrade upgrade) {
         if (waited < reports_patience && std::ranges::any_of(obstacles, &Obstacle::may_pass)) {
             return look_again_soon(back, upgrade);
         }
-        if (!obstacles.empty()) return respond(back, blocked_by(obstacles));
+        if (!obstacles.empty()) return respond(back, blocked_by(obstacles, status));
         if (upgrade.dry_run) return back->respond(levels_of(upgrade));
         back->services.gateway.begin_rise();
         upgrade.has_begun = true;

@@ -42,7 +42,7 @@ def test_an_operator_is_told_each_step_and_all_data_stays(run: Run) -> None:
 
         change_program(cluster, first, run.programs / 'gaveld')
         await_that('the quiet state is compared', lambda: first.status()['compared'] > 0)
-        assert 'n2, n3: its program does not know format level 2' in gavel(cluster, 'doctor')
+        assert 'n2, n3: it has not said that it knows format level 2' in gavel(cluster, 'doctor')
         assert [line.split()[-2] for line in gavel(cluster, 'status').splitlines()[1:2]] == ['1-2']
         assert gavel(cluster, 'upgrade', code=125).count('knows only format level 1') == 2
         refusal = gavel(cluster, 'member', 'update', 'n2', '--peer-address=127.0.0.1:1', code=125)
@@ -74,11 +74,23 @@ def test_an_operator_is_told_each_step_and_all_data_stays(run: Run) -> None:
         expect_one_state(cluster)
 
 
+def test_no_rise_begins_beside_a_member_that_has_just_gone_back(run: Run) -> None:
+    with Cluster(run) as cluster:
+        upgrade_programs(cluster)
+        first, _, last = cluster.members
+        assert 'can rise' in gavel(cluster, 'upgrade', '--dry-run')
+        last.stop()
+        last.gaveld = gaveld_of(1)
+        cluster.start()
+        answer = first.ask('POST', '/v1/upgrade')
+        assert answer.status == 409 and json.loads(answer.body)['has_begun'] is False, answer
+
+
 def test_a_new_cluster_rises_by_itself_unless_the_release_is_among_its_founders(run: Run) -> None:
     for size in 1, 3:
         with Cluster(run, size) as cluster:
             cluster.start()
-            await_level(cluster, 2)
+            assert [each.status()['format_level'] for each in cluster.members] == size * [2]
     with Cluster(run) as cluster:
         start(cluster, run.programs / 'gaveld', run.programs / 'gaveld', gaveld_of(1))
         change_program(cluster, cluster.members[2], run.programs / 'gaveld')
@@ -201,7 +213,7 @@ def test_a_member_is_found_and_claimed_at_the_address_that_an_operator_records(r
         since = first.status()['applied']
         address = f'127.0.0.1:{newcomer.peer_port}'
 
-        assert 'updated member 4' in gavel(cluster, 'member', 'update', '4', f'--peer-address={address}')
+        assert f'recorded {address} for member 4' in gavel(cluster, 'member', 'update', '4', f'--peer-address={address}')
 
         told = call(first, 'GET', 'members/4')
         assert told['peer_address'] == told['recorded_address'] == address, told

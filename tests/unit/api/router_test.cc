@@ -565,7 +565,7 @@ void see_levels(Rounds& rounds) {
     rounds.see_failures(alone, M::post, "/v1/upgrade");
     rounds.see(alone, M::post, "/v1/upgrade?dry_run");
     Desk mixed;
-    mixed.gateway.views[2] = {.last_contact = std::chrono::milliseconds(-1), .newest_level = 1};
+    mixed.gateway.views[2] = {.newest_level = 1, .last_report = std::chrono::milliseconds(-1)};
     rounds.see(mixed, M::post, "/v1/upgrade");
 
     const std::string moved = R"({"peer_address":"db2:7500"})";

@@ -11,7 +11,8 @@ protected:
 
     UpgradeOverHttp() {
         for (std::uint16_t id = 2; id <= 3; ++id) {
-            desk.gateway.views[id] = {.applied = 0, .last_contact = Ms(50), .newest_level = 2};
+            desk.gateway.views[id] = {
+                .applied = 0, .last_contact = Ms(50), .newest_level = 2, .last_report = Ms(50)};
         }
     }
     std::shared_ptr<testing::FakeCall> upgrade(const std::string& query = "") {
@@ -55,10 +56,10 @@ TEST_F(UpgradeOverHttp, NamesEachObstacle) {
                                                     "members-change"));
 }
 
-TEST_F(UpgradeOverHttp, CountsNoContactFromBeforeTheRequest) {
+TEST_F(UpgradeOverHttp, CountsNoReportFromBeforeTheRequest) {
     const auto call = desk.post("/v1/upgrade");
     for (int looks = 0; looks < 1'000 && !call->answer; ++looks) {
-        *desk.gateway.views[3].last_contact += Ms(20);
+        *desk.gateway.views[3].last_report += Ms(20);
         desk.pass(Ms(20));
     }
     EXPECT_EQ(call->json()["obstacles"][0]["member_id"], 3);
@@ -72,6 +73,26 @@ TEST_F(UpgradeOverHttp, SaysThatARiseGoesOnWhenItTakesTooLong) {
     EXPECT_THAT(call->json()["detail"], ::testing::EndsWith("not marked yet: n3"));
 }
 
+TEST_F(UpgradeOverHttp, SaysOfAnObstacleWhetherTheRiseHasBegun) {
+    desk.gateway.views[3].last_report.reset();
+    EXPECT_EQ(upgrade()->json()["has_begun"], false);
+    desk.gateway.views[2].marked = 2;
+    const auto answer = upgrade()->json();
+    EXPECT_EQ(answer["has_begun"], true);
+    EXPECT_THAT(answer["detail"], ::testing::HasSubstr("n2 cannot go back"));
+}
+
+TEST_F(UpgradeOverHttp, ShowsNoMoreOfADelayThanIsLeftWhenDatesGoBack) {
+    upgrade();
+    const auto session = desk.post("/v1/sessions", R"({"lock_delay":"10s"})")->json()["id"];
+    desk.put("/v1/locks/a", nlohmann::json{{"session", session}}.dump());
+    desk.gateway.run(
+        statemachine::ExpireSession{std::stoull(session.get<std::string>().substr(1)), 0});
+    desk.gateway.now -= 3'600'000;
+    desk.gateway.put("tick", "1");
+    EXPECT_EQ(desk.get("/v1/locks/a")->json()["delay"]["remaining"], "10s");
+}
+
 TEST_F(UpgradeOverHttp, IsNeededBeforeAnAddressIsChanged) {
     const std::string body = R"({"peer_address":"db2:7500"})";
     EXPECT_EQ(desk.put("/v1/members/2", body)->code(), "needs-level");
@@ -80,6 +101,9 @@ TEST_F(UpgradeOverHttp, IsNeededBeforeAnAddressIsChanged) {
     upgrade();
     EXPECT_EQ(desk.put("/v1/members/2", body)->status(), 200U);
     EXPECT_EQ(desk.get("/v1/members/2")->json()["recorded_address"], "db2:7500");
+    desk.gateway.views[2].member.peer_address = "old:1";  // It has not moved yet.
+    EXPECT_EQ(desk.put("/v1/members/2", body)->json()["members"][1]["recorded_address"],
+              "db2:7500");
     EXPECT_EQ(desk.put("/v1/members/3", body)->json()["reason"], "address-taken");
     EXPECT_EQ(desk.put("/v1/members/3", R"({"peer_address":"0.0.0.0:1"})")->status(), 400U);
 }

@@ -176,6 +176,18 @@ TEST(Diagnosis, TellsTheNextStepOfAnUpgrade) {
     EXPECT_THAT(found(survey), ElementsAre());
 }
 
+TEST(Diagnosis, AdvisesNoRiseWhileAMemberThatIsAwayMayBeOld) {
+    auto survey = healthy(5);
+    for (auto& asked : survey.asked) {
+        asked.status.newest_level = 2;
+        asked.status.compared = 90;
+    }
+    lose(survey, 3);
+    EXPECT_THAT(found(survey), testing::Contains("note upgrade-next n3"));
+    survey.asked[1].status.marked_level = 2;
+    EXPECT_THAT(found(survey), testing::Contains("warning upgrade-due"));
+}
+
 TEST(Diagnosis, SeesWhatFillsAndWhatRaisesAlarms) {
     auto survey = healthy();
     survey.asked[0].status.log_bytes = 13ULL << 30;

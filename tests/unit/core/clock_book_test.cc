@@ -55,6 +55,17 @@ TEST_F(Clocks, TakeAnUnconfirmedJumpOnlyTowardsTheLog) {
     EXPECT_EQ(book.time(), right + 20);
 }
 
+TEST_F(Clocks, CountNoVoterThatHasLongBeenSilent) {
+    const auto three = std::span(voters).first(3);
+    ClockBook book({1}, {}, right);
+    book.note({2}, right);
+    book.note({3}, right + years);
+    book.tick({}, right, three, right);
+    book.note({2}, right + years);
+    book.tick({6'000}, right + 6'000, three, right);
+    EXPECT_EQ(book.time(), right + 6'000);
+}
+
 TEST_F(Clocks, DoNotAddAPauseToWhatWasToldDuringIt) {
     ClockBook book({1}, {}, right);
     for (const paxos::MemberId other : {voters[1], voters[2]}) book.note(other, right + 60'000);

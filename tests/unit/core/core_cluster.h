@@ -49,7 +49,7 @@ public:
     void start(std::uint16_t id) {
         Core::Config config{.self = {id}, .boot = 1, .seed = id};
         cores_[{id}] = std::make_unique<Core>(config, statemachine::Machine({}, 8, members_),
-                                              paxos::Durable{}, now_, wall_);
+                                              paxos::Durable{}, now_, wall_ + clock_errors[id]);
     }
     const statemachine::Globals& globals(std::uint16_t id) { return core(id).machine().globals(); }
     bool is_voter(std::uint16_t of, std::uint16_t id) {

@@ -40,6 +40,15 @@ TEST(CoreLevels, RisesInANewClusterUnlessAFounderIsOld) {
     }
 }
 
+TEST(CoreLevels, DoesNotRiseByItselfWhereAnOlderProgramTookPartInTheFounding) {
+    for (const bool rises : {false, true}) {
+        Core core({.self = {1}, .boot = 1, .rises_if_new = rises},
+                  statemachine::Machine({}, 8, {{.id = 1, .name = "n1"}}), {}, {}, 1);
+        core.tick({10}, 11);
+        EXPECT_EQ(core.mark_wanted(), rises ? 2U : 1U);
+    }
+}
+
 TEST(CoreLevels, ProposesTheRiseOnlyWhenAllHaveMarked) {
     CoreCluster cluster = at_level_one();
     const std::uint16_t last = cluster.follower();
@@ -75,6 +84,22 @@ TEST(CoreLevels, ComparesAQuietStateWithOlderProgramsWithinSeconds) {
     const auto applied = cluster.globals(3).applied;
     cluster.run_for(5'000);
     EXPECT_EQ(cluster.globals(3).applied, applied);
+}
+
+TEST(CoreLevels, ComparesAQuietStateWhileAMemberIsSilent) {
+    CoreCluster cluster(3, {}, {}, {1, 2});
+    cluster.kill(1);
+    cluster.run_for(8'000);
+    EXPECT_EQ(cluster.core(3).status().compared, HashBook::every_slots);
+}
+
+TEST(CoreLevels, CountsAnothersClockFromTheConnectionOnWithoutATick) {
+    CoreCluster cluster = at_level_one();
+    cluster.clock_errors[1] = a_decade;
+    cluster.start(1);
+    cluster.core(2).connected({1});
+    cluster.settle();
+    EXPECT_LT(std::abs(cluster.core(1).time() - cluster.true_time()), 100);
 }
 
 TEST(CoreLevels, ComparesAQuietStateWithNewProgramsWhereItStands) {

@@ -171,12 +171,15 @@ TEST(CoreMembers, AreToldWhoLeadsAsSoonAsTheyAreConnected) {
     cluster.core(follower).connected({cluster.leader()});
 
     const auto told = leader.end_turn().at_once;
-    ASSERT_EQ(told.size(), 1U);
-    EXPECT_EQ(told[0].to, MemberId{follower});
-    const auto* message = std::get_if<paxos::Message>(&told[0].message);
+    ASSERT_EQ(told.size(), 2U);
+    EXPECT_TRUE(std::holds_alternative<proto::Standing>(told[0].message));
+    EXPECT_EQ(told[1].to, MemberId{follower});
+    const auto* message = std::get_if<paxos::Message>(&told[1].message);
     ASSERT_NE(message, nullptr);
     EXPECT_TRUE(std::holds_alternative<paxos::Heartbeat>(*message));
-    EXPECT_TRUE(cluster.core(follower).end_turn().at_once.empty());
+    const auto answered = cluster.core(follower).end_turn().at_once;
+    ASSERT_EQ(answered.size(), 1U);
+    EXPECT_TRUE(std::holds_alternative<proto::Standing>(answered[0].message));
 }
 
 TEST(CoreMembers, RaiseAnAlarmWhenTheyAreNotHeardFrom) {

@@ -60,6 +60,17 @@ TEST_F(RefoundingTest, KeepsTheKeysAndLetsEverySessionLapse) {
     EXPECT_EQ(*machine.key("app/motd"), *driver.machine().key("app/motd"));
 }
 
+TEST_F(RefoundingTest, KeepsNoAddressOfAMemberThatLeftTheOldCluster) {
+    Globals globals = driver.machine().globals();
+    globals.removed.push_back({.id = globals.next_member++, .peer_address = "h4:1", .left_at = 5});
+    Machine old(Limits{}, globals.alpha, {});
+    ASSERT_TRUE(old.finish_load(globals));
+
+    const auto removed = refound(old, base, {.id = globals.next_member}).globals.removed;
+
+    EXPECT_THAT(removed, testing::Each(testing::Field(&RemovedMember::peer_address, "")));
+}
+
 // The old cluster went on after the copy: one let go, another was granted the lock and wrote.
 TEST_F(RefoundingTest, BringsNoTokenBackThatWasGivenOutBefore) {
     const SessionId one = driver.open();

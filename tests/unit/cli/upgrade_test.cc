@@ -1,0 +1,36 @@
+#include <gmock/gmock.h>
+
+#include "tests/unit/cli/fake_server.h"
+#include "tests/unit/cli/run.h"
+
+namespace gavel::cli {
+namespace {
+
+using test::FakeReply;
+using test::FakeRequest;
+using test::FakeServer;
+using test::run;
+using testing::HasSubstr;
+
+FakeReply as_an_old_member(const FakeRequest& /*request*/) {
+    return {.status = 404, .body = R"({"code":"not-found"})"};
+}
+
+TEST(Upgrade, SaysThatOnlyOldMembersAnswer) {
+    FakeServer old(as_an_old_member);
+    EXPECT_THAT(run({"upgrade"}, {old.endpoint()}).err, HasSubstr("know only format level 1"));
+}
+
+TEST(Upgrade, StaysWithANewMemberThatHasNoLeaderAtFirst) {
+    FakeServer old(as_an_old_member);
+    FakeServer fresh([asked = 0](const FakeRequest& /*request*/) mutable {
+        if (++asked < 3) return test::problem(503, "no-leader", {}, true);
+        return FakeReply{.status = 409, .body = R"({"code":"upgrade-blocked","obstacles":[7]})"};
+    });
+    const auto ran = run({"upgrade", "-o", "json"}, {fresh.endpoint(), old.endpoint()});
+    EXPECT_THAT(ran.out, HasSubstr("obstacles"));
+    EXPECT_THAT(ran.err, HasSubstr("upgrade-blocked"));
+}
+
+}  // namespace
+}  // namespace gavel::cli
