@@ -258,6 +258,15 @@ void StateStore::mark(statemachine::FormatLevel level) {
     }
 }
 
+statemachine::FormatLevel StateStore::marked() const {
+    try {
+        const Transaction transaction(impl_->environment, Transaction::Kind::read);
+        return read_level(transaction, impl_->tables.meta);
+    } catch (const DiskError& error) {
+        end_process(state_environment, error);
+    }
+}
+
 // The pages of a small commit are not worth it, and an open snapshot leaves it to a later one.
 void StateStore::Impl::free_memory() {
     constexpr std::uint64_t kept_bytes_max = 16 << 20;

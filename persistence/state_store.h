@@ -74,6 +74,7 @@ public:
     // Programs that do not know that level refuse the state from now on, and do not take it for
     // damaged. Durable when it returns. Globals of a newer level bring their mark along.
     void mark(statemachine::FormatLevel level);
+    statemachine::FormatLevel marked() const;
 
     // Calls `row` for each row, in key order; gives the globals, or none for a fresh store. Every
     // record is verified; an error names the first that is corrupt.

@@ -68,6 +68,8 @@ public:
     // may find no room, and marked() then stays as it is.
     void mark(statemachine::FormatLevel level);
     statemachine::FormatLevel marked() const { return marked_; }
+    // Above marked() if the last run ended between the two marks.
+    statemachine::FormatLevel state_marked_at_first() const { return state_marked_at_first_; }
 
     // Entries up to `through` are no longer needed; removed some at a time. When the log is crowded
     // more of them go, the oldest first, but none that the durable state lacks.
@@ -152,6 +154,7 @@ private:
     bool aside_busy_ = false;
     statemachine::Revision durable_applied_;
     statemachine::FormatLevel marked_ = log_.marked();
+    statemachine::FormatLevel state_marked_at_first_ = state_.marked();
     paxos::Slot cut_target_{};
     // Last, so that they end before what their jobs touch.
     Writer log_writer_;

@@ -65,9 +65,9 @@ void Node::Impl::tick() {
         turn();
     }
     if (core_) {
-        tend_mark();
         // Of a crowded log only what the durable state holds can go.
         hand_state_over(disk_.log().is_crowded() || core_->owes_a_commit());
+        tend_mark();
         core_->on_state_durable(disk_.durable_applied());
         disk_.cut(core_->cut_point(options_.log_retain, source_.fetched()));
     }
@@ -99,9 +99,8 @@ statemachine::TimeMs Node::Impl::time() const {
 }
 
 void Node::Impl::tend_mark() {
-    if (core_->mark_wanted() > disk_.marked() && disk_.state_is_idle() && !cannot_write()) {
-        disk_.mark(core_->mark_wanted());
-    }
+    const auto wanted = std::max(core_->mark_wanted(), disk_.state_marked_at_first());
+    if (wanted > disk_.marked() && disk_.state_is_idle() && !cannot_write()) disk_.mark(wanted);
     core_->on_marked(disk_.marked());
 }
 
@@ -140,7 +139,6 @@ void Node::Impl::turn() {
     if (turn.retired) retire("a majority of the members has what it had");
     follow_level();
     follow_members();
-    follow_moves(turn.changes);
     applied_.store(core_->machine().applied(), std::memory_order_relaxed);
     leader_.store(core_->leader().number, std::memory_order_relaxed);
     note_history();
@@ -335,6 +333,8 @@ api::Status Node::Impl::status() const {
         status = core_->status();
         if (is_beginning() && std::exchange(status.ready, false)) {
             status.not_ready_reason = why_beginning();
+        } else if (core_->awaits_first_rise() && std::exchange(status.ready, false)) {
+            status.not_ready_reason = "waiting for the new cluster to reach its format level";
         }
     } else {
         status.member_id = identity_.member;

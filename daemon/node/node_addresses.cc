@@ -50,22 +50,13 @@ void Node::Impl::note_address(const proto::Hello& hello) {
         book_.on_reached(hello.member, peers_->reached_at({hello.member}));
 }
 
-// An operator has said where a member is. One that answers elsewhere knows better.
-void Node::Impl::follow_moves(const std::vector<statemachine::Ptr<statemachine::Change>>& changes) {
-    for (const auto& change : changes) {
-        for (const auto& event : change->events) {
-            const auto* member = std::get_if<statemachine::MemberEvent>(&event.body);
-            if (member == nullptr || member->change != statemachine::MemberEvent::Change::moved) {
-                continue;
-            }
-            const auto address = parse_address(member->peer_address);
-            if (!address || member->member == identity_.member ||
-                peers_->connected({member->member})) {
-                continue;
-            }
-            book_.on_told(member->member, *address);
-            peers_->redirect({member->member}, *address);
-        }
+// A recorded address is one more to dial. It may be older than what the member has told itself.
+void Node::Impl::follow_moves() {
+    const auto before = std::exchange(recorded_, core::addresses_of(globals()));
+    for (const auto& [member, address] : recorded_) {
+        const auto old = before.find(member);
+        if (old == before.end() || old->second == address || peers_->connected(member)) continue;
+        peers_->redirect(member, book_.present(member.number, globals()).value_or(address));
     }
 }
 
@@ -77,6 +68,7 @@ void Node::Impl::tend_addresses() {
     if (!core_) return;
     for (const auto& [member, hello] : std::exchange(unproved_, {})) note_address(hello);
     book_.follow(globals(), core_->time());
+    follow_moves();
     if (Clock::now() >= call_at_ && !lacks_state() && !has_left_) {
         call_at_ = Clock::now() + call_interval;
         for (const auto& [member, address] : book_.to_call_on(globals()))

@@ -84,8 +84,7 @@ private:
     // Requests that come before it has a state with a leader's start in it wait for one.
     bool is_beginning() const {
         return !leaving_ && !cannot_write() &&
-               (!core_ || globals().leader_start == 0 || lacks_state() ||
-                core_->awaits_first_rise());
+               (!core_ || globals().leader_start == 0 || lacks_state());
     }
     // It has joined, and its state is older than that: nothing in it is worth telling.
     bool lacks_state() const { return identity_.member >= globals().next_member; }
@@ -137,7 +136,7 @@ private:
     std::map<paxos::MemberId, Address> addresses() const;
     bool has_proved(const proto::Hello& hello) const;
     void note_address(const proto::Hello& hello);
-    void follow_moves(const std::vector<statemachine::Ptr<statemachine::Change>>& changes);
+    void follow_moves();
     void tend_addresses();
     void add_addresses_to(api::Status& status) const;
 
@@ -226,6 +225,7 @@ private:
     Clock::time_point filling_until_{};
     Clock::time_point tend_at_{};
     Clock::time_point call_at_{};
+    std::map<paxos::MemberId, Address> recorded_;  // At the last follow_moves().
     Clock::time_point wished_at_{};
     Clock::time_point began_at_ = Clock::now();  // Its start, founding or latest installation.
     Clock::time_point full_until_{};  // After a Hello that found no room; its sender dials again.

@@ -174,6 +174,7 @@ void Node::Impl::make_core() {
                               .client_address = options_.client_address,
                               .version = options_.version,
                               .marked = disk_.marked(),
+                              .rises_if_new = !options_.begins_by_clock || globals().applied != 0,
                               .limits = options_.limits,
                               .skipped = options_.skipped_slots};
     disk_.allow_waiting(true);  // Not before: a founder writes on this thread.

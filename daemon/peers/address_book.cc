@@ -57,7 +57,8 @@ AddressBook::AddressBook(const persistence::Identity& self, GivenAddresses given
         // It may be removed before the first state comes, in this run or a later one. Its note,
         // though empty, says until then that it is to be called on.
         if (kept.empty()) notes_.try_emplace(member.number);
-        if (notes_.contains(member.number)) followed_[member.number] = address;
+        const auto note = notes_.find(member.number);
+        if (note != notes_.end() && note->second.left_at == 0) followed_[member.number] = address;
     }
 }
 
@@ -158,6 +159,7 @@ bool AddressBook::has_left(Number member, const statemachine::Globals& globals) 
 }
 
 void AddressBook::follow(const statemachine::Globals& globals, statemachine::TimeMs now) {
+    followed_at_ = now;
     // A newcomer without a state takes founders for members that may have left long ago.
     if (self_ >= globals.next_member) return;
     for (const auto& [member, recorded] : core::addresses_of(globals)) {
@@ -174,8 +176,7 @@ void AddressBook::follow(const statemachine::Globals& globals, statemachine::Tim
         const bool lately = globals.elapsed - removed.left_at <= call_on_ms;
         if (removed.peer_address.empty() || !lately || !has_left(removed.id, globals)) continue;
         if (!called_on_.insert(removed.id).second) continue;
-        auto& told = notes_[removed.id].told;
-        if (!told) told = address_in(removed.peer_address);
+        notes_.try_emplace(removed.id, Note{.told = address_in(removed.peer_address)});
     }
     for (auto& [member, note] : notes_) {
         if (note.left_at == 0 && has_left(member, globals)) note.left_at = now;
@@ -200,7 +201,8 @@ std::map<AddressBook::Number, Address> AddressBook::to_call_on(
 }
 
 void AddressBook::on_aware(Number member) {
-    notes_.erase(member);
+    // A note of a leaving without an address keeps the next run from calling.
+    notes_[member] = {.left_at = followed_at_};
     followed_.erase(member);
     called_on_.insert(member);
 }

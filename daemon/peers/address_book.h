@@ -72,6 +72,7 @@ private:
     Address own_;
     std::map<Number, Address> contacts_{};  // When this member joined.
     std::map<Number, Address> followed_{};  // The members at the last follow().
+    statemachine::TimeMs followed_at_ = 1;
     std::set<Number> called_on_{};  // In this run: the state keeps their addresses for longer.
 };
 

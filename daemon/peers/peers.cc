@@ -154,7 +154,9 @@ void Peers::Impl::set_level(statemachine::FormatLevel level) {
 
 void Peers::Impl::redirect(paxos::MemberId member, const Address& address) {
     const auto found = dialled_.find(member);
-    if (found != dialled_.end()) found->second->is_at(address, {});
+    if (found == dialled_.end()) return;
+    found->second->is_at(address, {});
+    found->second->hurry();
 }
 
 void Peers::Impl::accept(Listener& listener) {

@@ -34,7 +34,8 @@ std::string restored_text(const RestoreReport& report) {
     const auto& made = *report.made;
     const std::string folder = one_line(report.made_in.string());
     std::string text = "Made " + folder + ": member " + std::to_string(made.member) + " (" +
-                       made.name + "), alone in cluster " + made.cluster_id +
+                       made.name + "), alone in cluster " + made.cluster_id + ", at format level " +
+                       std::to_string(made.format_level) +
                        ".\nEvery revision and token that it gives out is above " +
                        std::to_string(report.base) + ".\n\nWhat to do next\n";
     // The backup knows nothing of sessions that were made after it.

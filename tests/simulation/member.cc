@@ -328,7 +328,8 @@ void Member::begin_rise() {
 // Two transactions, and a crash may come between them or right behind them.
 void Member::tend_mark() {
     core_->on_marked(disk_.directory().marked);
-    const statemachine::FormatLevel level = core_->mark_wanted();
+    const statemachine::FormatLevel level =
+        std::max(core_->mark_wanted(), disk_.directory().state_marked);
     if (level <= disk_.directory().marked || !disk_.state_is_idle() || marks_in_run_ == run_)
         return;
     marks_in_run_ = run_;

@@ -33,9 +33,13 @@ void World::finish_clients() {
     demand_idle_clients();
 }
 
-// Generous: several elections may fail.
+// Generous: several elections may fail, and a snapshot's source may leave just before its end.
 Time World::patience() const {
-    return 20 * second + 30 * settings_.election_timeout_ms * millisecond;
+    constexpr std::uint64_t row_bytes = 1'000;
+    const std::uint64_t chunks = observer_.machine().rows().size() * row_bytes /
+                                 std::max<std::uint64_t>(settings_.snapshot_bytes, row_bytes);
+    const Time snapshot = chunks * 2 * (settings_.delay + millisecond);
+    return 20 * second + 30 * settings_.election_timeout_ms * millisecond + 2 * snapshot;
 }
 
 bool World::clients_are_idle() const {

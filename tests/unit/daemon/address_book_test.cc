@@ -65,6 +65,10 @@ TEST_F(AddressBookTest, CallsForAWeekOnARemovedMemberThatOnlyTheStateKnows) {
     book.on_aware(4);
     book.follow(globals, 2);
     EXPECT_TRUE(book.to_call_on(globals).empty());
+
+    AddressBook next_run({.member = 1}, {}, book.text());
+    next_run.follow(globals, 3);
+    EXPECT_TRUE(next_run.to_call_on(globals).empty());
 }
 
 TEST_F(AddressBookTest, CallsOnNobodyWhoKnowsOfItsRemoval) {
