@@ -63,7 +63,6 @@ MemberStatus status_from(const json& document) {
                         .reads = number(document, "reads")};
     status.level = std::max(status.level, number(document, "format_level"));
     status.newest_level = std::max(status.newest_level, number(document, "newest_level"));
-    status.marked_level = std::max(status.marked_level, number(document, "marked_level"));
     status.compared = number(document, "compared");
     for (const auto& alarm : document.value("alarms", json::array())) {
         if (alarm.is_string()) status.alarms.push_back(alarm.get<std::string>());
@@ -76,8 +75,7 @@ KnownMember member_from(const json& object) {
                        .name = text(object, "name"),
                        .voter = text(object, "role") == "voter",
                        .wants_vote = flag(object, "wants_vote", false),
-                       .client_address = text(object, "client_address"),
-                       .newest_level = number(object, "newest_level")};
+                       .client_address = text(object, "client_address")};
     const auto lag = object.find("lag");
     if (lag != object.end() && lag->is_number_unsigned()) member.lag = number(object, "lag");
     const auto contact = parse_duration(text(object, "last_contact"));

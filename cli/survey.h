@@ -41,7 +41,6 @@ struct MemberStatus {
     // A program that tells no level knows only the first.
     std::uint64_t level = 1;
     std::uint64_t newest_level = 1;
-    std::uint64_t marked_level = 1;
     std::uint64_t compared = 0;
 };
 
@@ -54,7 +53,6 @@ struct KnownMember {
     std::string client_address{};  // Empty: it does not know.
     std::optional<std::uint64_t> lag{};
     std::optional<std::chrono::milliseconds> last_contact{};  // None: it never heard from it.
-    std::uint64_t newest_level = 0;                           // 0: it does not know.
 };
 
 // One address that was asked, and what came of it.

@@ -40,8 +40,10 @@ void ClockBook::tick(paxos::Tick now, TimeMs wall, std::span<const MemberId> vot
     if (clocks.size() >= majority) {
         std::ranges::sort(clocks);
         const std::size_t outvoted = clocks.size() - majority;
-        time_ = nearest_to(is_agreed_ ? time_ : logged,
-                           std::span(clocks).first(majority).subspan(outvoted));
+        // A newcomer's state has no date yet, and its first choice is made anew when it has one.
+        const TimeMs so_far = rests_on_the_log_ ? time_ : logged != 0 ? logged : wall;
+        time_ = nearest_to(so_far, std::span(clocks).first(majority).subspan(outvoted));
+        rests_on_the_log_ = logged != 0;
         is_agreed_ = true;
     } else if (!is_agreed_ && logged != 0) {
         // Nobody confirms a jump, so only one towards the log passes for a correction.

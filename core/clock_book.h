@@ -47,6 +47,7 @@ private:
     paxos::Tick at_;
     statemachine::TimeMs time_;
     bool is_agreed_ = false;
+    bool rests_on_the_log_ = false;
     std::map<paxos::MemberId, statemachine::TimeMs> told_{};
     std::map<paxos::MemberId, Offset> offsets_{};
 };

@@ -19,7 +19,7 @@ public:
 
     // A founder that has not heard all others by then leaves the rise to an operator.
     static constexpr std::uint64_t founding_ms = 10'000;
-    // So long after the first leader's start, a founder is not ready without the rise.
+    // So long after the first leader's start, a founder waits for the rise.
     static constexpr std::uint64_t awaited_ms = 500;
     // A rise that goes well raises no alarm on its way.
     static constexpr std::uint64_t alarm_after_ms = 3'000;
@@ -49,7 +49,7 @@ public:
     FormatLevel known_by_all(const statemachine::Globals& globals) const;
     // Another member knows only the first level, and this one knows more.
     bool knows_of_an_old_program() const;
-    // The cluster is new, and about to rise: who waits for readiness should find the new level.
+    // The cluster is new, and about to rise: its first users should find the new level.
     bool is_awaited(paxos::Tick now, const statemachine::Globals& globals) const;
     // What a leader is to propose.
     std::optional<statemachine::RaiseLevel> due(const statemachine::Globals& globals) const;

@@ -66,6 +66,19 @@ TEST_F(Clocks, CountNoVoterThatHasLongBeenSilent) {
     EXPECT_EQ(book.time(), right + 6'000);
 }
 
+TEST_F(Clocks, LetTheLogDecideOnceANewcomerHasOne) {
+    const auto three = std::span(voters).first(3);
+    for (const TimeMs own : {right, right - years}) {
+        ClockBook book({4}, {}, own);
+        book.note({1}, right);
+        book.note({2}, right - years);
+        book.tick({}, own, three, 0);
+        EXPECT_EQ(book.time(), own);
+        book.tick({}, own, three, right - 5);
+        EXPECT_EQ(book.time(), right);
+    }
+}
+
 TEST_F(Clocks, DoNotAddAPauseToWhatWasToldDuringIt) {
     ClockBook book({1}, {}, right);
     for (const paxos::MemberId other : {voters[1], voters[2]}) book.note(other, right + 60'000);

@@ -98,6 +98,7 @@ TEST(CoreLevels, CountsAnothersClockFromTheConnectionOnWithoutATick) {
     cluster.clock_errors[1] = a_decade;
     cluster.start(1);
     cluster.core(2).connected({1});
+    cluster.core(3).connected({1});
     cluster.settle();
     EXPECT_LT(std::abs(cluster.core(1).time() - cluster.true_time()), 100);
 }
