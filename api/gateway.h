@@ -162,7 +162,8 @@ struct Status {
     std::uint64_t settled{};  // A majority of the governing voters has this slot on its disks.
     bool is_stopping{};
     bool lacks_state{};  // It has joined, and what it knows of members is older than that.
-    statemachine::FormatLevel marked{};  // This member's directory.
+    statemachine::FormatLevel marked{};        // This member's directory.
+    statemachine::FormatLevel wanted_level{};  // What it will be marked with once it can be.
     std::uint64_t compared{};  // Up to there a majority was found to have this member's state.
 };
 

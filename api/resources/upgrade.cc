@@ -21,7 +21,6 @@ struct Upgrade {
     bool has_begun{};
 };
 
-// Empty: no rise has begun.
 std::string marked_members(const Status& status) {
     std::string names;
     for (const MemberView& view : status.members) {
@@ -34,10 +33,11 @@ std::string marked_members(const Status& status) {
 Problem blocked_by(const std::vector<Obstacle>& obstacles, const Status& status) {
     Problem problem{ProblemCode::upgrade_blocked};
     const std::string marked = marked_members(status);
-    if (!marked.empty()) {
-        problem.detail = "the rise has begun and goes on by itself, and " + marked +
-                         " cannot go back to an older program";
-    }
+    // This member's own mark may still wait for room.
+    const bool has_begun = !marked.empty() || status.wanted_level > status.format_level;
+    if (has_begun) problem.detail = "the rise has begun and goes on by itself";
+    if (!marked.empty())
+        problem.detail += ", and " + marked + " cannot go back to an older program";
     JsonWriter json;
     json.open('[');
     for (const Obstacle& each : obstacles) {
@@ -48,7 +48,7 @@ Problem blocked_by(const std::vector<Obstacle>& obstacles, const Status& status)
         json.close('}');
     }
     problem.members = ",\"obstacles\":" + json.close(']').take() +
-                      ",\"has_begun\":" + (marked.empty() ? "false" : "true");
+                      ",\"has_begun\":" + (has_begun ? "true" : "false");
     return problem;
 }
 

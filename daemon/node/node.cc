@@ -57,7 +57,7 @@ void Node::Impl::tick() {
     if (stopping_) return;
     watch_volume();
     go_on_founding();
-    lobby_.call_up(!is_beginning());
+    lobby_.call_up(!is_beginning() && !awaits_first_rise());
     if (core_) {
         tell_time();
         // What it proposes itself has to be recorded, too, and the others' votes may suffice.
@@ -65,9 +65,9 @@ void Node::Impl::tick() {
         turn();
     }
     if (core_) {
+        tend_mark();
         // Of a crowded log only what the durable state holds can go.
         hand_state_over(disk_.log().is_crowded() || core_->owes_a_commit());
-        tend_mark();
         core_->on_state_durable(disk_.durable_applied());
         disk_.cut(core_->cut_point(options_.log_retain, source_.fetched()));
     }
@@ -98,9 +98,19 @@ statemachine::TimeMs Node::Impl::time() const {
            static_cast<statemachine::DurationMs>(monotonic_now() - paxos::Tick{});
 }
 
+statemachine::FormatLevel Node::Impl::wanted_level() const {
+    return std::max(core_ ? core_->mark_wanted() : disk_.marked(), disk_.state_marked_at_first());
+}
+
 void Node::Impl::tend_mark() {
-    const auto wanted = std::max(core_->mark_wanted(), disk_.state_marked_at_first());
-    if (wanted > disk_.marked() && disk_.state_is_idle() && !cannot_write()) disk_.mark(wanted);
+    const auto wanted = wanted_level();
+    // Marks and commits share one writer. A mark goes first, but one that finds no room must leave
+    // it to the commits that make room.
+    if (wanted > disk_.marked() && Clock::now() >= mark_at_ && disk_.state_is_idle() &&
+        !cannot_write()) {
+        mark_at_ = Clock::now() + std::chrono::seconds(1);
+        disk_.mark(wanted);
+    }
     core_->on_marked(disk_.marked());
 }
 
@@ -249,7 +259,7 @@ void Node::Impl::hand_state_over(bool now) {
 // ---- The doors, on the core thread --------------------------------------------------------------
 
 void Node::Impl::submit(api::Submission submission, std::function<void(api::SubmitResult)> done) {
-    if (holds_requests()) {
+    if (holds_requests(submission.timeout)) {
         const auto timeout = submission.timeout;
         return lobby_.hold(timeout, [this, submission = std::move(submission),
                                      done = std::move(done)](auto left) mutable {
@@ -268,7 +278,7 @@ void Node::Impl::read(const api::ReadOptions& options, api::Query query) {
     const bool takes_any =
         options.stale && options.min_revision <= globals().applied && !options.watches;
     if (takes_any && lacks_state()) return query(nullptr, api::Failure{unavailable()});
-    if (holds_requests() && !takes_any) {
+    if (holds_requests(options.timeout) && !takes_any) {
         return lobby_.hold(options.timeout,
                            [this, later = options, query = std::move(query)](auto left) mutable {
                                if (!left) return query(nullptr, api::Failure{unavailable()});
@@ -316,7 +326,10 @@ api::Failure::Kind Node::Impl::unavailable() const {
 }
 
 // A founding or an installation that takes longer than a moment sends clients on at once.
-bool Node::Impl::holds_requests() const {
+// A request that has the time waits for a new cluster's rise: a change of members would prevent it.
+bool Node::Impl::holds_requests(std::chrono::milliseconds timeout) const {
+    const bool has_time = timeout > std::chrono::milliseconds(2 * core::Rise::awaited_ms);
+    if (has_time && awaits_first_rise()) return true;
     return is_beginning() && (core_ || Clock::now() - began_at_ < std::chrono::seconds(1));
 }
 
@@ -333,7 +346,7 @@ api::Status Node::Impl::status() const {
         status = core_->status();
         if (is_beginning() && std::exchange(status.ready, false)) {
             status.not_ready_reason = why_beginning();
-        } else if (core_->awaits_first_rise() && std::exchange(status.ready, false)) {
+        } else if (awaits_first_rise() && std::exchange(status.ready, false)) {
             status.not_ready_reason = "waiting for the new cluster to reach its format level";
         }
     } else {
@@ -359,6 +372,7 @@ api::Status Node::Impl::status() const {
     status.state_bytes = disk_.state_bytes();
     status.state_bytes_max = disk_.state().map_bytes();
     status.marked = disk_.marked();
+    status.wanted_level = wanted_level();
     status.is_stopping = leaving_;
     status.lacks_state = lacks_state();
     // Whoever said farewell has heard more than this member.

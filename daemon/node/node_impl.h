@@ -88,7 +88,10 @@ private:
     }
     // It has joined, and its state is older than that: nothing in it is worth telling.
     bool lacks_state() const { return identity_.member >= globals().next_member; }
-    bool holds_requests() const;
+    bool awaits_first_rise() const {
+        return core_ && !leaving_ && !cannot_write() && core_->awaits_first_rise();
+    }
+    bool holds_requests(std::chrono::milliseconds timeout) const;
     std::string why_beginning() const;
 
     void note_history();
@@ -98,6 +101,7 @@ private:
     void tick();
     void tell_time();
     void tell_time_after_a_pause();
+    statemachine::FormatLevel wanted_level() const;
     void tend_mark();
     void follow_level();
     void schedule_turn();
@@ -225,6 +229,7 @@ private:
     Clock::time_point filling_until_{};
     Clock::time_point tend_at_{};
     Clock::time_point call_at_{};
+    Clock::time_point mark_at_{};
     std::map<paxos::MemberId, Address> recorded_;  // At the last follow_moves().
     Clock::time_point wished_at_{};
     Clock::time_point began_at_ = Clock::now();  // Its start, founding or latest installation.

@@ -76,6 +76,9 @@ TEST_F(UpgradeOverHttp, SaysThatARiseGoesOnWhenItTakesTooLong) {
 TEST_F(UpgradeOverHttp, SaysOfAnObstacleWhetherTheRiseHasBegun) {
     desk.gateway.views[3].last_report.reset();
     EXPECT_EQ(upgrade()->json()["has_begun"], false);
+    desk.gateway.edit_status().wanted_level = 2;
+    EXPECT_EQ(upgrade()->json()["has_begun"], true);
+    desk.gateway.edit_status().wanted_level = 1;
     desk.gateway.views[2].marked = 2;
     const auto answer = upgrade()->json();
     EXPECT_EQ(answer["has_begun"], true);
