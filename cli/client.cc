@@ -67,11 +67,12 @@ Client::Client(std::vector<Endpoint> endpoints, int interrupt_fd)
 Result<HttpResponse, Failure> Client::call(const Call& call) {
     bool may_be_done = false;
     auto answer = repeat(call, may_be_done);
-    if (answer || !call.needs_key || !may_be_done) return answer;
-    // A member knows the key, so its last word holds for all attempts.
-    if (!answer.error().retryable && !answer.error().is_foreign) return answer;
-    // What the last attempt says of itself must not pass for the fate of the write.
+    if (answer || !may_be_done) return answer;
     Failure failure = answer.error();
+    failure.was_in_doubt = true;
+    // A member knows the key, so its last word holds for all attempts.
+    if (!call.needs_key || (!failure.retryable && !failure.is_foreign)) return failure;
+    // What the last attempt says of itself must not pass for the fate of the write.
     if (failure.code != "outcome-unknown") {
         failure.detail = "the write may have been done" +
                          (failure.detail.empty() ? "" : "; its last attempt: " + failure.detail);

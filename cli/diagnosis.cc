@@ -263,9 +263,17 @@ private:
     // What comes next in an upgrade.
     void levels() {
         MemberStatus highest;
+        std::string away;
+        bool has_begun = false;
         for (const auto& member : best_->members) {
             const Asked* asked = survey_.find(member.id);
-            if (asked == nullptr) continue;
+            if (asked == nullptr) {
+                away += (away.empty() ? "" : ", ") + called(member);
+                continue;
+            }
+            for (const auto& alarm : asked->status.alarms) {
+                has_begun = has_begun || alarm.starts_with("the rise to format level");
+            }
             highest.level = std::max(highest.level, asked->status.level);
             highest.marked_level = std::max(highest.marked_level, asked->status.marked_level);
             highest.newest_level = std::max(highest.newest_level, asked->status.newest_level);
@@ -275,16 +283,19 @@ private:
         std::string uncompared;
         for (const auto& member : best_->members) {
             const Asked* asked = survey_.find(member.id);
-            const auto known = asked != nullptr ? asked->status.newest_level : member.newest_level;
-            const bool is_older = known < highest.newest_level;
-            if (!is_older && (asked == nullptr || asked->status.compared != 0)) continue;
+            if (asked == nullptr) continue;
+            const bool is_older = asked->status.newest_level < highest.newest_level;
+            if (!is_older && asked->status.compared != 0) continue;
             std::string& list = is_older ? older : uncompared;
             list += (list.empty() ? "" : ", ") + called(member);
         }
         const std::string named = "format level " + std::to_string(highest.newest_level);
-        if (highest.marked_level > highest.level) {
+        if (has_begun || highest.marked_level > highest.level) {
             add(Level::warning, "upgrade-due", "", "the rise to " + named + " has begun",
                 "Start every member with the new gaveld: gavel upgrade names those that lack.");
+        } else if (!away.empty()) {
+            add(Level::note, "upgrade-next", away, "the upgrade to " + named + " waits for it",
+                "Start it first, or remove it.");
         } else if (older.empty()) {
             add(Level::warning, "upgrade-due", "",
                 "the cluster is at format level " + std::to_string(highest.level) +
@@ -295,7 +306,7 @@ private:
                 "its state was not yet found equal to the others'",
                 "Wait some seconds before you upgrade the next member.");
         } else {
-            add(Level::note, "upgrade-next", older, "it has not said that it knows " + named,
+            add(Level::note, "upgrade-next", older, "its program does not know " + named,
                 "Upgrade one member, the leader last, then ask again.");
         }
     }

@@ -16,6 +16,7 @@ struct Failure {
     std::string request_id{};
     bool retryable = false;  // Another attempt, perhaps at another endpoint, may do better at once.
     bool may_be_done = false;      // By this attempt.
+    bool was_in_doubt = false;     // Any attempt of the call may have been carried out.
     bool is_foreign = false;       // Another server refused the call, at an endpoint's address.
     bool out_of_patience = false;  // A later attempt might have succeeded, but time was up.
     std::string body{};            // The whole problem, for the members that only some codes have.

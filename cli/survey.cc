@@ -63,6 +63,7 @@ MemberStatus status_from(const json& document) {
                         .reads = number(document, "reads")};
     status.level = std::max(status.level, number(document, "format_level"));
     status.newest_level = std::max(status.newest_level, number(document, "newest_level"));
+    status.marked_level = std::max(status.marked_level, number(document, "marked_level"));
     status.compared = number(document, "compared");
     for (const auto& alarm : document.value("alarms", json::array())) {
         if (alarm.is_string()) status.alarms.push_back(alarm.get<std::string>());

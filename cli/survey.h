@@ -41,6 +41,7 @@ struct MemberStatus {
     // A program that tells no level knows only the first.
     std::uint64_t level = 1;
     std::uint64_t newest_level = 1;
+    std::uint64_t marked_level = 1;
     std::uint64_t compared = 0;
 };
 

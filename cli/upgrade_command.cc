@@ -12,23 +12,38 @@
 namespace gavel::cli {
 namespace {
 
+Failure only_old_members() {
+    return {.code = "upgrade-blocked",
+            .detail =
+                "the members that answer know only format level 1: start each with the new "
+                "gaveld, one after the other"};
+}
+
 // A member of the release at 705a2b5 has no such resource, and a newer one can name every obstacle.
 Result<nlohmann::json, Failure> ask_for_rise(std::vector<Endpoint> endpoints, bool dry_run) {
     const Call call{.method = "POST",
                     .target = dry_run ? "/v1/upgrade?dry_run=true" : "/v1/upgrade",
-                    .attempt_limit = std::chrono::seconds(12),
+                    .attempt_limit = std::chrono::seconds(16),
                     .patience = std::chrono::seconds(35)};
+    Failure failure = only_old_members();
+    bool is_in_doubt = false;
     for (bool met_an_old_one = false; !endpoints.empty(); met_an_old_one = true) {
         Client client(endpoints);
         auto answer = call_json(client, call);
-        if (!answer && met_an_old_one && answer.error().code == "unreachable") break;
-        if (answer || answer.error().code != "not-found") return answer;
+        if (answer) return answer;
+        const std::string& code = answer.error().code;
+        is_in_doubt = is_in_doubt || answer.error().was_in_doubt;
+        if (code != "not-found") {
+            if (!met_an_old_one || code != "unreachable") failure = answer.error();
+            break;
+        }
         std::erase(endpoints, client.present());
     }
-    return Failure{.code = "upgrade-blocked",
-                   .detail =
-                       "the members that answer know only format level 1: start each with the "
-                       "new gaveld, one after the other"};
+    // The last answer may come from a member that knows nothing of an earlier attempt.
+    if (is_in_doubt && !dry_run && !failure.detail.starts_with("the rise has begun")) {
+        failure.detail = "the rise may have begun; the last attempt: " + failure.detail;
+    }
+    return failure;
 }
 
 int raise_level(const Context& context, bool dry_run) {

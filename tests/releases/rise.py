@@ -42,7 +42,7 @@ def test_an_operator_is_told_each_step_and_all_data_stays(run: Run) -> None:
 
         change_program(cluster, first, run.programs / 'gaveld')
         await_that('the quiet state is compared', lambda: first.status()['compared'] > 0)
-        assert 'n2, n3: it has not said that it knows format level 2' in gavel(cluster, 'doctor')
+        assert 'n2, n3: its program does not know format level 2' in gavel(cluster, 'doctor')
         assert [line.split()[-2] for line in gavel(cluster, 'status').splitlines()[1:2]] == ['1-2']
         assert gavel(cluster, 'upgrade', code=125).count('knows only format level 1') == 2
         refusal = gavel(cluster, 'member', 'update', 'n2', '--peer-address=127.0.0.1:1', code=125)

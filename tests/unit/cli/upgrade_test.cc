@@ -21,6 +21,16 @@ TEST(Upgrade, SaysThatOnlyOldMembersAnswer) {
     EXPECT_THAT(run({"upgrade"}, {old.endpoint()}).err, HasSubstr("know only format level 1"));
 }
 
+TEST(Upgrade, SaysThatARiseMayHaveBegunWhenAnAnswerWasLost) {
+    FakeServer old(as_an_old_member);
+    FakeServer lost([asked = 0](const FakeRequest& /*request*/) mutable {
+        return ++asked == 1 ? FakeReply{.hang_up = true} : test::problem(409, "upgrade-blocked");
+    });
+    const std::vector endpoints{lost.endpoint(), old.endpoint()};
+    EXPECT_THAT(run({"upgrade"}, endpoints).err, HasSubstr("may have begun"));
+    EXPECT_THAT(run({"upgrade"}, endpoints).err, testing::Not(HasSubstr("begun")));
+}
+
 TEST(Upgrade, StaysWithANewMemberThatHasNoLeaderAtFirst) {
     FakeServer old(as_an_old_member);
     FakeServer fresh([asked = 0](const FakeRequest& /*request*/) mutable {
