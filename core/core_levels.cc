@@ -12,14 +12,14 @@ using statemachine::FormatLevel;
 using statemachine::TimeMs;
 
 void Core::on(MemberId from, const proto::Standing& standing) {
-    // It may have missed what this member told before it had a core.
-    if (!clocks_.has_heard(from)) report_soon();
-    clocks_.note(from, standing.clock);
-    if (!clocks_.is_agreed()) {
+    if (!clocks_.has_heard(from)) {
+        // It may have missed what this member told before it had a core.
+        report_soon();
         // This member may lead before its next tick.
-        tend_clocks();
         clocks_.note(from, standing.clock);
+        tend_clocks();
     }
+    clocks_.note(from, standing.clock);
     rise_.on_marked(from, standing.marked);
     if (standing.state.slot == machine_.applied() && machine_.globals().leader_start != 0) {
         hashes_.compare_now(from, standing.state, machine_.hash());
