@@ -123,7 +123,7 @@ def test_a_row_that_the_disk_has_set_back_spoils_no_backup(run: Run) -> None:
                 os.pwrite(file.fileno(), older, found.start())
 
         assert not gives_a_backup(run, member)
-        assert 'not those that its hash names' in member.log()
+        await_that('the cause is logged', lambda: 'not those that its hash names' in member.log())
         assert gives_a_backup(run, cluster.members[0])
 
 

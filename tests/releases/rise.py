@@ -213,7 +213,8 @@ def test_a_member_is_found_and_claimed_at_the_address_that_an_operator_records(r
         since = first.status()['applied']
         address = f'127.0.0.1:{newcomer.peer_port}'
 
-        assert f'recorded {address} for member 4' in gavel(cluster, 'member', 'update', '4', f'--peer-address={address}')
+        said = gavel(cluster, 'member', 'update', '4', f'--peer-address={address}')
+        assert f'recorded {address} for member 4' in said
 
         told = call(first, 'GET', 'members/4')
         assert told['peer_address'] == told['recorded_address'] == address, told
