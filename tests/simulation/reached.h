@@ -1,15 +1,20 @@
 #pragma once
 
+#include <boost/unordered/unordered_flat_map.hpp>
 #include <cstdint>
 #include <map>
 #include <string>
+#include <string_view>
 
 namespace gavel::simulation {
 
 // How often rare things happened. A campaign that never saw one of them proves little about it.
 class Reached {
 public:
-    void count(const std::string& what, std::uint64_t times = 1) { counts_[what] += times; }
+    void count(std::string_view what, std::uint64_t times = 1) {
+        const auto found = counts_.find(what);
+        (found != counts_.end() ? found->second : counts_[std::string(what)]) += times;
+    }
     void add(const Reached& other) {
         for (const auto& [what, times] : other.counts_) counts_[what] += times;
     }
@@ -17,10 +22,13 @@ public:
         const auto found = counts_.find(what);
         return found == counts_.end() ? 0 : found->second;
     }
-    const std::map<std::string, std::uint64_t>& counts() const { return counts_; }
+    std::map<std::string, std::uint64_t> counts() const { return {counts_.begin(), counts_.end()}; }
 
 private:
-    std::map<std::string, std::uint64_t> counts_;
+    struct Hash : std::hash<std::string_view> {
+        using is_transparent = void;
+    };
+    boost::unordered_flat_map<std::string, std::uint64_t, Hash, std::equal_to<>> counts_;
 };
 
 }  // namespace gavel::simulation

@@ -19,7 +19,13 @@ public:
     Time now() const { return now_; }
 
     void after(Time delay, Action action) {
-        events_.push_back({now_ + delay, ++added_, std::move(action)});
+        if (free_.empty()) {
+            free_.push_back(actions_.size());
+            actions_.emplace_back();
+        }
+        actions_[free_.back()] = std::move(action);
+        events_.push_back({now_ + delay, ++added_, free_.back()});
+        free_.pop_back();
         std::push_heap(events_.begin(), events_.end());
     }
 
@@ -30,10 +36,11 @@ public:
             return false;
         }
         std::pop_heap(events_.begin(), events_.end());
-        Event event = std::move(events_.back());
+        const Event event = events_.back();
         events_.pop_back();
         now_ = event.when;
-        event.action();
+        free_.push_back(event.action);
+        std::exchange(actions_[event.action], nullptr)();
         return true;
     }
 
@@ -41,7 +48,7 @@ private:
     struct Event {
         Time when{};
         std::uint64_t order{};
-        Action action{};
+        std::size_t action{};  // Its place. Actions stand apart, since the heap moves events often.
 
         // The earliest event stands at the top of the heap.
         bool operator<(const Event& other) const {
@@ -52,6 +59,8 @@ private:
     Time now_ = 0;
     std::uint64_t added_ = 0;
     std::vector<Event> events_;
+    std::vector<Action> actions_;
+    std::vector<std::size_t> free_;  // Places of actions that are done.
 };
 
 }  // namespace gavel::simulation

@@ -6,12 +6,11 @@
 
 namespace gavel::simulation {
 
-void Trace::finish() {
-    ++lines_;
-    hash_ = hash64(text_, hash_);
-    if (!print_) return;
-    text_ += '\n';
-    std::fwrite(text_.data() + 1, 1, text_.size() - 1, stdout);
+void Trace::mix(std::string_view part) { hash_ = hash64(part, hash_); }
+
+void Trace::print(std::string line) {
+    line += '\n';
+    std::fwrite(line.data(), 1, line.size(), stdout);
 }
 
 }  // namespace gavel::simulation

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <boost/container_hash/hash.hpp>
 #include <concepts>
 #include <cstdint>
 #include <string>
@@ -16,28 +17,24 @@ public:
 
     template <class... Parts>
     void line(Time now, const Parts&... parts) {
-        text_.clear();
-        append(now);
-        (append(parts), ...);
-        finish();
+        ++lines_;
+        mix(now);
+        (mix(parts), ...);
+        if (print_) print((text_of(now) + ... + (' ' + text_of(parts))));
     }
     std::uint64_t hash() const { return hash_; }
     std::uint64_t lines() const { return lines_; }
 
 private:
-    void append(std::string_view part) { (text_ += ' ') += part; }
-    template <std::unsigned_integral T>
-    void append(T number) {
-        (text_ += ' ') += std::to_string(number);
+    void mix(std::string_view part);
+    void mix(std::integral auto number) {
+        boost::hash_combine(hash_, static_cast<std::uint64_t>(number));
     }
-    template <std::signed_integral T>
-    void append(T number) {
-        (text_ += ' ') += std::to_string(number);
-    }
-    void finish();
+    static std::string text_of(std::string_view part) { return std::string(part); }
+    static std::string text_of(std::integral auto number) { return std::to_string(number); }
+    static void print(std::string line);
 
     bool print_;
-    std::string text_;
     std::uint64_t hash_ = 0;
     std::uint64_t lines_ = 0;
 };
