@@ -18,6 +18,9 @@ inline DurationMs delay_left(const Lock& lock) { return lock.delay; }
 // Any member without a directory can be claimed, a founder included.
 inline bool may_be_claimed(const Member& member) { return member.incarnation == 0; }
 
+// Members are looked at by their ids, so a registered directory can claim an earlier member, too.
+constexpr bool finds_a_directory_only_in_its_turn(FormatLevel level) { return governs(level); }
+
 // A rollback needs the past of an ephemeral key, though it leaves the key alone.
 constexpr bool needs_the_past_of_ephemeral_keys(FormatLevel level) { return governs(level); }
 

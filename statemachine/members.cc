@@ -33,7 +33,12 @@ public:
         if (add.incarnation != 0 && std::max(add.newest_level, first_level) < globals_.level) {
             return MembersRefused{Reason::old_program};
         }
-        for (Member& there : members_) {
+        auto first = std::ranges::find(members_, add.incarnation, &Member::incarnation);
+        if (add.incarnation == 0 || first == members_.end() ||
+            level_1::finds_a_directory_only_in_its_turn(globals_.level)) {
+            first = members_.begin();
+        }
+        for (Member& there : std::span(first, members_.end())) {
             const bool same_place =
                 there.name == add.name && there.peer_address == add.peer_address;
             const bool same_directory =
@@ -158,11 +163,10 @@ void tell(const MemberList& before, const Epoch& next, std::vector<EventBody>& e
         const auto was = std::ranges::lower_bound(before, member.id, {}, &Member::id);
         if (was == before.end() || was->id != member.id) {
             event(member, MemberEvent::Change::added);
-        } else if (was->role != member.role) {
-            event(member, MemberEvent::Change::role_changed);
-        } else if (was->peer_address != member.peer_address) {
-            event(member, MemberEvent::Change::moved);
+            continue;
         }
+        if (was->role != member.role) event(member, MemberEvent::Change::role_changed);
+        if (was->peer_address != member.peer_address) event(member, MemberEvent::Change::moved);
     }
 }
 

@@ -92,6 +92,50 @@ void print_small_limits_met(FormatLevel level) {
     Script::restart();
 }
 
+void print_too_much_of_keys(FormatLevel level) {
+    Script script("too-much",
+                  {.keys = 3,
+                   .key_bytes = 2'000,
+                   .got_at_once = 10,
+                   .compared_at_once = 10,
+                   .rolled_back_looked_at = 1,
+                   .rolled_back_bytes = 10},
+                  8, level);
+    const std::string value(20, '1');
+    const Revision first = script.run(PutKey{.key = "k/a", .value = value});
+    script.run(Transact{.then = {GetOperation{"k/a"}}});
+    script.run(Transact{.compares = {{Compare::Kind::json, "k/a", 0, value}}});
+    script.run(PutKey{.key = "k/a", .value = std::string(2'000, 'x')});
+    for (const char* key : {"k/a", "l/a", "l/b", "l/c"}) script.run(PutKey{.key = key});
+    script.run(RollBack{.target = "k/", .is_prefix = true, .to = first});
+    script.run(RollBack{.target = "l/", .is_prefix = true, .to = first});
+}
+
+void print_members_refused(FormatLevel level) {
+    Script script("members", {.members = 5, .pending_epochs = 2}, 64, level);
+    const auto change = [&](std::vector<MemberChange> changes) {
+        script.run(
+            ChangeMembers{script.machine().globals().epochs.back().number, std::move(changes)});
+    };
+    const FormatLevel knows = level == first_level ? 0 : level;
+    change({RemoveMember{1}, RemoveMember{2}, RemoveMember{3}});
+    change({AddMember{"a", "a"}});
+    change({AddMember{"b", "b", 9, false, knows}});
+    change({AddMember{"a", "a", 9, false, knows}});
+    change({AddMember{"c", "c"}});
+    change({RemoveMember{1}});
+}
+
+void print_a_release_by_a_shared_token(FormatLevel level) {
+    Script script("sharers", {}, 8, level);
+    const Token first = script.run(AcquireLock{.name = "l", .ttl = 1'000});
+    for (int i = 0; i < 2; ++i) {
+        script.run(AcquireLock{.name = "l", .wait = 1'000, .mode = LockMode::shared, .ttl = 1'000});
+    }
+    const Token shared = script.run(ReleaseLock{.name = "l", .token = first});
+    script.run(ReleaseLock{.name = "l", .token = shared});
+}
+
 void print_writes_under_a_lost_lock(FormatLevel level) {
     Script script("fenced", {}, 8, level);
     const Token lost = script.run(AcquireLock{.name = "l", .ttl = 1'000});
@@ -126,6 +170,7 @@ void print_what_level_2_changed(FormatLevel level) {
         script.run(ChangeMembers{1, {SetAddress{1, std::string(size, 'x')}}});
     }
     script.run(ChangeMembers{1, {AddMember{"n2", "n2", 9, false, level}}});
+    script.run(ChangeMembers{1, {SetRole{3, Role::learner}, SetAddress{3, "elsewhere"}}});
     const SessionId session = script.run(OpenSession{.ttl = 1'000});
     for (int i = 0; i < 4; ++i) script.run(PutKey{.key = "app/busy", .session = session});
     script.run(RollBack{.target = "app/", .is_prefix = true, .to = session + 1});
@@ -146,6 +191,9 @@ void print_written_scripts(FormatLevel level) {
     print_lists_at_their_bounds(level);
     print_a_long_deadlock(level);
     print_small_limits_met(level);
+    print_too_much_of_keys(level);
+    print_members_refused(level);
+    print_a_release_by_a_shared_token(level);
     print_writes_under_a_lost_lock(level);
     print_json_compared(level);
     if (level > first_level) print_what_level_2_changed(level);

@@ -189,5 +189,33 @@ TEST_F(LevelTwo, StaysInARecoveredClusterWhoseBallotsBeginAnew) {
     EXPECT_EQ(fresh.reading, Reading{});
 }
 
+TEST_F(LevelTwo, LetsNoDirectoryClaimASecondMember) {
+    rise();
+    change(AddMember{"a", "a:1"});
+    change(AddMember{"b", "b:1", 9, false, 2});
+    const MemberNumber own = globals().epochs.back().members.back().id;
+    EXPECT_EQ(change(AddMember{"a", "a:1", 9, false, 2}),
+              Outcome(MembersRefused{MembersRefused::Reason::registered_otherwise, own}));
+}
+
+TEST_F(LevelTwo, TellsOfAMoveThatComesWithANewRole) {
+    rise();
+    change(AddMember{"a", "a:1"});
+    const MemberNumber id = globals().epochs.back().members.back().id;
+    const Applied both =
+        driver.run(ChangeMembers{epoch(), {SetRole{id, Role::voter}, SetAddress{id, "b:1"}}});
+    ASSERT_EQ(both.events.size(), 2U);
+    EXPECT_EQ(std::get<MemberEvent>(both.events[1].body).change, MemberEvent::Change::moved);
+}
+
+TEST_F(LevelTwo, GivesARecoveredClusterNoAddressToCallAt) {
+    rise();
+    change(AddMember{"a", "a:1"});
+    change(RemoveMember{globals().epochs.back().members.back().id});
+    ASSERT_EQ(globals().removed.at(0).peer_address, "a:1");
+    EXPECT_THAT(refound(driver.machine(), 1'000, {.id = 9, .name = "n"}).globals.removed,
+                testing::Each(testing::Field(&RemovedMember::peer_address, "")));
+}
+
 }  // namespace
 }  // namespace gavel::statemachine
