@@ -100,9 +100,9 @@ std::optional<StorageError> unfit(const Identity& identity, const LogStore::Opti
 Result<Found, StorageError> look(const fs::path& folder, const lmdb::Environment& environment,
                                  Transaction& transaction, const LogStore::Options& options,
                                  const std::optional<Identity>& fresh) {
-    const auto tables = LogTables::Handles::open(transaction, 0);
-    auto identity = read_owner(transaction, tables.meta);
+    auto identity = read_owner(transaction);
     if (!identity) return in(folder, identity.error());
+    const auto tables = LogTables::Handles::open(transaction, 0);
     if (auto error = unfit(*identity, options, fresh)) return in(folder, *error);
 
     const MarkTable table = tables.marks(*identity);
@@ -117,7 +117,7 @@ Result<Found, StorageError> look(const fs::path& folder, const lmdb::Environment
         return in(folder, *error);
     }
 
-    auto unsettled = Unsettled::open(folder / log_environment, *identity, marks->settled);
+    auto unsettled = Unsettled::open(folder / log_environment, *identity, *marks);
     if (!unsettled) return unsettled.error();
     return Found{std::move(*identity), tables, *marks, std::move(*unsettled)};
 }
@@ -153,12 +153,14 @@ struct LogStore::Impl {
           identity(std::move(found.identity)),
           tables(std::move(environment), found.tables, identity, found.marks),
           promised(found.marks.promised),
+          direct(found.marks.direct),
+          level(found.marks.level),
           batches(found.unsettled.batches),
           writes(found.unsettled.batches + found.marks.direct),
           chosen_prefix(found.marks.chosen_prefix.number),
           cut(found.marks.cut.number) {
         // The half in use is a blank one: there is no need to turn to the other.
-        if (!found.unsettled.records.empty()) tables.write(found.unsettled.records, {}, batches);
+        if (batches != found.marks.settled) tables.write(found.unsettled.records, {}, batches);
         note_room();
         raise_chosen_prefix(tables.marks().chosen_prefix);
     }
@@ -200,7 +202,9 @@ struct LogStore::Impl {
     LogTables tables;
 
     paxos::Ballot promised;  // As the tables have it. Of the thread that commits.
-    std::mutex adding;       // Guards the next three, and the journal. Taken after `settling`.
+    std::uint64_t direct;    // Likewise.
+    std::atomic<statemachine::FormatLevel> level;  // Of the durable mark.
+    std::mutex adding;  // Guards the next three, and the journal. Taken after `settling`.
     std::vector<paxos::Record> unsettled;
     std::uint64_t batches = 0;  // The number of the last one.
     std::atomic<bool> half_full{};
@@ -293,6 +297,8 @@ void LogStore::commit(std::span<const paxos::Record> records) {
             impl_->append(records, packed(records));
         } else {
             impl_->promised = impl_->settle(records);
+            ++impl_->direct;
+            if (impl_->level >= level_of_receipts) impl_->append({}, receipt_for(impl_->direct));
         }
     });
 }
@@ -344,6 +350,7 @@ void LogStore::Impl::append(std::span<const paxos::Record> records, std::string_
 paxos::Ballot LogStore::Impl::settle(std::span<const paxos::Record> more) {
     const auto one_at_a_time = settling_in_turn();
     std::vector<paxos::Record> moving;
+    const std::uint64_t settled = tables.marks().settled;
     std::uint64_t through = 0;
     {
         const std::lock_guard guard(adding);
@@ -353,9 +360,9 @@ paxos::Ballot LogStore::Impl::settle(std::span<const paxos::Record> more) {
         // The half turned to holds nothing that is not in the tables: it was left by an earlier
         // settle(), which has ended. With nothing to move the journal stays where it is, so that
         // the last batch that settled is there until one after the next settle() takes its place.
-        if (!moving.empty()) journal.turn();
+        if (through != settled) journal.turn();
     }
-    if (!moving.empty() || !more.empty() || tables.has_notes()) {
+    if (through != settled || !more.empty() || tables.has_notes()) {
         bool lacks_room = false;
         room_wait.run([&] {
             // Nobody else can cut meanwhile, and what is kept for others may be all the room there
@@ -438,7 +445,11 @@ bool LogStore::try_to_mark(statemachine::FormatLevel level) {
     const auto put = [&](Transaction& transaction, const MarkTable& marks) {
         marks.put_level(transaction, level);
     };
-    return or_end_process([&] { return impl_->try_to_change([&] { impl_->tables.change(put); }); });
+    const auto mark = [&] {
+        impl_->tables.change(put);
+        impl_->level = std::max(impl_->level.load(), level);
+    };
+    return or_end_process([&] { return impl_->try_to_change(mark); });
 }
 
 void LogStore::condemn(Slot slot) {

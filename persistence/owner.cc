@@ -37,14 +37,16 @@ void write_owner(lmdb::Transaction& transaction, MDB_dbi meta, const Identity& i
     ownerless.put(transaction, meta, identity_key, packed(identity));
 }
 
-Result<Identity, StorageError> read_owner(const lmdb::Transaction& transaction, MDB_dbi meta) {
+Result<Identity, StorageError> read_owner(lmdb::Transaction& transaction) {
+    const MDB_dbi meta = transaction.own_table("meta", 0);
     const auto format = stored_level(transaction, meta);
     if (!format) return StorageError{"not a Gavel data directory, or its format record is damaged"};
     if (*format > statemachine::newest_level) {
-        return StorageError{"written at format level " + std::to_string(*format) +
-                            ", but this gaveld knows level " +
-                            std::to_string(statemachine::newest_level) +
-                            ": use a version that knows it"};
+        return StorageError{.what = "written at format level " + std::to_string(*format) +
+                                    ", but this gaveld knows level " +
+                                    std::to_string(statemachine::newest_level) +
+                                    ": use a version that knows it",
+                            .is_too_new = true};
     }
     const auto payload = read(transaction, meta, identity_key);
     auto identity = payload ? unpacked_identity(*payload) : std::nullopt;
@@ -63,7 +65,7 @@ void raise_level(lmdb::Transaction& transaction, MDB_dbi meta, statemachine::For
 }
 
 StorageError in(const std::filesystem::path& folder, const StorageError& error) {
-    return {folder.string() + ": " + error.what, error.nothing_there};
+    return {folder.string() + ": " + error.what, error.nothing_there, error.is_too_new};
 }
 
 }  // namespace gavel::persistence

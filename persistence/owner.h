@@ -16,8 +16,9 @@ bool is_blank(const lmdb::Transaction& transaction);
 
 bool is_key_of_owner(std::string_view key);  // Of `meta`.
 void write_owner(lmdb::Transaction& transaction, MDB_dbi meta, const Identity& identity);
-// Refuses a format level that this program does not know.
-Result<Identity, StorageError> read_owner(const lmdb::Transaction& transaction, MDB_dbi meta);
+// Refuses a format level that this program does not know. It comes before the other tables are
+// opened, for a newer level may have other ones.
+Result<Identity, StorageError> read_owner(lmdb::Transaction& transaction);
 // The environment's mark, once its owner was read. It never goes back.
 statemachine::FormatLevel read_level(const lmdb::Transaction& transaction, MDB_dbi meta);
 void raise_level(lmdb::Transaction& transaction, MDB_dbi meta, statemachine::FormatLevel level);

@@ -167,9 +167,9 @@ Result<StateStore, StorageError> StateStore::open_to_read(const fs::path& folder
         if (const auto error = fault_in(place)) return *error;
         Transaction transaction(environment, Transaction::Kind::read);
         if (is_blank(transaction)) return in(place, {"no state is here", true});
-        const Tables tables = open_tables(transaction, 0);
-        auto owner = read_owner(transaction, tables.meta);
+        auto owner = read_owner(transaction);
         if (!owner) return in(place, owner.error());
+        const Tables tables = open_tables(transaction, 0);
         transaction.commit();  // Keeps the tables open.
         return StateStore(
             std::make_unique<Impl>(std::move(environment), tables, std::move(*owner)));
@@ -189,13 +189,12 @@ Result<StateStore, StorageError> StateStore::open(Options options) {
             if (const auto error = fault_in(place)) return *error;
         }
         Transaction transaction(environment, Transaction::Kind::write);
-        const bool blank = is_blank(transaction);
-        const Tables tables = open_tables(transaction, blank ? MDB_CREATE : 0);
-        if (blank) {
-            write_owner(transaction, tables.meta, options.owner);
+        if (is_blank(transaction)) {
+            write_owner(transaction, open_tables(transaction, MDB_CREATE).meta, options.owner);
         }
-        const auto owner = read_owner(transaction, tables.meta);
+        const auto owner = read_owner(transaction);
         if (!owner) return in(place, owner.error());
+        const Tables tables = open_tables(transaction, 0);
         if (*owner != options.owner) {
             return in(place, {"belongs to member '" + owner->name + "' of cluster " +
                               owner->cluster_id + ", but the log beside it does not"});

@@ -49,9 +49,9 @@ Result<LogRemains, StorageError> open_log(const fs::path& folder) {
         if (auto error = fault_of_file(place / "data.mdb")) return in(place, *error);
         Transaction transaction(environment, Transaction::Kind::read);
         if (is_blank(transaction)) return in(folder, {"no Gavel data is here", true});
-        const auto tables = LogTables::Handles::open(transaction, 0);
-        auto identity = read_owner(transaction, tables.meta);
+        auto identity = read_owner(transaction);
         if (!identity) return in(folder, identity.error());
+        const auto tables = LogTables::Handles::open(transaction, 0);
         const MarkTable table = tables.marks(*identity);
         const auto marks = table.read(transaction);
         if (!marks) return in(folder, marks.error());
@@ -60,7 +60,7 @@ Result<LogRemains, StorageError> open_log(const fs::path& folder) {
         if (auto error = tables.doubt_of_keys(environment, transaction, *identity, marks->cut)) {
             return in(folder, *error);
         }
-        auto unsettled = Unsettled::open(place, *identity, marks->settled, Journal::Access::read);
+        auto unsettled = Unsettled::open(place, *identity, *marks, Journal::Access::read);
         if (!unsettled) return unsettled.error();
         transaction.commit();  // Keeps the tables open.
         LogTables entries(std::move(environment), tables, *identity, *marks);
@@ -112,7 +112,8 @@ Result<Survivor, StorageError> Survivor::open(const fs::path& given) {
     if (!lock) return lock.error();
     auto impl = std::make_unique<Impl>(
         Impl{std::move(*lock), folder, open_log(folder), StateStore::open_to_read(folder)});
-    if (!impl->log && !impl->state) return impl->log.error();
+    if (!impl->state && impl->state.error().is_too_new) return impl->state.error();
+    if (!impl->log && (!impl->state || impl->log.error().is_too_new)) return impl->log.error();
     impl->identity = impl->log ? impl->log->identity : impl->state->owner();
     if (impl->log && impl->state && impl->state->owner() != impl->identity) {
         impl->state =

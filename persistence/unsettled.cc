@@ -8,16 +8,32 @@
 #include "persistence/owner.h"
 
 namespace gavel::persistence {
+namespace {
+
+constexpr char receipt_letter = 'd';
+
+std::optional<std::uint64_t> receipt_in(std::string_view payload) {
+    return payload.starts_with(receipt_letter) ? unpacked_number(payload.substr(1)) : std::nullopt;
+}
+
+}  // namespace
+
+std::string receipt_for(std::uint64_t direct) { return receipt_letter + packed(direct); }
 
 Result<Unsettled, StorageError> Unsettled::open(const std::filesystem::path& place,
-                                                const Identity& identity, std::uint64_t settled,
+                                                const Identity& identity, const Marks& marks,
                                                 Journal::Access access) {
     auto journal = Journal::open(place, owner_of(identity), identity.incarnation, access);
     if (!journal) return journal.error();
-    const auto batches = journal->read(settled);
+    const auto batches = journal->read(marks.settled);
     if (!batches) return in(place, batches.error());
-    Unsettled all{.journal = std::move(*journal), .batches = settled + batches->size()};
+    Unsettled all{.journal = std::move(*journal), .batches = marks.settled + batches->size()};
     for (const auto& batch : *batches) {
+        if (const auto direct = receipt_in(batch.payload)) {
+            if (*direct <= marks.direct) continue;
+            return in(place, {"its tables lack a commit that its journal tells of: this member can "
+                              "no longer keep its word; remove it and let it join anew, empty"});
+        }
         auto records = unpacked_records(batch.payload);
         if (!records) {
             return in(place, {"its journal holds what no gaveld writes, in batch " +

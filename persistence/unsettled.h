@@ -2,17 +2,19 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <string>
 #include <vector>
 
 #include "base/result.h"
 #include "paxos/records.h"
 #include "persistence/journal.h"
+#include "persistence/marks.h"
 #include "persistence/storage_error.h"
 
 namespace gavel::persistence {
 
 // The journal of a log, and what it held when the last run ended: the records of the batches above
-// `settled`, in order.
+// the settled one, in order.
 struct Unsettled {
     Journal journal;
     std::uint64_t batches{};  // The number of the last one.
@@ -20,8 +22,13 @@ struct Unsettled {
 
     // `place`: the log's folder.
     static Result<Unsettled, StorageError> open(const std::filesystem::path& place,
-                                                const Identity& identity, std::uint64_t settled,
+                                                const Identity& identity, const Marks& marks,
                                                 Journal::Access access = Journal::Access::append);
 };
+
+// The payload of a batch that says how many batches went to the tables without the journal. One
+// wrong bit can make LMDB take the commit before its last, and only the journal can tell.
+std::string receipt_for(std::uint64_t direct);
+inline constexpr statemachine::FormatLevel level_of_receipts = 2;
 
 }  // namespace gavel::persistence

@@ -18,6 +18,7 @@
 #include "persistence/owner.h"
 #include "persistence/record.h"
 #include "persistence/state_store.h"
+#include "persistence/survivor.h"
 #include "proto/codec.h"
 #include "tests/unit/persistence/scratch.h"
 
@@ -133,6 +134,20 @@ TEST_F(DataDirectory, OfANewerFormatIsRefusedAndLeftAlone) {
     EXPECT_THAT(refusal(), HasSubstr("format level 3, but this gaveld knows level 2"));
     EXPECT_THAT(refusal(std::nullopt), HasSubstr("format level 3"));
     EXPECT_EQ(file_bytes(log_file), before);
+}
+
+TEST_F(DataDirectory, WhoseStateIsNewerIsNotTakenForDamagedWhateverItsTables) {
+    fill();
+    fs::create_directory(data / "state");
+    {
+        const lmdb::Environment environment((data / "state").string(), small_map, 8);
+        lmdb::Transaction transaction(environment, lmdb::Transaction::Kind::write);
+        raise_level(transaction, transaction.table("meta", MDB_CREATE), 99);
+        transaction.commit();
+    }
+    const auto survivor = Survivor::open(data);
+    ASSERT_FALSE(survivor);
+    EXPECT_THAT(survivor.error().what, HasSubstr("format level 99"));
 }
 
 TEST_F(DataDirectory, IsNotMadeAmongForeignFiles) {
@@ -501,6 +516,33 @@ TEST_F(DataDirectory, DoesNotGoBackToTheCommitBeforeItsLast) {
          {std::pair(older, number(older) | 1U << 20U), std::pair(newer, number(older))}) {
         write_file(log_file, std::string(intact).replace(at, number_bytes, packed(wrong)));
         EXPECT_THAT(refusal(), HasSubstr("number of a commit")) << wrong;
+    }
+}
+
+TEST_F(DataDirectory, OfLevelTwoForgetsNothingByACommitNumberThatIsOffByTwo) {
+    using Batch = std::vector<paxos::Record>;
+    const paxos::Value large{Bytes(std::string(Journal::half_bytes / 2, 'x'))};
+    const Batch promise{paxos::PromiseRecord{{7, {2}}}};
+    for (const Batch& last : {promise, Batch{paxos::ChosenRecord{{1}, large}}}) {
+        {
+            auto log = open().value();
+            ASSERT_TRUE(log.marked() == 2 || log.try_to_mark(2));
+            log.commit(Batch{paxos::AttemptRecord{{log.boot(), {1}}}});
+            log.commit(last);
+        }
+        const std::string intact = file_bytes(log_file);
+        constexpr std::array<std::size_t, 2> places{144, 4'096 + 144};
+        const auto number = [&](std::size_t at) { return number_at_front(intact.substr(at)); };
+        const auto [older, newer] = std::ranges::minmax(places, {}, number);
+
+        for (const auto& [at, wrong] :
+             {std::pair(older, number(older) + 2), std::pair(newer, number(newer) - 2)}) {
+            write_file(log_file, std::string(intact).replace(at, number_bytes, packed(wrong)));
+            EXPECT_THAT(refusal(), HasSubstr("lack a commit")) << wrong;
+            EXPECT_THAT(Survivor::open(data).error().what, HasSubstr("lack a commit"));
+        }
+        write_file(log_file, intact);
+        EXPECT_EQ(open().value().recover({}).value().promised.round, 7U);
     }
 }
 
