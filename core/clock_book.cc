@@ -1,8 +1,8 @@
 #include "core/clock_book.h"
 
 #include <algorithm>
+#include <array>
 #include <cstdlib>
-#include <vector>
 
 namespace gavel::core {
 
@@ -25,31 +25,42 @@ void ClockBook::tick(paxos::Tick now, TimeMs wall, std::span<const MemberId> vot
                      TimeMs logged) {
     time_ += static_cast<DurationMs>(now - at_);
     at_ = now;
+    wall_ = wall;
     const auto monotonic = static_cast<DurationMs>(now - paxos::Tick{});
     told_[self_] = wall;
     for (const auto& [member, clock] : told_) offsets_[member] = {clock - monotonic, now};
     told_.clear();
     std::erase_if(offsets_, [now](const auto& one) { return now - one.second.at > valid_ms; });
 
-    std::vector<TimeMs> clocks;
+    credible_.clear();
     for (const MemberId voter : voters) {
         const auto offset = offsets_.find(voter);
-        if (offset != offsets_.end()) clocks.push_back(monotonic + offset->second.from_monotonic);
+        if (offset != offsets_.end())
+            credible_.push_back(monotonic + offset->second.from_monotonic);
     }
-    const std::size_t majority = voters.size() / 2 + 1;
-    if (clocks.size() >= majority) {
-        std::ranges::sort(clocks);
-        const std::size_t outvoted = clocks.size() - majority;
-        // A newcomer's state has no date yet, and its first choice is made anew when it has one.
-        const TimeMs so_far = rests_on_the_log_ ? time_ : logged != 0 ? logged : wall;
-        time_ = nearest_to(so_far, std::span(clocks).first(majority).subspan(outvoted));
-        rests_on_the_log_ = logged != 0;
-        is_agreed_ = true;
-    } else if (!is_agreed_ && logged != 0) {
+    const auto majority = std::ssize(voters) / 2 + 1;
+    const auto outvoted = std::ssize(credible_) - majority;
+    if (outvoted < 0) {
+        credible_.clear();
         // Nobody confirms a jump, so only one towards the log passes for a correction.
-        time_ = nearest_to(logged, std::vector{time_, wall});
+        return take(is_agreed_ || logged == 0 ? time_
+                                              : nearest_to(logged, std::array{time_, wall}));
     }
-    if (std::abs(wall - time_) <= near_ms) time_ = wall;
+    std::ranges::sort(credible_);
+    credible_.erase(credible_.begin() + majority, credible_.end());
+    credible_.erase(credible_.begin(), credible_.begin() + outvoted);
+    is_agreed_ = true;
+    // A newcomer's state has no date yet.
+    take(nearest_to(logged == 0 ? wall : time_, credible_));
+    follow(logged);
 }
+
+void ClockBook::follow(TimeMs logged) {
+    if (credible_.empty() || logged == logged_) return;
+    logged_ = logged;
+    take(nearest_to(logged, credible_));
+}
+
+void ClockBook::take(TimeMs time) { time_ = std::abs(wall_ - time) <= near_ms ? wall_ : time; }
 
 }  // namespace gavel::core

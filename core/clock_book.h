@@ -3,6 +3,7 @@
 #include <map>
 #include <optional>
 #include <span>
+#include <vector>
 
 #include "paxos/types.h"
 #include "statemachine/types.h"
@@ -32,6 +33,9 @@ public:
     void tick(paxos::Tick now, statemachine::TimeMs wall, std::span<const paxos::MemberId> voters,
               statemachine::TimeMs logged);
 
+    // Chooses anew if the log has another date by now: that of a member that was away is old.
+    void follow(statemachine::TimeMs logged);
+
     // As of the last tick.
     statemachine::TimeMs time() const { return time_; }
     // A majority's clocks were known at some tick. Until then the time rests on this member's.
@@ -43,11 +47,15 @@ private:
         paxos::Tick at{};
     };
 
+    void take(statemachine::TimeMs time);
+
     paxos::MemberId self_;
     paxos::Tick at_;
     statemachine::TimeMs time_;
     bool is_agreed_ = false;
-    bool rests_on_the_log_ = false;
+    statemachine::TimeMs wall_{};
+    statemachine::TimeMs logged_{};                 // At the last choice.
+    std::vector<statemachine::TimeMs> credible_{};  // The clocks that no majority contradicts.
     std::map<paxos::MemberId, statemachine::TimeMs> told_{};
     std::map<paxos::MemberId, Offset> offsets_{};
 };

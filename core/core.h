@@ -423,9 +423,12 @@ private:
     proto::MemberReport own_report() const;
     void tell_standing(paxos::MemberId to);
     void tend_clocks();
+    bool lacks_latest_date() const;
     statemachine::TimeMs stamp() const;
     std::optional<statemachine::Reading> reading() const;
     void propose_rise();
+    std::optional<std::string> alarm_of_clock() const;
+    std::optional<statemachine::Revision> compared_with_old_programs() const;
     void seek_comparison();
     statemachine::Revision compared() const;
     void ask_for_snapshot(std::optional<SnapshotSink::Question> question);
@@ -488,6 +491,7 @@ private:
     VolumeState volume_ = VolumeState::roomy;
     paxos::Tick led_since_{};
     statemachine::TimeMs time_at_start_{};  // The logged time that its start left.
+    paxos::Tick start_executed_at_{};
     paxos::Tick left_leading_at_{};
     std::optional<statemachine::RequestId> leader_start_;  // Proposed at this ballot.
     bool leader_started_ = false;  // ... and executed, no other one behind it.
@@ -517,7 +521,8 @@ private:
     paxos::Tick reported_at_{};
     HashBook hashes_;
     statemachine::Revision sought_slot_ = 0;  // At which states are to be compared.
-    bool has_sought_comparison_ = false;
+    paxos::Tick sought_at_ = started_at_;
+    std::uint64_t comparisons_sought_ = 0;
     SnapshotSink sink_;
     std::optional<paxos::Tick> learns_later_until_;                  // A fetch makes headway.
     std::array<std::uint64_t, paxos::message_names.size()> sent_{};  // To others, by kind.

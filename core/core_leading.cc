@@ -37,11 +37,14 @@ void Core::on_role(const paxos::RoleReport& role) {
 
 void Core::propose_start() {
     starts_anew_ = false;
+    clocks_.follow(machine_.globals().time);
     const statemachine::Entry entry{.request = *leader_start_,
                                     .stamp = stamp(),
                                     .command = statemachine::LeaderStart{config_.self.number},
                                     .reading = reading()};
-    step(paxos::Propose{{Bytes(proto::encode(entry))}});
+    const auto bytes = proto::encode_at(machine_.globals().level, entry);
+    invariant(bytes.has_value(), "a leader's start needs no newer level");
+    step(paxos::Propose{{Bytes(*bytes)}});
 }
 
 // Its LeaderStart is executed: everything that earlier leaders proposed is, too. From here on
@@ -50,6 +53,7 @@ void Core::start_leading() {
     if (replica_.role() != paxos::Role::leader) return;
     leader_started_ = true;
     time_at_start_ = machine_.globals().time;
+    start_executed_at_ = now_;
     leases_.start(machine_, now_);
     propose_rise();
 }
@@ -158,7 +162,8 @@ void Core::pump() {
     if (starts_anew_ && replica_.can_propose()) propose_start();
     if (held_back_since_) return;
     const bool spares_room = !queue_.empty() && room_is_spared();
-    while (!queue_.empty() && may_open_more()) {
+    while (!queue_.empty() && may_open_more() && !lacks_latest_date()) {
+        clocks_.follow(machine_.globals().time);
         const Bytes entry = std::move(queue_.front());
         queue_.pop_front();
         queue_bytes_ -= entry.size();

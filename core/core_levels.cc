@@ -1,6 +1,7 @@
 // Core: format levels, and the time that they keep.
 
 #include <algorithm>
+#include <cstdlib>
 
 #include "core/core.h"
 #include "statemachine/level_1.h"
@@ -21,6 +22,9 @@ void Core::on(MemberId from, const proto::Standing& standing) {
     }
     clocks_.note(from, standing.clock);
     rise_.on_marked(from, standing.marked);
+    for (const statemachine::MemberNumber other : standing.marked_too) {
+        if (other != config_.self.number) rise_.on_marked({other}, standing.marked);
+    }
     if (standing.state.slot == machine_.applied() && machine_.globals().leader_start != 0) {
         hashes_.compare_now(from, standing.state, machine_.hash());
     }
@@ -31,7 +35,8 @@ void Core::tell_standing(MemberId to) {
     if (config_.newest_level == statemachine::first_level) return;
     send(to, proto::Standing{.clock = std::max<TimeMs>(wall_, 0),
                              .marked = rise_.marked_by(config_.self),
-                             .state = {machine_.applied(), machine_.hash()}});
+                             .state = {machine_.applied(), machine_.hash()},
+                             .marked_too = rise_.marked_too(machine_.globals())});
 }
 
 void Core::on_marked(FormatLevel level) {
@@ -46,15 +51,38 @@ void Core::tend_clocks() {
                  machine_.globals().time);
 }
 
+// What a new leader has not executed yet may tell which clock is right. Its start goes without a
+// stamp then, and all other commands wait.
+bool Core::lacks_latest_date() const {
+    return !leader_started_ && machine_.globals().time != 0 &&
+           machine_.applied() < replica_.chosen_prefix().number;
+}
+
 TimeMs Core::stamp() const {
     const auto& globals = machine_.globals();
+    if (lacks_latest_date()) return 0;
     if (!statemachine::level_1::governs(globals.level)) {
         return clocks_.is_agreed() ? clocks_.time() : 0;
     }
-    if (!leader_started_) return clocks_.time();
+    // A rise may come before it, and an earlier stamp would then set the date back.
+    if (!leader_started_) return std::max(clocks_.time(), globals.time);
     // An earlier leader may have put the logged time ahead. Nothing ages while it stands still, so
     // it goes on at half the speed until the clocks have caught up.
-    return std::max(clocks_.time(), time_at_start_ + static_cast<TimeMs>((now_ - led_since_) / 2));
+    return std::max(clocks_.time(),
+                    time_at_start_ + static_cast<TimeMs>((now_ - start_executed_at_) / 2));
+}
+
+// One of the two times is wrong. At level 1 everything ages by the difference when the later one
+// takes over, and no choice of stamps is safe both ways.
+std::optional<std::string> Core::alarm_of_clock() const {
+    constexpr statemachine::DurationMs hour_ms = 3'600'000;
+    const statemachine::DurationMs ahead = wall_ - clocks_.time();
+    if (!statemachine::level_1::governs(machine_.globals().level) || std::abs(ahead) < hour_ms) {
+        return std::nullopt;
+    }
+    return std::string("this member's clock is an hour or more ") +
+           (ahead > 0 ? "ahead of" : "behind") +
+           " the time that it believes: at format level 1 that can void idempotency keys";
 }
 
 std::optional<statemachine::Reading> Core::reading() const {
@@ -77,27 +105,47 @@ void Core::propose_rise() {
 // after hours. So a member that was just upgraded fills the log up to there with empty commands.
 void Core::seek_comparison() {
     constexpr std::size_t at_once = 64;
-    if (has_sought_comparison_ || now_ - started_at_ < config_.limits.compared_within_ms) return;
-    if (compared() != 0 || (sought_slot_ != 0 && machine_.applied() >= sought_slot_)) {
-        has_sought_comparison_ = true;
+    // The others may have passed that slot before their start. But they may also never tell a hash.
+    constexpr std::uint64_t times_max = 3;
+    if (sought_slot_ != 0 && machine_.applied() >= sought_slot_) {
+        sought_slot_ = 0;
+        sought_at_ = now_;
+        ++comparisons_sought_;
     }
-    if (has_sought_comparison_ || !rise_.knows_of_an_old_program() || !hears_leader() ||
-        pending_.size() >= at_once) {
+    if (comparisons_sought_ == times_max || now_ - sought_at_ < config_.limits.compared_within_ms ||
+        !compared_with_old_programs() || compared() != 0 || !hears_leader()) {
         return;
     }
     const std::uint64_t lacking =
         HashBook::every_slots - machine_.applied() % HashBook::every_slots;
-    if (sought_slot_ == 0) sought_slot_ = machine_.applied() + lacking;
+    sought_slot_ = machine_.applied() + lacking;
     for (std::size_t open = pending_.size(); open < std::min(at_once, lacking); ++open) {
         send_off(0, {.command = statemachine::PinMembers{}, .timeout = std::chrono::seconds(1)});
     }
 }
 
+// The latest slot at which one of them had this member's state. None: no such member is in touch.
+// During an upgrade, a member whose first report is still awaited may be one.
+std::optional<statemachine::Revision> Core::compared_with_old_programs() const {
+    constexpr std::uint64_t away_after_ms = 5'000;
+    if (machine_.globals().level == config_.newest_level) return std::nullopt;
+    std::optional<statemachine::Revision> latest;
+    for (const auto& member : machine_.globals().epochs.back().members) {
+        if (rise_.newest_of({member.id}) >= config_.newest_level) continue;
+        const auto contact = contact_.find({member.id});
+        const paxos::Tick since = contact != contact_.end() ? contact->second : started_at_;
+        if (now_ - since > away_after_ms) continue;
+        latest = std::max(latest.value_or(0), hashes_.equal_with({member.id}).number);
+    }
+    return latest;
+}
+
+// New programs may err alike, so their word alone does not count beside an old one.
 statemachine::Revision Core::compared() const {
     const auto& membership = replica_.membership();
-    return hashes_
-        .equal_through(membership.epoch_of(membership.executed().next()), {machine_.applied()})
-        .number;
+    const paxos::Slot by_majority = hashes_.equal_through(
+        membership.epoch_of(membership.executed().next()), {machine_.applied()});
+    return std::min(by_majority.number, compared_with_old_programs().value_or(by_majority.number));
 }
 
 }  // namespace gavel::core

@@ -146,6 +146,7 @@ std::vector<std::string> Core::alarms() const {
         }
     }
     if (auto alarm = rise_.alarm(now_, machine_.globals())) alarms.push_back(*std::move(alarm));
+    if (auto alarm = alarm_of_clock()) alarms.push_back(*std::move(alarm));
     if (const auto source = sink_.source()) {
         alarms.push_back("fetching a snapshot from member " + std::to_string(source->number));
     }

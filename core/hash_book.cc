@@ -41,11 +41,15 @@ void HashBook::compare_now(MemberId from, const proto::StateHash& theirs, std::u
 Slot HashBook::equal_through(const paxos::Epoch& governing, Slot applied) const {
     std::vector<Slot> slots;
     for (const MemberId voter : governing.voters) {
-        const auto equal = equal_.find(voter);
-        slots.push_back(voter == self_ ? applied : equal != equal_.end() ? equal->second : Slot{});
+        slots.push_back(voter == self_ ? applied : equal_with(voter));
     }
     std::ranges::sort(slots, std::greater());
     return slots.at(slots.size() / 2);
+}
+
+Slot HashBook::equal_with(MemberId other) const {
+    const auto equal = equal_.find(other);
+    return equal != equal_.end() ? equal->second : Slot{};
 }
 
 void HashBook::forget_the_oldest() {

@@ -32,6 +32,7 @@ public:
     // The highest slot up to which a majority of `governing` was found to have this member's state,
     // which is at `applied`; 0: none was in this run.
     paxos::Slot equal_through(const paxos::Epoch& governing, paxos::Slot applied) const;
+    paxos::Slot equal_with(paxos::MemberId other) const;
 
     // The latest of this member, for the others.
     std::vector<proto::StateHash> latest() const;

@@ -11,7 +11,7 @@ namespace {
 
 using namespace statemachine;  // NOLINT(google-build-using-namespace)
 
-constexpr std::string_view levels_begin = " (levels 1-";
+constexpr std::string_view levels_begin = " (levels ";
 
 // The counts stop the compiler at a new field, which needs its level here.
 struct LevelOfCommand {
@@ -69,7 +69,7 @@ struct LevelOfCommand {
 std::string with_levels(std::string_view version, FormatLevel newest) {
     std::string text(version);
     if (newest == first_level) return text;
-    return text.append(levels_begin).append(std::to_string(newest)).append(")");
+    return text.append(levels_begin).append("1-").append(std::to_string(newest)).append(")");
 }
 
 std::string_view without_levels(std::string_view version) {
@@ -77,9 +77,10 @@ std::string_view without_levels(std::string_view version) {
 }
 
 FormatLevel newest_level_in(std::string_view version) {
-    const auto at = version.rfind(levels_begin);
-    if (at == std::string_view::npos) return first_level;
-    version.remove_prefix(at + levels_begin.size());
+    // A later program may have dropped the first levels.
+    const auto dash = version.find('-', version.rfind(levels_begin));
+    if (dash == std::string_view::npos) return first_level;
+    version.remove_prefix(dash + 1);
     FormatLevel newest = first_level;
     std::from_chars(version.data(), version.data() + version.size(), newest);
     return std::max(newest, first_level);
@@ -93,6 +94,8 @@ FormatLevel level_of(const Entry& entry) {
 
 FormatLevel level_of(const PeerMessage& message) {
     static_assert(std::variant_size_v<PeerMessage> == 11);
+    static_assert(std::variant_size_v<paxos::Message> == 15);
+    static_assert(fields_of<MemberReport> == 7 && fields_of<Standing> == 4);
     return std::holds_alternative<Standing>(message) ? 2 : 1;
 }
 

@@ -257,12 +257,13 @@ void put(const SnapshotChunk& from, schema::PeerMessage& to) {
 }
 
 void put(const Standing& from, schema::PeerMessage& to) {
-    static_assert(fields_of<Standing> == 3 && fields_of<StateHash> == 2);
+    static_assert(fields_of<Standing> == 4 && fields_of<StateHash> == 2);
     auto& message = *to.mutable_standing();
     message.set_clock(from.clock);
     message.set_marked(from.marked);
     message.set_applied(from.state.slot);
     message.set_hash(from.state.hash);
+    for (const auto member : from.marked_too) message.add_marked_too(member);
 }
 
 void put(const MemberReport& from, schema::PeerMessage& to) {
@@ -521,10 +522,13 @@ SnapshotChunk take(schema::SnapshotChunk& from, Check& check) {
 }
 
 Standing take(schema::Standing& from, Check& check) {
-    static_assert(fields_of<Standing> == 3 && fields_of<StateHash> == 2);
-    return {.clock = check.time(from.clock()),
-            .marked = from.marked(),
-            .state = {from.applied(), from.hash()}};
+    static_assert(fields_of<Standing> == 4 && fields_of<StateHash> == 2);
+    Standing standing{.clock = check.time(from.clock()),
+                      .marked = from.marked(),
+                      .state = {from.applied(), from.hash()}};
+    for (const auto member : from.marked_too()) standing.marked_too.push_back(check.member(member));
+    check.that(standing.marked_too.size() <= marked_too_max);
+    return standing;
 }
 
 MemberReport take(schema::MemberReport& from, Check& check) {

@@ -85,11 +85,16 @@ struct MemberReport {
     bool operator==(const MemberReport&) const = default;
 };
 
+inline constexpr std::size_t marked_too_max = 256;
+static_assert(marked_too_max >= statemachine::Limits{}.members);
+
 // Goes with each report to a program that knows level 2, at whichever level the state is.
 struct Standing {
     statemachine::TimeMs clock{};        // The sender's wall clock.
     statemachine::FormatLevel marked{};  // Its directory refuses programs that do not know it.
     StateHash state{};                   // As it is now: quiet members stand at one slot.
+    // Others with that mark, for the leader may not hear them. At most marked_too_max.
+    std::vector<statemachine::MemberNumber> marked_too{};
     bool operator==(const Standing&) const = default;
 };
 

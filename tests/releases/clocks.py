@@ -103,6 +103,26 @@ def test_at_level_1_beside_the_release_when_the_clock_jumps(run: Run) -> None:
         try_every_error(cluster, 1, from_the_start=False)
 
 
+def test_a_member_whose_clock_stood_still_while_it_was_away_dates_nothing(run: Run) -> None:
+    with Cluster(run) as cluster:
+        away, right, silent = cluster.members
+        for member in cluster.members:
+            set_clock(member, -400 * DAY)
+        cluster.start()
+        cluster.write('long-ago')
+        cluster.stop()
+        for member in right, silent:
+            set_clock(member, 0)
+            member.start()
+        cluster.write('today', through=right)
+        witness = Witness(right)
+        silent.stop()
+        away.start()
+        assert away.serves()
+        let_lead(away)
+        witness.expect_right_dates(away)
+
+
 def test_a_member_alone_keeps_all_and_dates_right_again_with_its_clock(run: Run) -> None:
     with Cluster(run, 1) as cluster:
         member = cluster.members[0]

@@ -30,6 +30,8 @@ constexpr std::array must_be_reached{
     "chosen command carried over by a recovery",
     "chosen commands left for the next turn",
     "client gave its session up",
+    "clock ahead at level 1",
+    "clock behind at level 1",
     "clock drifted",
     "clock jumped ahead",
     "clock jumped back",
@@ -262,7 +264,9 @@ bool sum_up(const Progress& progress) {
         std::printf("%s", failure_report(seed, what).c_str());
     }
     if (progress.count < seeds_that_reach_all) return progress.failures.empty();
-    const auto missing = never_reached(progress.reached);
+    auto missing = never_reached(progress.reached);
+    if (progress.first >= Settings::first_of_mixed_levels)
+        std::erase(missing, "level rose in a new cluster");
     for (const auto& what : missing) std::printf("never reached: %s\n", what.c_str());
     return progress.failures.empty() && missing.empty();
 }

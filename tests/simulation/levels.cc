@@ -11,6 +11,8 @@ namespace gavel::simulation {
 
 using statemachine::Globals;
 
+constexpr std::int64_t day_ms = 86'400'000;
+
 void Levels::on_marked(paxos::MemberId member, statemachine::FormatLevel level) {
     marked_[member.number] = std::max(marked_[member.number], level);
 }
@@ -21,6 +23,9 @@ void Levels::before(const statemachine::Entry& entry, const Globals& globals) {
     is_rise_ = rise != nullptr;
     if (rise == nullptr) {
         expect(proto::level_of(entry) <= globals.level, "nothing is chosen that the level lacks");
+        // It would take the date of the command before, and be as old as that one at once.
+        expect(entry.stamp != 0 || entry.reading || entry.request.member == 0,
+               "a client's command of level 1 has a stamp");
         if (globals.level > statemachine::first_level && !entry.reading) {
             reached_.count("command of level 1 executed at level 2");
         }
@@ -50,13 +55,13 @@ void Levels::after(const statemachine::Applied& applied, const Globals& globals)
         rose_at_ = schedule_.now();
         elapsed_at_rise_ = globals.elapsed;
     }
-    if (level_ > statemachine::first_level) check_clocks(globals);
+    if (level_ > statemachine::first_level) return check_clocks(globals);
+    expect(std::abs(globals.time - epoch_ms) < day_ms, "no leap of a clock is logged at level 1");
 }
 
 void Levels::check_clocks(const Globals& globals) {
     // Monotonic clocks run up to a twentieth too fast, and a leader may go on beside its successor.
     constexpr std::int64_t overlap_ms = 10'000;
-    constexpr std::int64_t day_ms = 86'400'000;
     const auto passed_ms = static_cast<std::int64_t>((schedule_.now() - rose_at_) / millisecond);
     expect(std::exchange(elapsed_, globals.elapsed) <= globals.elapsed, "nothing gets younger");
     expect(globals.elapsed - elapsed_at_rise_ <= passed_ms + passed_ms / 20 + overlap_ms,

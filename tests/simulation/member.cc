@@ -93,6 +93,11 @@ void Member::make_core(statemachine::Machine machine) {
     const Settings& settings = around_.settings;
     const paxos::Slot applied{machine.applied()};
     const std::uint64_t boot = disk_.directory().boot;
+    // Beside old programs a member believes what its clock shows at its start.
+    if (settings.outvotes_its_wrong_clock() &&
+        around_.observer.machine().globals().level == statemachine::first_level) {
+        clock_leap_ms_ = 0;
+    }
     core_ = std::make_unique<core::Core>(
         core::Core::Config{.self = id_,
                            .boot = boot,
@@ -365,6 +370,10 @@ void Member::spoil_disk() {
 }
 
 void Member::heal() {
+    // It may be left as the only voter, whose clock is believed.
+    if (around_.observer.machine().globals().level == statemachine::first_level) {
+        clock_leap_ms_ = std::min<std::int64_t>(clock_leap_ms_, 0);
+    }
     disk_.heal();
     disk_.thaw();
     crash_in_.reset();

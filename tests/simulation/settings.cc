@@ -205,7 +205,7 @@ void set_levels(Settings& settings) {
     settings.one_clock_leaps = prng.chance(50);
     // It takes up to a thousand slots each time.
     if (!prng.chance(10)) settings.core_limits.compared_within_ms = UINT64_MAX;
-    if (!prng.chance(60)) return;
+    if (!prng.chance(60) && settings.seed < Settings::first_of_mixed_levels) return;
     settings.old_percent = prng.between(30, 100);
     settings.change_program_every = prng.between(200, 2'500) * millisecond;
     settings.upgrade_every = prng.between(500, 15'000) * millisecond;

@@ -75,7 +75,7 @@ struct Settings {
     Time change_program_every{};
     Time upgrade_every{};  // An operator asks for the rise.
     bool stays_mixed{};    // When all is healed, unless a rise has begun.
-    // From level 2 on: a clock is wrong by years, or right again.
+    // A clock is wrong by years, or right again.
     Time leap_every{};
     bool one_clock_leaps{};  // Always that of member 1.
     // Their directories.
@@ -119,6 +119,15 @@ struct Settings {
     // Two clocks time a session, its client's and a leader's: for so long the client is sure of it.
     Time sure_of_session() const { return session_ttl_ms * millisecond - lease_margin(); }
     Time lease_margin() const { return session_ttl_ms * speeds_permille; }
+
+    // Every seed from here on has an old program among its founders.
+    static constexpr std::uint64_t first_of_mixed_levels = 1'000'001;
+
+    // One clock leaps, and three voters or more stay.
+    bool outvotes_its_wrong_clock() const {
+        return one_clock_leaps && members >= 3 && reconfigure_every == 0 && set_back_every == 0 &&
+               first_lost_after == 0;
+    }
 
     static Settings of_seed(std::uint64_t seed);
 };

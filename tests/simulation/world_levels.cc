@@ -14,6 +14,8 @@ void World::begin_upgrades() {
     for (auto& member : members_) {
         if (upgrades_.chance(settings_.old_percent)) member->install(first_level);
     }
+    if (settings_.seed >= Settings::first_of_mixed_levels)
+        member(upgrades_.next()).install(first_level);
     every(settings_.change_program_every, [this] { change_a_program(); });
     every(settings_.upgrade_every, [this] { ask_for_the_rise(); });
     every(settings_.leap_every, [this] { leap_a_clock(); });
@@ -46,12 +48,21 @@ void World::ask_for_the_rise() {
     });
 }
 
-// At level 1 an old leader's stamps age everything, and nobody can help that.
+// At level 1 a stamp that is believed and ahead ages everything, and nobody can help that. So
+// there a clock leaps ahead only where others outvote it.
 void World::leap_a_clock() {
     constexpr std::int64_t year_ms = 365LL * 86'400'000;
-    if (observer_.machine().globals().level == first_level) return;
     Member& one = settings_.one_clock_leaps ? *members_.front() : member(upgrades_.next());
-    one.leap_clock((static_cast<std::int64_t>(upgrades_.below(21)) - 10) * year_ms);
+    const std::int64_t years = static_cast<std::int64_t>(upgrades_.below(21)) - 10;
+    const auto& globals = observer_.machine().globals();
+    if (globals.level == first_level) {
+        if (globals.time == 0) return;
+        const bool has_a_date = one.is_up() && one.globals().time != 0;
+        if (years > 0 && !(settings_.outvotes_its_wrong_clock() && has_a_date)) return;
+        reached_.count(years > 0 ? "clock ahead at level 1" : "clock behind at level 1",
+                       years != 0 ? 1 : 0);
+    }
+    one.leap_clock(years * year_ms);
 }
 
 void World::record_an_address() {

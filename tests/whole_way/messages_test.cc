@@ -167,7 +167,10 @@ PeerMessage draw(std::size_t kind, Edges& edges) {
             return chunk(edges);
         case 23:
             return Standing{
-                edges.duration() >> 3, edges.number(), {edges.number(), edges.number()}};
+                edges.duration() >> 3,
+                edges.number(),
+                {edges.number(), edges.number()},
+                std::vector<std::uint16_t>(edges.either() ? 0 : marked_too_max, 65'535)};
         default:
             return HandOverAsk{edges.either() ? std::uint16_t{0} : std::uint16_t{65'535},
                                edges.either()};

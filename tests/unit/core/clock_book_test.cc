@@ -86,5 +86,32 @@ TEST_F(Clocks, DoNotAddAPauseToWhatWasToldDuringIt) {
     EXPECT_EQ(book.time(), right + 60'000);
 }
 
+TEST_F(Clocks, ChooseAnewWhenAMemberThatWasAwayHasCaughtUp) {
+    const auto three = std::span(voters).first(3);
+    const TimeMs stopped = right - years;
+    ClockBook book({1}, {}, stopped);
+    book.note({2}, right);
+    book.tick({}, stopped, three, stopped);
+    ASSERT_EQ(book.time(), stopped);
+
+    ClockBook before_a_tick = book;
+    before_a_tick.follow(right - 5);
+    book.tick({}, stopped, three, right - 5);
+
+    EXPECT_EQ(book.time(), right);
+    EXPECT_EQ(before_a_tick.time(), right);
+}
+
+TEST_F(Clocks, KeepTheirChoiceWhileTheLogIsQuiet) {
+    const auto three = std::span(voters).first(3);
+    const TimeMs stopped = right - years;
+    ClockBook book({1}, {}, stopped);
+    for (const paxos::MemberId other : {voters[1], voters[2]}) book.note(other, right);
+    book.tick({}, stopped, three, stopped);
+    book.note({2}, right + 6'000);
+    book.tick({6'000}, stopped, three, stopped);
+    EXPECT_EQ(book.time(), right + 6'000);
+}
+
 }  // namespace
 }  // namespace gavel::core

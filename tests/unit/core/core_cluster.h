@@ -102,6 +102,7 @@ public:
             auto [from, outgoing] = std::move(bag_.front());
             bag_.pop_front();
             if (cut_off_.contains(from) != cut_off_.contains(outgoing.to)) continue;
+            if (cut_link == std::set{from.number, outgoing.to.number}) continue;
             const auto to = cores_.find(outgoing.to);
             if (to != cores_.end()) to->second->receive(from, std::move(outgoing.message));
         }
@@ -160,7 +161,8 @@ public:
     std::map<MemberId, std::vector<statemachine::Ptr<statemachine::Change>>> changes;
     std::map<MemberId, paxos::Slot> diverged;
     std::set<MemberId> retired;
-    bool marks = true;  // Else the level cannot rise.
+    std::set<std::uint16_t> cut_link;  // These two do not hear each other.
+    bool marks = true;                 // Else the level cannot rise.
     std::map<std::uint16_t, statemachine::DurationMs> clock_errors;
 
 private:

@@ -185,5 +185,42 @@ TEST(CoreLevels, AgesByWhatALeaderMeasuredAndGivesTheNextOneTheRestOfALockDelay)
     EXPECT_THAT(cluster.core(other).machine().delayed_locks(), IsEmpty());
 }
 
+TEST(CoreLevels, RisesThoughTheLeaderDoesNotHearOneMember) {
+    CoreCluster cluster = at_level_one();
+    const std::uint16_t leader = cluster.leader();
+    cluster.cut_link = {leader, cluster.follower()};
+    cluster.marks = true;
+    cluster.run_for(2'500);
+    EXPECT_EQ(cluster.leader(), leader);
+    EXPECT_EQ(cluster.globals(leader).level, 2U);
+}
+
+TEST(CoreLevels, LetsNoTwoNewProgramsVouchForEachOtherBesideAnOldOne) {
+    CoreCluster cluster(3, {}, {.compared_within_ms = 5'000}, {1});
+    cluster.run_for(4'000);
+    EXPECT_EQ(cluster.core(3).status().compared, 0U);
+    cluster.run_for(4'000);
+    EXPECT_EQ(cluster.core(3).status().compared, HashBook::every_slots);
+}
+
+TEST(CoreLevels, RaisesAnAlarmAtLevelOneForAClockThatItDoesNotBelieve) {
+    CoreCluster cluster = at_level_one({1, 2});
+    cluster.clock_errors[3] = a_day;
+    cluster.run_for(100);
+    EXPECT_THAT(cluster.core(3).status().alarms, ElementsAre(HasSubstr("or more ahead of")));
+    cluster.clock_errors.clear();
+    cluster.run_for(100);
+    EXPECT_THAT(cluster.core(3).status().alarms, IsEmpty());
+}
+
+TEST(CoreLevels, WaitsForTheFirstReportOfAMemberThatMayBeOld) {
+    CoreCluster cluster(3, {}, {.compared_within_ms = 60'000}, {1});
+    cluster.kill(1);
+    cluster.run_for(4'900);
+    EXPECT_EQ(cluster.core(3).status().compared, 0U);
+    cluster.run_for(200);
+    EXPECT_GT(cluster.core(3).status().compared, 0U);
+}
+
 }  // namespace
 }  // namespace gavel::core

@@ -46,5 +46,11 @@ TEST(CodecAtLevelTwo, StampsAnEntryToTheBytesThatItWouldEncode) {
     EXPECT_EQ(stamped, encode(entry));
 }
 
+TEST(LevelsInAVersion, MayBeginAboveTheFirst) {
+    EXPECT_EQ(newest_level_in("1.0-rc3 (levels 2-7)"), 7U);
+    EXPECT_EQ(newest_level_in("1.0-3"), 1U);
+    EXPECT_EQ(without_levels("1.0-rc3 (levels 2-7)"), "1.0-rc3");
+}
+
 }  // namespace
 }  // namespace gavel::proto
