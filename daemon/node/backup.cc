@@ -163,7 +163,8 @@ private:
         if (statemachine::state_hash(*globals) != hash) return true;
         // The keys are worth more than the proof that nothing else is missing; what is there has
         // the sums of the file.
-        without_rules_ = rows_hash_ != globals->rows_hash && last_ == Table::holders && !has_rules_;
+        without_rules_ = globals->level == statemachine::first_level &&
+                         rows_hash_ != globals->rows_hash && last_ == Table::holders && !has_rules_;
         if (without_rules_) globals->rows_hash = rows_hash_;
         loaded_ = machine_->finish_load(*globals);
         return true;

@@ -118,7 +118,7 @@ void Node::Impl::follow_level() {
     if (level() == globals().level) return;
     level_.store(globals().level, std::memory_order_relaxed);
     peers_->set_level(globals().level);
-    log::info("the format level has risen", {{"level", globals().level}});
+    log::info("the format level has risen", {{"format_level", globals().level}});
 }
 
 // When the process was stopped, what a client asked meanwhile may be taken in before the next tick.

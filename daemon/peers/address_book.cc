@@ -126,6 +126,11 @@ std::vector<Address> AddressBook::named_for(Number member,
     if (notes_.contains(member)) add_once(found, notes_.at(member).told);
     if (recorded != nullptr) add_once(found, entry_of(given_.by_name, recorded->name));
     add_once(found, entry_of(given_.founders, member));
+    // A member that was only registered is where it is recorded: an operator may have corrected
+    // that.
+    const bool is_unclaimed = recorded != nullptr && recorded->incarnation == 0 &&
+                              globals.claimable_from != 0 && member >= globals.claimable_from;
+    if (is_unclaimed) add_once(found, address_in(recorded->peer_address));
     add_once(found, entry_of(contacts_, member));
     if (recorded != nullptr) add_once(found, address_in(recorded->peer_address));
     return found;
@@ -141,7 +146,10 @@ std::vector<Address> AddressBook::candidates(Number member,
                                              const statemachine::Globals& globals) const {
     std::vector<Address> found;
     if (notes_.contains(member)) add_once(found, notes_.at(member).reached);
-    if (core::is_gone(globals, member)) return found;
+    if (core::is_gone(globals, member)) {
+        add_once(found, recorded_of_removed(member, globals));
+        return found;
+    }
     for (const Address& address : named_for(member, globals)) add_once(found, address);
     // Members that came while this one was away. Whoever answers there dials back, or says
     // farewell.
@@ -152,6 +160,18 @@ std::vector<Address> AddressBook::candidates(Number member,
     }
     std::erase(found, own_);
     return found;
+}
+
+bool AddressBook::is_in_use(const Address& address) const {
+    return std::ranges::any_of(followed_, [&](const auto& one) { return one.second == address; });
+}
+
+// None, too, if a member has taken that address over.
+std::optional<Address> AddressBook::recorded_of_removed(
+    Number member, const statemachine::Globals& globals) const {
+    const auto* removed = core::find_removed(globals, member);
+    const auto recorded = removed != nullptr ? address_in(removed->peer_address) : std::nullopt;
+    return recorded && !is_in_use(*recorded) ? recorded : std::nullopt;
 }
 
 bool AddressBook::has_left(Number member, const statemachine::Globals& globals) const {
@@ -173,17 +193,20 @@ void AddressBook::follow(const statemachine::Globals& globals, statemachine::Tim
     });
     // This member may never have known them, for it came later or got a snapshot.
     for (const auto& removed : globals.removed) {
-        const bool lately = globals.elapsed - removed.left_at <= call_on_ms;
-        if (removed.peer_address.empty() || !lately || !has_left(removed.id, globals)) continue;
-        if (!called_on_.insert(removed.id).second) continue;
+        if (removed.peer_address.empty() || !has_left(removed.id, globals)) continue;
+        if (globals.elapsed - removed.left_at > call_on_ms) continue;
         notes_.try_emplace(removed.id, Note{.told = address_in(removed.peer_address)});
     }
     for (auto& [member, note] : notes_) {
         if (note.left_at == 0 && has_left(member, globals)) note.left_at = now;
     }
     std::erase_if(notes_, [&](const auto& one) {
-        return has_left(one.first, globals) && (now - one.second.left_at > call_on_ms ||
-                                                core::find_removed(globals, one.first) == nullptr);
+        if (!has_left(one.first, globals)) return false;
+        const auto* removed = core::find_removed(globals, one.first);
+        if (removed == nullptr) return true;
+        // Only a removal at level 1 has no time by the age clock.
+        return (removed->peer_address.empty() ? now - one.second.left_at
+                                              : globals.elapsed - removed->left_at) > call_on_ms;
     });
 }
 
@@ -192,10 +215,8 @@ std::map<AddressBook::Number, Address> AddressBook::to_call_on(
     std::map<Number, Address> absent;
     for (const auto& [member, note] : notes_) {
         if (!note.told || !has_left(member, globals)) continue;
-        const auto is_there = [&told = *note.told](const auto& other) {
-            return other.second == told;
-        };
-        if (std::ranges::none_of(followed_, is_there)) absent[member] = *note.told;
+        const auto recorded = recorded_of_removed(member, globals);
+        if (const auto at = is_in_use(*note.told) ? recorded : note.told) absent[member] = *at;
     }
     return absent;
 }
@@ -204,7 +225,6 @@ void AddressBook::on_aware(Number member) {
     // A note of a leaving without an address keeps the next run from calling.
     notes_[member] = {.left_at = followed_at_};
     followed_.erase(member);
-    called_on_.insert(member);
 }
 
 }  // namespace gavel::daemon

@@ -2,7 +2,6 @@
 
 #include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -63,6 +62,9 @@ private:
 
     static std::map<Number, Note> notes_in(const std::string& kept);
     Address find_own(const std::optional<Address>& named, const Address& first) const;
+    bool is_in_use(const Address& address) const;
+    std::optional<Address> recorded_of_removed(Number member,
+                                               const statemachine::Globals& globals) const;
     bool has_left(Number member, const statemachine::Globals& globals) const;
     std::vector<Address> named_for(Number member, const statemachine::Globals& globals) const;
 
@@ -73,7 +75,6 @@ private:
     std::map<Number, Address> contacts_{};  // When this member joined.
     std::map<Number, Address> followed_{};  // The members at the last follow().
     statemachine::TimeMs followed_at_ = 1;
-    std::set<Number> called_on_{};  // In this run: the state keeps their addresses for longer.
 };
 
 }  // namespace gavel::daemon

@@ -74,6 +74,7 @@ private:
     std::set<std::shared_ptr<AcceptedPeer>> strangers_{};
     std::map<paxos::MemberId, std::shared_ptr<AcceptedPeer>> accepted_{};
     std::map<paxos::MemberId, std::shared_ptr<AcceptedPeer>> successors_{};  // Not in use yet.
+    std::map<paxos::MemberId, std::size_t> calls_{};                         // On removed members.
     paxos::Ballot leading_{};
     std::uint64_t dropped_before_ = 0;  // By connections that are closed.
 
@@ -230,7 +231,11 @@ void Peers::Impl::on_gone(AcceptedPeer& peer) {
 void Peers::Impl::call_on(paxos::MemberId member, const Address& address) {
     auto& peer = dialled_[member];
     if (peer && !peer->gone()) return;
-    peer = way_to(member, address);
+    // A call goes to whoever accepts first, and that may be a stranger. So the addresses take
+    // turns.
+    std::vector<Address> addresses = options_.candidates(member);
+    addresses.insert(addresses.begin(), address);
+    peer = way_to(member, addresses[calls_[member]++ % addresses.size()]);
     peer->dial_once();
 }
 

@@ -100,7 +100,8 @@ std::string json_of(const RestoreReport& report) {
                          {"cluster_id", report.made->cluster_id},
                          {"member_id", report.made->member},
                          {"name", report.made->name},
-                         {"peer_address", report.made->peer_address}};
+                         {"peer_address", report.made->peer_address},
+                         {"format_level", report.made->format_level}};
     }
     return whole.dump(2, ' ', false, json::error_handler_t::replace) + "\n";
 }

@@ -139,5 +139,27 @@ TEST_F(AddressBookTest, CallsOnWhoLeftBeforeItsFirstStateThoughItWasRestarted) {
     EXPECT_TRUE(book.to_call_on(globals).empty());
 }
 
+TEST_F(AddressBookTest, PrefersTheRecordOfAnUnclaimedMemberToItsContact) {
+    self.contacts = "2=typo:1";
+    restart({.listen = on("a")});
+    globals.claimable_from = 2;
+    EXPECT_EQ(book.present(2, globals), on("b"));
+    globals.epochs[0].members[1].incarnation = 9;
+    EXPECT_EQ(book.present(2, globals), on("typo"));
+}
+
+TEST_F(AddressBookTest, CallsAtTheRecordedAddressOfARemovedMemberWhateverTheClockSays) {
+    remove_the_second();
+    globals.removed[0].peer_address = "new:1";
+
+    book.follow(globals, 100 * AddressBook::call_on_ms);
+    EXPECT_THAT(book.to_call_on(globals), testing::ElementsAre(testing::Pair(2, on("b"))));
+    EXPECT_THAT(book.candidates(2, globals), testing::ElementsAre(on("new")));
+
+    globals.elapsed = AddressBook::call_on_ms + 1;
+    book.follow(globals, 1);
+    EXPECT_TRUE(book.to_call_on(globals).empty());
+}
+
 }  // namespace
 }  // namespace gavel::daemon
