@@ -90,7 +90,9 @@ void handle(const CallPtr& call, const Route& route) {
     const bool may_create = route.method == Method::put && route.capture == Route::Capture::prefix;
     if (!may_create || call->request.header("if-match") == nullptr) return route.handle(call);
     if (const auto problem = bad_idempotency_key(*call)) return respond(call, *problem);
-    // At level 1 their commands know no condition, so it is looked at before.
+    const auto only_checks = call->parameters.flag("check");
+    if (only_replaces(*call) && !(only_checks && *only_checks)) return route.handle(call);
+    // At level 1 their commands know no condition, and a check has no command.
     query(
         call, ReadOptions{.timeout = call->services.options.request_timeout},
         [&route, prefix = call->name](const Machine& state) {

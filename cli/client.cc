@@ -111,6 +111,7 @@ Result<HttpResponse, Failure> Client::repeat(const Call& call, bool& may_be_done
             if (!pause(pause_length)) return Failure{.code = "interrupted"};
             pause_length = std::min(pause_length * 2, longest_pause);
         }
+        if (call.awaits_last_answer) continue;
         const auto left = std::chrono::ceil<milliseconds>(deadline - Clock::now());
         keyed.attempt_limit = std::clamp(left, milliseconds{1}, call.attempt_limit);
     }

@@ -31,6 +31,8 @@ struct Call {
     std::chrono::milliseconds patience{15000};
     // Of a body that is streamed; none: that of the attempt, which then is for each silence.
     std::optional<std::chrono::milliseconds> header_limit{};
+    // The last attempt may outlast the patience: its answer comes late, and says more than silence.
+    bool awaits_last_answer = false;
 };
 
 // The cluster as one server: any endpoint answers any call, so the next one is tried when one does

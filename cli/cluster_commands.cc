@@ -16,7 +16,10 @@ using std::chrono::milliseconds;
 
 // A program that tells no level knows only the first.
 std::string level_in(const nlohmann::json& status) {
-    return status.contains("format_level") ? text_of(status, "format_level") : "1";
+    if (!status.contains("format_level")) return "1";
+    const bool rises =
+        status.contains("marked_level") && status["marked_level"] > status["format_level"];
+    return text_of(status, "format_level") + (rises ? "->" + text_of(status, "marked_level") : "");
 }
 
 std::string levels_known(const nlohmann::json& status) {

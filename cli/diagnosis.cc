@@ -264,15 +264,19 @@ private:
     void levels() {
         MemberStatus highest;
         std::string away;
+        std::string unasked;
         bool has_begun = false;
+        bool differ = false;
         for (const auto& member : best_->members) {
             const Asked* asked = survey_.find(member.id);
             if (asked == nullptr) {
-                away += (away.empty() ? "" : ", ") + called(member);
+                std::string& list = is_heard(member) ? unasked : away;
+                list += (list.empty() ? "" : ", ") + called(member);
                 continue;
             }
             for (const auto& alarm : asked->status.alarms) {
                 has_begun = has_begun || alarm.starts_with("the rise to format level");
+                differ = differ || alarm.starts_with("the state differs");
             }
             highest.level = std::max(highest.level, asked->status.level);
             highest.marked_level = std::max(highest.marked_level, asked->status.marked_level);
@@ -293,18 +297,25 @@ private:
         if (has_begun || highest.marked_level > highest.level) {
             add(Level::warning, "upgrade-due", "", "the rise to " + named + " has begun",
                 "Start every member with the new gaveld: gavel upgrade names those that lack.");
+        } else if (differ) {
+            add(Level::warning, "not-compared", "", "the members' states differ",
+                "Do not go on with the upgrade: the old program is still a way back.");
         } else if (!away.empty()) {
             add(Level::note, "upgrade-next", away, "the upgrade to " + named + " waits for it",
                 "Start it first, or remove it.");
+        } else if (!unasked.empty()) {
+            add(Level::note, "upgrade-next", unasked,
+                "it runs, but could not be asked how far its upgrade is",
+                "Run gavel doctor where it reaches every member.");
+        } else if (!uncompared.empty()) {
+            add(Level::warning, "not-compared", uncompared,
+                "its state was not yet found equal to the others'",
+                "Wait some seconds before you go on with the upgrade.");
         } else if (older.empty()) {
             add(Level::warning, "upgrade-due", "",
                 "the cluster is at format level " + std::to_string(highest.level) +
                     ", and all members know " + named,
                 "Run gavel upgrade. After that no member can go back to its old program.");
-        } else if (!uncompared.empty()) {
-            add(Level::warning, "not-compared", uncompared,
-                "its state was not yet found equal to the others'",
-                "Wait some seconds before you upgrade the next member.");
         } else {
             add(Level::note, "upgrade-next", older, "its program does not know " + named,
                 "Upgrade one member, the leader last, then ask again.");

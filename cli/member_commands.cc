@@ -6,6 +6,7 @@
 #include <optional>
 #include <ostream>
 
+#include "base/address.h"
 #include "base/hex.h"
 #include "cli/api_call.h"
 #include "cli/commands.h"
@@ -91,6 +92,13 @@ int list_members(const Context& context) {
                 column("LAST CONTACT", "last_contact"), column("VERSION", "version")},
                "name");
     if (context.format != Format::table) return exit_success;
+    for (const auto& member : answer->value("members", json::array())) {
+        const std::string recorded = text_of(member, "recorded_address");
+        const auto address = parse_address(recorded);
+        const auto present = parse_address(text_of(member, "peer_address"));
+        if (!address || !present || *address == *present) continue;
+        context.err << text_of(member, "name") << " is recorded at " << recorded << '\n';
+    }
     for (const auto& epoch : answer->value("pending", json::array())) {
         const std::string learners = joined(epoch, "learners");
         context.out << "epoch " << text_of(epoch, "epoch") << " governs from slot "

@@ -24,7 +24,8 @@ Result<nlohmann::json, Failure> ask_for_rise(std::vector<Endpoint> endpoints, bo
     const Call call{.method = "POST",
                     .target = dry_run ? "/v1/upgrade?dry_run=true" : "/v1/upgrade",
                     .attempt_limit = std::chrono::seconds(16),
-                    .patience = std::chrono::seconds(35)};
+                    .patience = std::chrono::seconds(35),
+                    .awaits_last_answer = true};
     Failure failure = only_old_members();
     bool is_in_doubt = false;
     for (bool met_an_old_one = false; !endpoints.empty(); met_an_old_one = true) {
@@ -50,7 +51,8 @@ int raise_level(const Context& context, bool dry_run) {
     const auto answer = ask_for_rise(context.endpoints, dry_run);
     if (!answer) {
         const auto problem = parse_json(answer.error().body);
-        if (context.format == Format::json && problem.contains("obstacles")) {
+        const bool wants_json = context.format == Format::json || context.format == Format::jsonl;
+        if (wants_json && problem.contains("obstacles")) {
             print_json(context, problem);
         }
         return context.fail(answer.error());

@@ -415,7 +415,7 @@ void add_watch_command(CLI::App& app, Action& action) {
         "  GAVEL_EVENT          put, delete, lock, member, or reset when changes are missing\n"
         "  GAVEL_CHANGE         what became of it: put, delete; acquired, released, expired, "
         "broken,\n"
-        "                       delay_ended; added, removed, promoted, demoted\n"
+        "                       delay_ended; added, removed, promoted, demoted, moved\n"
         "  GAVEL_KEY            the key, the lock, or the member's name\n"
         "  GAVEL_REVISION       of the change\n"
         "  GAVEL_SNAPSHOT       true of what was there before (--snapshot), else false\n"

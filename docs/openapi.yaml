@@ -1144,7 +1144,7 @@ paths:
         - name: Gavel-Levels
           in: header
           description: The format levels that a program knows which registers itself. Without it, only level 1.
-          schema: {type: string, pattern: '^1-[1-9][0-9]{0,8}$'}
+          schema: {type: string, pattern: '^[1-9][0-9]{0,4}-[1-9][0-9]{0,4}$'}
           example: 1-2
       requestBody:
         required: true

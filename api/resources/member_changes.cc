@@ -97,9 +97,11 @@ Result<MemberWish, Problem> parse_newcomer(const Call& call) {
     if (add.name.empty()) return bad_field("name", "is missing");
     if (add.peer_address.empty()) return bad_field("peer_address", "is missing");
     if (const auto* levels = call.request.header("gavel-levels")) {
-        const bool is_range = levels->starts_with("1-") && levels->size() <= 11;
-        const auto newest = is_range ? parse_number(levels->substr(2)) : std::nullopt;
-        if (!newest || *newest == 0)
+        const auto dash = levels->find('-');
+        const bool is_range = dash != std::string::npos && levels->size() <= 11;
+        const auto oldest = parse_number(levels->substr(0, dash));
+        const auto newest = is_range ? parse_number(levels->substr(dash + 1)) : std::nullopt;
+        if (!oldest || !newest || *oldest == 0 || *newest == 0)
             return Problem{ProblemCode::bad_header, "Gavel-Levels is a range such as 1-2"};
         add.newest_level = *newest;
     }
@@ -317,6 +319,18 @@ std::optional<Problem> check_level(const Status& status, const MemberWish& wish)
     return std::nullopt;
 }
 
+// The plan may name the record of the member that is in the way. That record can be free when the
+// command executes, and nobody has asked for it.
+bool is_refused_by_another_address(const MemberWish& wish, const MemberPlan& plan) {
+    const auto address_of = [](const auto& change) -> std::string_view {
+        if constexpr (requires { change.peer_address; }) return change.peer_address;
+        return {};
+    };
+    return std::holds_alternative<statemachine::MembersRefused>(plan.expected) &&
+           !plan.command.changes.empty() &&
+           std::visit(address_of, wish) != std::visit(address_of, plan.command.changes.front());
+}
+
 void carry_out(const CallPtr& call, const Status& status, const MemberWish& wish,
                const Terms& terms) {
     const MemberPlan plan = plan_members(status, wish, terms.epoch);
@@ -340,6 +354,11 @@ void carry_out(const CallPtr& call, const Status& status, const MemberWish& wish
     if (plan.verdict == MemberPlan::Verdict::unsafe && !terms.force) {
         return answer_if_repeated(call, finish, [plan, newest](const CallPtr& back) {
             respond(back, unsafe(plan, newest));
+        });
+    }
+    if (is_refused_by_another_address(wish, plan)) {
+        return answer_if_repeated(call, finish, [refused = plan.expected](const CallPtr& back) {
+            respond(back, to_problem(refused));
         });
     }
     execute(call, plan.command, finish);

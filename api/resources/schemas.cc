@@ -114,6 +114,10 @@ void finish(const CallPtr& call, const CheckPtr& check) {
         return call->respond(json_response(200, prefix.take() + ',' + found(*check) + '}'));
     }
     if (!check->conflicts.empty() || !check->complete) {
+        const auto present = SchemaBook::governing(call->services.gateway.schemas(), call->name);
+        if (only_replaces(*call) && (present == nullptr || present->prefix != call->name)) {
+            return respond(call, nothing_to_replace());
+        }
         const std::string why =
             check->conflicts.empty()
                 ? "there are too many keys to look at all of them in time"

@@ -108,6 +108,18 @@ void go_on_upgrading(const CallPtr& call, Upgrade upgrade) {
     });
 }
 
+// This member may be the one that is cut off. So it advises nothing, and another may be asked.
+void name_who_is_missing(const CallPtr& call, Failure failure) {
+    if (failure.kind != Failure::Kind::no_leader) return respond(call, to_problem(failure, false));
+    look_at_status(call, [failure](const CallPtr& back, const Status& status) {
+        Problem problem = to_problem(failure, false);
+        for (const Obstacle& each : obstacles_to_rise(status, reports_patience)) {
+            if (each.code == "not-in-touch") problem.detail += "; " + each.detail;
+        }
+        respond(back, std::move(problem));
+    });
+}
+
 }  // namespace
 
 void upgrade(const CallPtr& call) {
@@ -120,7 +132,7 @@ void upgrade(const CallPtr& call) {
         [dry_run = *dry_run](const CallPtr& back, bool, std::uint64_t) {
             go_on_upgrading(back, {.dry_run = dry_run});
         },
-        [](const CallPtr& back, Failure failure) { respond(back, to_problem(failure, false)); });
+        name_who_is_missing);
 }
 
 }  // namespace gavel::api

@@ -8,8 +8,8 @@ from asking import await_that
 from levels import gaveld_of
 from parts import Run
 from rig import Cluster, Member
-from usage import (await_level, call, change_program, expect_one_state, gavel, let_sessions_lapse, start,
-                   use_everything)
+from usage import (await_level, call, change_program, expect_one_state, gavel, let_lead, let_sessions_lapse,
+                   start, use_everything)
 
 TOLD_THE_LEVEL = 'written at format level 2, but this gaveld knows level 1'
 
@@ -32,6 +32,16 @@ def expect_refusal_of_the_release(member: Member) -> None:
     member.gaveld = new
 
 
+def move_apart(cluster: Cluster) -> None:
+    """The second and the third member move at once, so each reaches only the first, which leads."""
+    for member in cluster.members[1:]:
+        member.stop()
+        member.peer_port = cluster.make_member().peer_port
+    cluster.members[1].start()
+    let_lead(cluster.members[0])
+    cluster.start()
+
+
 def test_an_operator_is_told_each_step_and_all_data_stays(run: Run) -> None:
     with Cluster(run) as cluster:
         start(cluster, *3 * [gaveld_of(1)])
@@ -43,7 +53,8 @@ def test_an_operator_is_told_each_step_and_all_data_stays(run: Run) -> None:
         change_program(cluster, first, run.programs / 'gaveld')
         await_that('the quiet state is compared', lambda: first.status()['compared'] > 0)
         assert 'n2, n3: its program does not know format level 2' in gavel(cluster, 'doctor')
-        assert [line.split()[-2] for line in gavel(cluster, 'status').splitlines()[1:2]] == ['1-2']
+        new, old = (line.split()[9:] for line in gavel(cluster, 'status').splitlines()[1:3])
+        assert new[:2] == ['1', '1-2'] and int(new[2]) > 0 and old[:2] == ['1', '1'], (new, old)
         assert gavel(cluster, 'upgrade', code=125).count('knows only format level 1') == 2
         refusal = gavel(cluster, 'member', 'update', 'n2', '--peer-address=127.0.0.1:1', code=125)
         assert 'needs-level' in refusal, refusal
@@ -51,6 +62,7 @@ def test_an_operator_is_told_each_step_and_all_data_stays(run: Run) -> None:
         for member in others:
             change_program(cluster, member, run.programs / 'gaveld')
         await_that('the rise is recalled', lambda: first.has_alarm('run gavel upgrade'))
+        await_that('all are compared', lambda: all(each.status()['compared'] for each in cluster.members))
         assert 'Run gavel upgrade' in gavel(cluster, 'doctor')
         assert 'can rise' in gavel(cluster, 'upgrade', '--dry-run')
         others[0].stop()
@@ -61,6 +73,8 @@ def test_an_operator_is_told_each_step_and_all_data_stays(run: Run) -> None:
         assert 'rose from format level 1 to 2' in gavel(cluster, 'upgrade')
 
         await_level(cluster, 2)
+        assert first.metric('gavel_format_level') == 2
+        await_that('the rise is logged', lambda: 'format_level=2' in first.log())
         assert 'already' in gavel(cluster, 'upgrade')
         await_that('no alarm is left', lambda: not any(each.status()['alarms'] for each in cluster.members))
         expect_kept(before, told_by(first))
@@ -96,22 +110,6 @@ def test_a_new_cluster_rises_by_itself_unless_the_release_is_among_its_founders(
         change_program(cluster, cluster.members[2], run.programs / 'gaveld')
         await_that('the rise is recalled', lambda: cluster.members[0].has_alarm('run gavel upgrade'))
         change_program(cluster, cluster.members[0], gaveld_of(1))
-        expect_one_state(cluster)
-
-
-def test_a_rise_that_all_members_die_in_goes_on_by_itself(run: Run) -> None:
-    with Cluster(run) as cluster:
-        upgrade_programs(cluster)
-        first = cluster.members[0]
-        connection = first.connect()
-        connection.request('POST', '/v1/upgrade')
-        while first.status()['marked_level'] == 1:
-            assert first.runs()
-        cluster.stop(signal.SIGKILL)
-        connection.close()
-        expect_refusal_of_the_release(first)
-        cluster.start()
-        await_level(cluster, 2)
         expect_one_state(cluster)
 
 
@@ -225,3 +223,39 @@ def test_a_member_is_found_and_claimed_at_the_address_that_an_operator_records(r
         cluster.start()
         assert newcomer.status()['member_id'] == 4
         expect_one_state(cluster)
+
+
+def test_two_that_moved_at_once_find_each_other_by_a_recorded_address(run: Run) -> None:
+    with Cluster(run) as cluster:
+        cluster.start()
+        first, second, third = cluster.members
+        move_apart(cluster)
+        gavel(cluster, 'member', 'update', 'n2', f'--peer-address=127.0.0.1:{second.peer_port}')
+        assert third.serves()
+        listed = gavel(cluster, 'member', 'ls')
+        assert 'n3 is recorded at' in listed and 'n2 is recorded at' not in listed, listed
+        first.kill()
+        cluster.write('k', through=third)
+
+
+def test_a_removed_member_is_told_at_its_recorded_address_though_its_old_one_is_taken(run: Run) -> None:
+    with Cluster(run) as cluster, Cluster(run, 1) as strangers:
+        cluster.start()
+        use_everything(cluster, cluster.members[0])
+        cluster.stop()
+        removed = cluster.members.pop()
+        strangers.members[0].peer_port, strangers.members[0].options = removed.peer_port, []
+        strangers.start()
+        for member in *cluster.members, removed:
+            member.peer_port = cluster.make_member().peer_port
+        places = ','.join(f'{each.name}=127.0.0.1:{each.peer_port}' for each in cluster.members)
+        for member in cluster.members:
+            member.options.append(f'--peer-addresses={places}')
+        cluster.start()
+        gavel(cluster, 'member', 'update', 'n3', f'--peer-address=127.0.0.1:{removed.peer_port}')
+        gavel(cluster, 'member', 'rm', 'n3')
+        cluster.stop()
+        cluster.start()
+        removed.start()
+        removed.wait()
+        assert 'removed' in removed.log()

@@ -117,6 +117,8 @@ TEST_F(UpgradeOverHttp, KeepsAnOldNewcomerOutFromTheMarkOn) {
     upgrade();
     EXPECT_EQ(join({})->json()["reason"], "old-program");
     EXPECT_EQ(join({{"gavel-levels", "2"}})->code(), "bad-header");
+    EXPECT_EQ(join({{"gavel-levels", "0-2"}})->code(), "bad-header");
+    EXPECT_EQ(join({{"gavel-levels", "2-3"}})->status(), 202U);
     EXPECT_EQ(join({{"gavel-levels", "1-2"}})->json()["format_level"], 2);
 }
 
@@ -131,13 +133,31 @@ TEST_F(UpgradeOverHttp, LetsANewcomerAskAgainWhenTheRiseOvertookIt) {
     EXPECT_EQ(call->code(), "not-ready");
 }
 
-TEST_F(UpgradeOverHttp, MakesIfMatchOfAQuotaPartOfItsCommand) {
+TEST_F(UpgradeOverHttp, MakesIfMatchOfAQuotaOrASchemaPartOfItsCommand) {
     upgrade();
-    desk.put("/v1/quotas/a/", R"({"keys":1})");
-    const auto call = desk.send(Method::put, "/v1/quotas/a/", R"({"keys":2})", {{"if-match", "*"}});
-    desk.gateway.run(statemachine::SetQuota{"a/", {}});
-    desk.take_mail();
-    EXPECT_EQ(call->code(), "precondition-failed");
+    for (const auto& [path, body] :
+         {std::pair("/v1/quotas/a/", R"({"keys":1})"), std::pair("/v1/schemas/a/", "{}")}) {
+        const testing::Desk::Headers once{{"if-match", "*"}, {"idempotency-key", path}};
+        EXPECT_EQ(desk.put(path, body, once)->code(), "precondition-failed");
+        desk.put(path, body);
+        EXPECT_EQ(desk.put(path, body, once)->code(), "precondition-failed");
+        EXPECT_EQ(desk.put(path, body, {{"if-match", "*"}})->status(), 200U);
+    }
+    desk.gateway.put("b/unfit", "1");
+    EXPECT_EQ(desk.put("/v1/schemas/b/", "false", {{"if-match", "*"}})->status(), 412U);
+    EXPECT_EQ(desk.put("/v1/schemas/b/?check=true", "{}", {{"if-match", "*"}})->status(), 412U);
+}
+
+TEST_F(UpgradeOverHttp, ProposesNoAddressThatNobodyAskedFor) {
+    upgrade();
+    desk.gateway.views[3].member.peer_address = "moved:1";
+    desk.gateway.submissions.clear();
+    EXPECT_EQ(desk.put("/v1/members/2", R"({"peer_address":"moved:1"})")->json()["reason"],
+              "address-taken");
+    EXPECT_EQ(
+        desk.post("/v1/members", R"({"name":"n4","peer_address":"moved:1"})")->json()["reason"],
+        "address-taken");
+    EXPECT_TRUE(desk.gateway.submissions.empty());
 }
 
 }  // namespace

@@ -170,10 +170,24 @@ TEST(Diagnosis, TellsTheNextStepOfAnUpgrade) {
         asked.status.newest_level = 2;
         asked.status.alarms = {"all members know format level 2: run gavel upgrade"};
     }
+    EXPECT_THAT(found(survey), ElementsAre("warning not-compared n2, n3"));
+    for (auto& asked : survey.asked) asked.status.compared = 90;
     EXPECT_THAT(found(survey), ElementsAre("warning upgrade-due"));
+    survey.asked[0].status.alarms = {"the state differs from that of member 2 at slot 90"};
+    EXPECT_THAT(found(survey), testing::Contains("warning not-compared"));
     for (auto& asked : survey.asked) asked.status.alarms.clear();
     survey.asked[1].status.level = 2;
     EXPECT_THAT(found(survey), ElementsAre());
+}
+
+TEST(Diagnosis, DoesNotTakeAMemberThatItCannotAskForOneThatTheUpgradeWaitsFor) {
+    auto survey = healthy();
+    survey.asked[0].status.newest_level = 2;
+    survey.asked[2].error = "connection refused";
+    const auto findings = diagnose(survey);
+    const auto next = std::ranges::find(findings, "upgrade-next", &Finding::code);
+    ASSERT_NE(next, findings.end());
+    EXPECT_THAT(next->what, testing::HasSubstr("could not be asked"));
 }
 
 TEST(Diagnosis, AdvisesNoRiseWhileAMemberThatIsAwayMayBeOld) {

@@ -42,5 +42,12 @@ TEST(Upgrade, StaysWithANewMemberThatHasNoLeaderAtFirst) {
     EXPECT_THAT(ran.err, HasSubstr("upgrade-blocked"));
 }
 
+TEST(Upgrade, ThatHasBegunShowsInTheStatus) {
+    FakeServer marked([](const FakeRequest& /*request*/) {
+        return FakeReply{.body = R"({"member_id":1,"format_level":1,"marked_level":2})"};
+    });
+    EXPECT_THAT(run({"status"}, {marked.endpoint()}).out, HasSubstr(" 1->2"));
+}
+
 }  // namespace
 }  // namespace gavel::cli
