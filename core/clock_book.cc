@@ -4,6 +4,8 @@
 #include <array>
 #include <cstdlib>
 
+#include "statemachine/clocks.h"
+
 namespace gavel::core {
 
 using paxos::MemberId;
@@ -59,6 +61,11 @@ void ClockBook::follow(TimeMs logged) {
     if (credible_.empty() || logged == logged_) return;
     logged_ = logged;
     take(nearest_to(logged, credible_));
+}
+
+bool ClockBook::is_in_doubt() const {
+    return !credible_.empty() &&
+           credible_.back() - credible_.front() >= statemachine::step_back_ms_min;
 }
 
 void ClockBook::take(TimeMs time) { time_ = std::abs(wall_ - time) <= near_ms ? wall_ : time; }

@@ -40,6 +40,8 @@ public:
     statemachine::TimeMs time() const { return time_; }
     // A majority's clocks were known at some tick. Until then the time rests on this member's.
     bool is_agreed() const { return is_agreed_; }
+    // Clocks that are far apart could be right, and only the log decides.
+    bool is_in_doubt() const;
 
 private:
     struct Offset {

@@ -37,7 +37,6 @@ void Core::on_role(const paxos::RoleReport& role) {
 
 void Core::propose_start() {
     starts_anew_ = false;
-    clocks_.follow(machine_.globals().time);
     const statemachine::Entry entry{.request = *leader_start_,
                                     .stamp = stamp(),
                                     .command = statemachine::LeaderStart{config_.self.number},

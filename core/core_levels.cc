@@ -51,11 +51,11 @@ void Core::tend_clocks() {
                  machine_.globals().time);
 }
 
-// What a new leader has not executed yet may tell which clock is right. Its start goes without a
-// stamp then, and all other commands wait.
+// Where clocks disagree, the latest command tells which one is right. A new leader knows that
+// command only when its start is executed. So the start has no stamp, and all other commands wait
+// for it.
 bool Core::lacks_latest_date() const {
-    return !leader_started_ && machine_.globals().time != 0 &&
-           machine_.applied() < replica_.chosen_prefix().number;
+    return !leader_started_ && machine_.globals().time != 0 && clocks_.is_in_doubt();
 }
 
 TimeMs Core::stamp() const {
@@ -113,7 +113,7 @@ void Core::seek_comparison() {
         ++comparisons_sought_;
     }
     if (comparisons_sought_ == times_max || now_ - sought_at_ < config_.limits.compared_within_ms ||
-        !compared_with_old_programs() || compared() != 0 || !hears_leader()) {
+        !rise_.knows_of_an_old_program() || compared() != 0 || !hears_leader()) {
         return;
     }
     const std::uint64_t lacking =

@@ -78,8 +78,9 @@ proto::MemberReport Core::own_report() const {
 void Core::on(MemberId from, proto::MemberReport report) {
     const VolumeState volume = take_volume_state(report);
     const auto& first = machine_.globals().epochs.front();
-    rise_.on_report(from, proto::newest_level_in(report.version),
-                    report.applied + 1 == first.first_slot);
+    const statemachine::FormatLevel knows = proto::newest_level_in(report.version);
+    if (knows < rise_.newest_of(from)) hashes_.on_gone_back(from);
+    rise_.on_report(from, knows, report.applied + 1 == first.first_slot);
     hashes_.note(from, report.hashes);
     check_for_divergence();
     const auto before = reports_.find(from);

@@ -33,6 +33,8 @@ public:
     // which is at `applied`; 0: none was in this run.
     paxos::Slot equal_through(const paxos::Epoch& governing, paxos::Slot applied) const;
     paxos::Slot equal_with(paxos::MemberId other) const;
+    // That member runs an older program now, which has not agreed to anything yet.
+    void on_gone_back(paxos::MemberId other) { equal_.erase(other); }
 
     // The latest of this member, for the others.
     std::vector<proto::StateHash> latest() const;

@@ -90,6 +90,13 @@ FormatLevel Rise::known_by_all(const Globals& globals) const {
     return known;
 }
 
+bool Rise::knows_of_an_old_program() const {
+    return newest_of(self_) > statemachine::first_level &&
+           std::ranges::any_of(members_, [](const auto& one) {
+               return one.second.newest == statemachine::first_level;
+           });
+}
+
 std::vector<statemachine::MemberNumber> Rise::marked_too(const Globals& globals) const {
     const FormatLevel own = marked_by(self_);
     if (own <= globals.level) return {};

@@ -48,6 +48,8 @@ public:
     FormatLevel marked_by(paxos::MemberId member) const;
     // The newest level that all members know; 0: one was not heard from.
     FormatLevel known_by_all(const statemachine::Globals& globals) const;
+    // Another member knows only the first level, and this one knows more.
+    bool knows_of_an_old_program() const;
     // The others that have this member's mark, until the rise is done.
     std::vector<statemachine::MemberNumber> marked_too(const statemachine::Globals& globals) const;
     // The cluster is new, and about to rise: its first users should find the new level.

@@ -222,5 +222,38 @@ TEST(CoreLevels, WaitsForTheFirstReportOfAMemberThatMayBeOld) {
     EXPECT_GT(cluster.core(3).status().compared, 0U);
 }
 
+TEST(CoreLevels, WritesNoEmptyCommandsForAMemberThatIsMerelySilent) {
+    CoreCluster cluster(3);
+    cluster.kill(1);
+    cluster.run_for(8'000);
+    EXPECT_LT(cluster.globals(3).applied, 10U);
+}
+
+TEST(CoreLevels, ComparesAnewWithAMemberThatHasGoneBack) {
+    CoreCluster cluster = at_level_one();
+    cluster.run_for(3'000);
+    ASSERT_GT(cluster.core(3).status().compared, 0U);
+    cluster.core(3).receive({1}, proto::MemberReport{.version = "0.1.0"});
+    EXPECT_EQ(cluster.core(3).status().compared, 0U);
+}
+
+TEST(CoreLevels, DatesALeadersStartOnlyWhereTheClocksAgree) {
+    for (const DurationMs error : {DurationMs{0}, -a_day}) {
+        CoreCluster cluster(2);
+        const std::uint16_t next = cluster.follower();
+        cluster.clock_errors[next] = error;
+        cluster.run_for(3'000);
+        const auto latest = cluster.globals(next).time;
+
+        cluster.core(next).hand_over(99, {.to = next}, 1'000);
+        cluster.run_for(500);
+
+        ASSERT_EQ(cluster.leader(), next);
+        EXPECT_EQ(cluster.globals(next).time == latest, error != 0);
+        cluster.submit(next, put("k", "v"));
+        EXPECT_LT(error_of_date(cluster, next), 100);
+    }
+}
+
 }  // namespace
 }  // namespace gavel::core
