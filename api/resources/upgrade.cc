@@ -116,7 +116,7 @@ void name_who_is_missing(const CallPtr& call, Failure failure) {
         for (const Obstacle& each : obstacles_to_rise(status, reports_patience)) {
             if (each.code == "not-in-touch") problem.detail += "; " + each.detail;
         }
-        respond(back, std::move(problem));
+        respond(back, problem);
     });
 }
 
