@@ -79,7 +79,10 @@ void Core::on(MemberId from, proto::MemberReport report) {
     const VolumeState volume = take_volume_state(report);
     const auto& first = machine_.globals().epochs.front();
     const statemachine::FormatLevel knows = proto::newest_level_in(report.version);
-    if (knows < rise_.newest_of(from)) hashes_.on_gone_back(from);
+    if (knows < rise_.newest_of(from)) {
+        hashes_.on_gone_back(from);
+        comparisons_sought_ = 0;
+    }
     rise_.on_report(from, knows, report.applied + 1 == first.first_slot);
     hashes_.note(from, report.hashes);
     check_for_divergence();

@@ -52,6 +52,11 @@ Slot HashBook::equal_with(MemberId other) const {
     return equal != equal_.end() ? equal->second : Slot{};
 }
 
+void HashBook::on_gone_back(MemberId other) {
+    equal_.erase(other);
+    for (auto& [slot, said] : hashes_) said.erase(other);
+}
+
 void HashBook::forget_the_oldest() {
     while (hashes_.size() > slots_kept) hashes_.erase(hashes_.begin());
 }

@@ -34,7 +34,7 @@ public:
     paxos::Slot equal_through(const paxos::Epoch& governing, paxos::Slot applied) const;
     paxos::Slot equal_with(paxos::MemberId other) const;
     // That member runs an older program now, which has not agreed to anything yet.
-    void on_gone_back(paxos::MemberId other) { equal_.erase(other); }
+    void on_gone_back(paxos::MemberId other);
 
     // The latest of this member, for the others.
     std::vector<proto::StateHash> latest() const;

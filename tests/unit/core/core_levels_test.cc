@@ -231,9 +231,12 @@ TEST(CoreLevels, WritesNoEmptyCommandsForAMemberThatIsMerelySilent) {
 
 TEST(CoreLevels, ComparesAnewWithAMemberThatHasGoneBack) {
     CoreCluster cluster = at_level_one();
+    for (std::uint64_t i = 0; i < HashBook::every_slots; ++i) cluster.submit(3, put("k", "v"));
     cluster.run_for(3'000);
-    ASSERT_GT(cluster.core(3).status().compared, 0U);
+    ASSERT_GT(cluster.core(3).status().compared, HashBook::every_slots);
+    cluster.kill(1);
     cluster.core(3).receive({1}, proto::MemberReport{.version = "0.1.0"});
+    cluster.run_for(1'500);
     EXPECT_EQ(cluster.core(3).status().compared, 0U);
 }
 
