@@ -50,6 +50,13 @@ paxos::LogEntry through_codec(const paxos::LogEntry& entry) {
     return std::move(*decoded);
 }
 
+// Entries up to `applied` are most of the log, and a recovery needs none of them.
+paxos::Durable above(paxos::Slot applied, const paxos::Durable& log) {
+    const auto& [promised, attempted, chosen_prefix, cut, entries, faulty] = log;
+    return {promised, attempted, chosen_prefix, cut, {entries.upper_bound(applied), entries.end()},
+            faulty};
+}
+
 std::uint64_t bytes_of(const paxos::Record& record) {
     return std::visit(
         [](const auto& one) -> std::uint64_t {
@@ -94,19 +101,14 @@ paxos::Durable Disk::recover(paxos::Slot applied) {
         reached_.count("log not cut yet under a snapshot");
         cut_now(kept_.replaced);
     }
-    paxos::Durable found = kept_.log;
-    found.log.clear();
-    for (auto it = kept_.log.log.upper_bound(applied); it != kept_.log.log.end(); ++it) {
-        found.log.emplace(it->first, through_codec(it->second));
-    }
+    paxos::Durable found = above(applied, kept_.log);
+    for (auto& [slot, entry] : found.log) entry = through_codec(entry);
     return paxos::recover(std::move(found), applied);
 }
 
 paxos::Durable Disk::survey() const {
-    paxos::Durable found = kept_.log;
     const paxos::Slot applied{kept_.applied};
-    found.log.erase(found.log.begin(), found.log.upper_bound(applied));
-    return paxos::recover(std::move(found), applied);
+    return paxos::recover(above(applied, kept_.log), applied);
 }
 
 // ---- The log ------------------------------------------------------------------------------------

@@ -35,12 +35,9 @@ bool Epochs::can_do_without(MemberId member, Slot from) const {
     });
 }
 
-bool Epochs::is_quorum(Slot slot, const std::set<MemberId>& accepted) const {
+const std::set<MemberId>& Epochs::voters_of(Slot slot) const {
     expect(knows(slot), "only executed state names C(s)");
-    const auto& voters = std::prev(voters_.upper_bound(slot))->second;
-    const auto yes = std::count_if(voters.begin(), voters.end(),
-                                   [&](MemberId voter) { return accepted.contains(voter); });
-    return static_cast<std::size_t>(yes) * 2 > voters.size();
+    return std::prev(voters_.upper_bound(slot))->second;
 }
 
 }  // namespace gavel::simulation

@@ -13,6 +13,11 @@
 #include "tests/simulation/options.h"
 #include "tests/simulation/progress.h"
 
+// A run builds and drops whole clusters. Huge pages that are kept spare it most page faults.
+extern "C" {
+const char* malloc_conf = "thp:always,metadata_thp:always,dirty_decay_ms:-1";
+}
+
 namespace {
 
 using namespace gavel::simulation;

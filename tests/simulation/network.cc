@@ -12,8 +12,9 @@ void Network::send(paxos::MemberId from, paxos::MemberId to, std::string bytes, 
         reached_.count(lost ? "message lost" : "message cut off");
         return;
     }
-    const std::uint64_t number = ++sent_[{from, to}];
-    Time delay = this->delay() + time_on_the_way({from, to}, bytes.size());
+    Traffic& traffic = traffic_[{from, to}];
+    const std::uint64_t number = ++traffic.sent;
+    Time delay = this->delay() + time_on_the_way(traffic, bytes.size());
     if (!healed_ && prng_.chance(settings_.late_percent)) {
         reached_.count("message late");
         delay += prng_.below(settings_.late);
@@ -25,20 +26,20 @@ void Network::send(paxos::MemberId from, paxos::MemberId to, std::string bytes, 
             if (!is_cut(from, to)) deliver_(from, to, std::move(bytes), stamp);
         });
     }
-    arrive_after(delay, [this, from, to, number, stamp, bytes = std::move(bytes)]() mutable {
-        // A cut also loses what is on its way.
-        if (is_cut(from, to)) return reached_.count("message cut off on its way");
-        auto& newest = newest_arrived_[{from, to}];
-        if (number < newest) reached_.count("message overtaken");
-        newest = std::max(newest, number);
-        deliver_(from, to, std::move(bytes), stamp);
-    });
+    arrive_after(delay,
+                 [=, this, &newest = traffic.newest_arrived, bytes = std::move(bytes)]() mutable {
+                     // A cut also loses what is on its way.
+                     if (is_cut(from, to)) return reached_.count("message cut off on its way");
+                     if (number < newest) reached_.count("message overtaken");
+                     newest = std::max(newest, number);
+                     deliver_(from, to, std::move(bytes), stamp);
+                 });
 }
 
 // Behind all that was sent that way before.
-Time Network::time_on_the_way(Way way, std::size_t bytes) {
+Time Network::time_on_the_way(Traffic& traffic, std::size_t bytes) {
     if (healed_ || settings_.send_mib == 0) return 0;
-    Time& free_at = free_at_[way];
+    Time& free_at = traffic.free_at;
     free_at = std::max(free_at, schedule_.now()) + cost_of(bytes, settings_.send_mib);
     return free_at - schedule_.now();
 }

@@ -53,7 +53,13 @@ public:
 private:
     using Way = std::pair<paxos::MemberId, paxos::MemberId>;
 
-    Time time_on_the_way(Way way, std::size_t bytes);
+    struct Traffic {
+        Time free_at{};
+        std::uint64_t sent{};
+        std::uint64_t newest_arrived{};
+    };
+
+    Time time_on_the_way(Traffic& traffic, std::size_t bytes);
     void arrive_after(Time delay, std::function<void()> arrive);
 
     const Settings& settings_;
@@ -64,9 +70,7 @@ private:
     bool healed_ = false;
     Time troubled_until_ = 0;
     std::set<Way> cuts_;
-    std::map<Way, Time> free_at_;
-    std::map<Way, std::uint64_t> sent_;
-    std::map<Way, std::uint64_t> newest_arrived_;
+    std::map<Way, Traffic> traffic_;  // Messages under way point at theirs.
 };
 
 }  // namespace gavel::simulation

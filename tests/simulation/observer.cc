@@ -66,8 +66,7 @@ void Observer::on_kept(const paxos::Durable& log, Slot restored) const {
     if (sabotaged_) return;
     const auto end = log.log.upper_bound(restored);
     for (auto each = log.log.begin(); each != end; ++each) {
-        const auto known = chosen_.find(each->first);
-        expect(known != chosen_.end() && known->second == each->second.proposal.value,
+        expect(slots_[each->first].chosen == each->second.proposal.value,
                "of what the state executed the log holds what was chosen, or nothing");
     }
 }
@@ -89,16 +88,15 @@ void Observer::on_snapshot(MemberId member, const core::Core& core,
         reached_.count("snapshot " + std::to_string(slot + alpha - newest) +
                        " slots after a change, alpha " + std::to_string(alpha));
     }
-    const auto above = accepted_at_.upper_bound({slot});
-    if (std::any_of(above, accepted_at_.end(),
-                    [member](const auto& each) { return each.second.contains(member); })) {
+    for (Slot above{slot + 1}; above < slots_.end(); above = above.next()) {
+        if (!slots_[above].accepted.contains(member)) continue;
         reached_.count("snapshot below what was accepted");
+        break;
     }
     for (Slot each{core.machine().applied() + 1}; each.number <= slot; each = each.next()) {
-        const auto at = accepted_at_.find(each);
-        if (at == accepted_at_.end() || !at->second.contains(member)) continue;
-        const auto value = values_.find({each, at->second.at(member)});
-        if (value->second != hash64(chosen_.at(each).command.view())) {
+        const auto& [proposals, accepted, chosen] = slots_[each];
+        if (!accepted.contains(member)) continue;
+        if (proposals.at(accepted.at(member)).value != hash64(chosen.value().command.view())) {
             reached_.count("snapshot above a value that was not chosen");
         }
     }
@@ -118,13 +116,13 @@ void Observer::on_durable(MemberId member, const std::vector<paxos::Record>& rec
             expect(sabotaged_ || ballot >= seen.promised, "nothing is accepted below the promise");
             seen.promised = ballot;
             note_value(accept->slot, ballot, value);
-            accepted_at_[accept->slot][member] = ballot;
-            auto& accepted = accepted_[{accept->slot, ballot}];
-            accepted.insert(member);
-            if (epochs_.is_quorum(accept->slot, accepted)) note_chosen(accept->slot, value);
+            Slots::Seen& in_slot = slots_.note(accept->slot);
+            in_slot.accepted[member] = ballot;
+            auto& acceptors = in_slot.proposals.at(ballot).acceptors;
+            acceptors.insert(member);
+            if (epochs_.is_quorum(accept->slot, acceptors)) note_chosen(accept->slot, value);
         } else if (const auto* learned = std::get_if<paxos::ChosenRecord>(&record)) {
-            const auto known = chosen_.find(learned->slot);
-            expect(known != chosen_.end() && known->second == learned->value,
+            expect(slots_[learned->slot].chosen == learned->value,
                    "only a value that was chosen is learned");
         }
     }
@@ -147,8 +145,9 @@ void Observer::on_forgotten(MemberId member) {
 
 void Observer::note_value(Slot slot, Ballot ballot, const paxos::Value& value) {
     const std::uint64_t hash = hash64(value.command.view());
-    const auto [known, added] = values_.emplace(At{slot, ballot}, hash);
-    expect(added || known->second == hash, "at one ballot one value is proposed in a slot");
+    const auto [known, added] = slots_.note(slot).proposals.try_emplace(ballot);
+    if (added) known->second.value = hash;
+    expect(known->second.value == hash, "at one ballot one value is proposed in a slot");
     if (added) check_promises(slot, ballot);
 }
 
@@ -179,11 +178,11 @@ void Observer::check_reports(MemberId from, const paxos::Promise& promise) {
         note_value(slot, at, proposal->value);
     }
     const Slot first = std::max(promise.first, promise.chosen_prefix.next());
-    const auto end = accepted_at_.upper_bound(promise.last);
-    for (auto each = accepted_at_.lower_bound(first); each != end; ++each) {
-        const auto own = each->second.find(from);
-        if (own == each->second.end() || own->second >= promise.ballot) continue;
-        const auto report = reported.find(each->first);
+    for (Slot slot = first; slot <= promise.last && slot < slots_.end(); slot = slot.next()) {
+        const auto& accepted = slots_[slot].accepted;
+        const auto own = accepted.find(from);
+        if (own == accepted.end() || own->second >= promise.ballot) continue;
+        const auto report = reported.find(slot);
         expect(report != reported.end() && (!report->second || report->second >= own->second),
                "a promise reports all that was accepted, or says that it cannot be read");
     }
@@ -205,20 +204,21 @@ void Observer::check_promises(Slot slot, Ballot ballot) const {
 }
 
 void Observer::note_chosen(Slot slot, const paxos::Value& value) {
-    const auto [known, added] = chosen_.emplace(slot, value);
-    expect(known->second == value, "one value is chosen in a slot");
-    if (added) execute_chosen();
+    auto& chosen = slots_.note(slot).chosen;
+    if (chosen) return expect(*chosen == value, "one value is chosen in a slot");
+    chosen = value;
+    execute_chosen();
 }
 
 void Observer::execute_chosen() {
     for (;;) {
         const Revision slot = hashes_.size();
-        const auto next = chosen_.find({slot});
-        if (next == chosen_.end()) return;
-        if (next->second.is_noop()) {
+        const auto& next = slots_[{slot}].chosen;
+        if (!next) return;
+        if (next->is_noop()) {
             machine_.apply_noop(slot);
         } else {
-            const auto entry = proto::decode_entry(next->second.command.view());
+            const auto entry = proto::decode_entry(next->command.view());
             expect(entry.has_value(), "a chosen command can be decoded");
             levels_.before(*entry, machine_.globals());
             const auto applied = machine_.apply(slot, *entry);
@@ -338,13 +338,9 @@ void Observer::check_state() const {
 
 // Whoever accepted at the ballot at which a value was chosen, or later, has that value (P2).
 bool Observer::has_the_chosen(Slot slot, const std::set<MemberId>& lost) const {
-    const auto at = accepted_at_.find(slot);
-    if (at == accepted_at_.end()) return false;
-    for (auto each = accepted_.lower_bound({slot, {}}); each != accepted_.end(); ++each) {
-        const auto& [where, members] = *each;
-        if (where.first != slot) return false;
-        if (!epochs_.is_quorum(slot, members)) continue;
-        return std::ranges::any_of(at->second, [&, ballot = where.second](const auto& one) {
+    for (const auto& [at, proposal] : slots_[slot].proposals) {
+        if (!epochs_.is_quorum(slot, proposal.acceptors)) continue;
+        return std::ranges::any_of(slots_[slot].accepted, [&, ballot = at](const auto& one) {
             return one.second >= ballot && !lost.contains(one.first);
         });
     }
@@ -358,18 +354,16 @@ void Observer::on_carried_over(const core::CarriedOver& carried, Slot applied,
     expect(!carried.contradiction, "no two directories say that different values were chosen");
     std::size_t at = 0;
     for (Slot slot = applied.next(); slot <= carried.sure; slot = slot.next(), ++at) {
-        const auto chosen = chosen_.find(slot);
-        expect(chosen != chosen_.end() && carried.values[at] == chosen->second,
-               "what a recovery is sure of was chosen");
+        expect(carried.values[at] == slots_[slot].chosen, "what a recovery is sure of was chosen");
     }
     std::size_t by_votes = 0;
-    for (Slot slot = applied.next() + at; chosen_.contains(slot); slot = slot.next(), ++at) {
+    for (Slot slot = applied.next() + at; slots_[slot].chosen; slot = slot.next(), ++at) {
         if (!epochs_.knows(slot) || !has_the_chosen(slot, lost)) {
             reached_.count("recovery ended before what the lost alone had chosen");
             break;
         }
         if (carried.damaged.contains(slot)) break;
-        expect(slot <= carried.last && carried.values[at] == chosen_.at(slot),
+        expect(slot <= carried.last && carried.values[at] == slots_[slot].chosen,
                "what was chosen with a directory that is left is in the new cluster");
         if (epochs_.is_quorum(slot, lost)) ++by_votes;
     }
@@ -409,10 +403,10 @@ void Observer::check_message(MemberId from, const paxos::Message& message) {
         note_promise(from, *promise);
     } else if (const auto* accepted = std::get_if<paxos::Accepted>(&message)) {
         expect(seen.promised >= accepted->ballot, "a vote rests on a durable promise");
-        const auto& at = accepted_at_[accepted->slot];
+        const auto& at = slots_[accepted->slot].accepted;
         const auto own = at.find(from);
         const bool durable = own != at.end() && own->second >= accepted->ballot;
-        expect(durable || chosen_.contains(accepted->slot), "a vote rests on a durable record");
+        expect(durable || slots_[accepted->slot].chosen, "a vote rests on a durable record");
     } else if (const auto* accept = std::get_if<paxos::Accept>(&message)) {
         expect(accept->ballot.member == from, "a member proposes at ballots of its own");
         expect(accept->slot.number <= seen.applied + settings_.alpha,
@@ -420,7 +414,7 @@ void Observer::check_message(MemberId from, const paxos::Message& message) {
         note_value(accept->slot, accept->ballot, accept->value);
     } else if (const auto* notice = std::get_if<paxos::Notice>(&message)) {
         for (auto slot = notice->first; slot <= notice->last; slot = slot.next()) {
-            expect(chosen_.contains(slot), "a notice tells only of what is chosen");
+            expect(slots_[slot].chosen.has_value(), "a notice tells only of what is chosen");
         }
     } else if (const auto* answer = std::get_if<paxos::LearnAnswer>(&message)) {
         if (!answer->values.empty()) reached_.count("learned by Learn");

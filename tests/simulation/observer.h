@@ -19,6 +19,7 @@
 #include "tests/simulation/reached.h"
 #include "tests/simulation/schedule.h"
 #include "tests/simulation/settings.h"
+#include "tests/simulation/slots.h"
 #include "tests/simulation/state_rules.h"
 
 namespace gavel::simulation {
@@ -131,7 +132,6 @@ private:
         std::uint64_t learned_by_votes{};
         std::uint64_t learned_by_notice{};
     };
-    using At = std::pair<paxos::Slot, paxos::Ballot>;
 
     bool has_the_chosen(paxos::Slot slot, const std::set<paxos::MemberId>& lost) const;
     void note_promise(paxos::MemberId from, const paxos::Promise& promise);
@@ -157,9 +157,7 @@ private:
     Trace& trace_;
     bool sabotaged_;  // Then only the consequences are to show.
     std::map<paxos::MemberId, Seen> members_;
-    std::map<At, std::uint64_t> values_;  // Hashes.
-    std::map<At, std::set<paxos::MemberId>> accepted_;
-    std::map<paxos::Slot, std::map<paxos::MemberId, paxos::Ballot>> accepted_at_;
+    Slots slots_;
     std::map<paxos::Ballot, std::uint64_t> prepared_;  // By which boot of its member.
     struct Promised {                                  // At a ballot, by one run of a member.
         std::map<paxos::Slot, paxos::Slot> ranges{};   // Reported on, first to last.
@@ -167,7 +165,6 @@ private:
     };
     using Run = std::pair<paxos::MemberId, std::uint64_t>;  // Its boot.
     std::map<paxos::Ballot, std::map<Run, Promised>> promises_;
-    std::map<paxos::Slot, paxos::Value> chosen_;
     paxos::Ballot leading_{};
     statemachine::Revision executed_ = 0;
 
