@@ -22,3 +22,7 @@ set_tests_properties(simulation-campaign PROPERTIES TIMEOUT 1800 COST 200)
 
 gavel_test_binary(simulation-tests *_test.cc gavel-simulation OPTIMISED PROPERTIES TIMEOUT 300)
 add_dependencies(simulation-tests gavel-sim)
+
+add_test(NAME simulation-prove
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/prove_test.py $<TARGET_FILE_DIR:gavel-sim>)
+set_tests_properties(simulation-prove PROPERTIES TIMEOUT 300)
