@@ -182,6 +182,11 @@ bool Core::room_is_spared() const {
 }
 
 void Core::run_leader_timers() {
+    // The state takes a smaller ballot for a deposed leader's, and ages nothing by its readings.
+    // But the leader of a new set of voters need not have heard of the last ballot of the old.
+    if (leader_started_ && machine_.globals().reading.ballot > leader_start_->number) {
+        step(paxos::Outbid{paxos::Ballot::from_number(machine_.globals().reading.ballot)});
+    }
     if (!leader_started_) return;
     tend_members();
     propose_rise();

@@ -63,9 +63,13 @@ struct PeerMet {
 struct Transfer {
     MemberId to{};
 };
+// A leader at a smaller ballot stands again, above this one.
+struct Outbid {
+    Ballot ballot{};
+};
 
 using Input = std::variant<Start, Received, Propose, TimePassed, Executed, ReadRequest, ReadGivenUp,
-                           Flush, PeerDied, PeerMet, Transfer>;
+                           Flush, PeerDied, PeerMet, Transfer, Outbid>;
 
 // One member's whole protocol: acceptor, proposer, learner, elector and reader behind one door.
 //
@@ -132,6 +136,7 @@ private:
     Effects on(const PeerDied& died);
     Effects on(const PeerMet& met);
     Effects on(const Transfer& transfer);
+    Effects on(const Outbid& outbid);
 
     Effects on_message(MemberId from, const Canvass& canvass);
     Effects on_message(MemberId from, const CanvassAnswer& answer);

@@ -108,6 +108,15 @@ Effects Replica::stand() {
     return proposer_.start(ballot, now_);
 }
 
+Effects Replica::on(const Outbid& outbid) {
+    if (!proposer_.leads() || proposer_.ballot() >= outbid.ballot) return {};
+    // One that is leaving has to go on until its successors can take over.
+    if (!membership_.may_stand(config_.self)) return {};
+    highest_seen_ = std::max(highest_seen_, outbid.ballot);
+    step_down();
+    return stand();
+}
+
 Effects Replica::on_message(MemberId from, const HandOver& hand_over) {
     if (from != leader_ || hand_over.ballot != leader_ballot_) return {};
     return stand();

@@ -29,6 +29,9 @@ void Levels::before(const statemachine::Entry& entry, const Globals& globals) {
         if (globals.level > statemachine::first_level && !entry.reading) {
             reached_.count("command of level 1 executed at level 2");
         }
+        if (entry.reading && entry.reading->ballot < globals.reading.ballot) {
+            reached_.count("command of a smaller ballot executed behind a larger one's");
+        }
         return;
     }
     for (const auto& member : epochs_.at(rise->epoch)) {

@@ -159,9 +159,18 @@ void World::demand_agreement() {
             return member.role == statemachine::Role::learner && member.wants_vote;
         });
     };
+    const auto ages_stand_still = [&] {
+        return std::ranges::any_of(members_, [&](const auto& member) {
+            if (!is_member(*member) || !member->is_up()) return false;
+            const auto& replica = member->core().replica();
+            return replica.role() == paxos::Role::leader &&
+                   replica.ballot().number() < state.globals().reading.ballot;
+        });
+    };
     const auto settled = [&] {
         return state.sessions().empty() && state.ending_sessions().empty() &&
-               state.globals().epochs.size() == 1 && !waits_for_a_vote() && !rise_is_open();
+               state.globals().epochs.size() == 1 && !waits_for_a_vote() && !rise_is_open() &&
+               !ages_stand_still();
     };
     while (schedule_.now() < deadline && (!all_agree() || !settled())) {
         run_until(schedule_.now() + 100 * millisecond);
@@ -173,6 +182,7 @@ void World::demand_agreement() {
                                          : "healed, a member that was removed ends");
     }
     expect(!rise_is_open(), "healed, a rise that has begun is done");
+    expect(!ages_stand_still(), "healed, things age by the leader's clock");
     expect(!waits_for_a_vote(), "healed, a newcomer that is to vote does");
     expect(state.sessions().empty(), "healed, sessions lapse that nobody keeps");
     expect(state.ending_sessions().empty(), "healed, what ended sessions held is free");

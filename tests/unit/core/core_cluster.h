@@ -46,10 +46,12 @@ public:
     // Nothing it says arrives, and nothing reaches it.
     void cut_off(std::uint16_t id) { cut_off_.insert({id}); }
     // A newcomer with an empty directory.
-    void start(std::uint16_t id) {
+    void start(std::uint16_t id) { start(id, statemachine::Machine({}, 8, members_)); }
+    // One that has got this state by a snapshot.
+    void start(std::uint16_t id, statemachine::Machine machine) {
         Core::Config config{.self = {id}, .boot = 1, .seed = id};
-        cores_[{id}] = std::make_unique<Core>(config, statemachine::Machine({}, 8, members_),
-                                              paxos::Durable{}, now_, wall_ + clock_errors[id]);
+        cores_[{id}] = std::make_unique<Core>(config, std::move(machine), paxos::Durable{}, now_,
+                                              wall_ + clock_errors[id]);
     }
     const statemachine::Globals& globals(std::uint16_t id) { return core(id).machine().globals(); }
     bool is_voter(std::uint16_t of, std::uint16_t id) {

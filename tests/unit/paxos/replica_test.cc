@@ -118,6 +118,22 @@ TEST(Replica, YieldsToAHigherBallotAndTriesAboveItLater) {
     EXPECT_GT(driven.stand(), higher);
 }
 
+TEST(Replica, StandsAgainAboveABallotThatItIsToOutbid) {
+    Driven driven;
+    driven.step(Outbid{higher});
+    EXPECT_EQ(driven.replica().role(), Role::follower);
+    const Ballot ballot = driven.lead();
+    driven.step(Outbid{ballot});
+    EXPECT_EQ(driven.replica().role(), Role::leader);
+
+    const Ballot far{ballot.round + 7, m3};
+    const auto role = driven.step(Outbid{far}).role;
+
+    ASSERT_TRUE(role);
+    EXPECT_EQ(role->role, Role::candidate);
+    EXPECT_GT(role->ballot, far);
+}
+
 TEST(Replica, IsNotMovedByARejectionOfAnOlderBallot) {
     Driven driven;
     const Ballot ballot = driven.lead();
