@@ -135,7 +135,9 @@ std::optional<statemachine::Revision> Core::compared_with_old_programs() const {
         const auto contact = contact_.find({member.id});
         const paxos::Tick since = contact != contact_.end() ? contact->second : started_at_;
         if (now_ - since > away_after_ms) continue;
-        latest = std::max(latest.value_or(0), hashes_.equal_with({member.id}).number);
+        // Only a new program is compared before its first report, and its word does not count.
+        const bool is_old = rise_.newest_of({member.id}) != 0;
+        latest = std::max(latest.value_or(0), is_old ? hashes_.equal_with({member.id}).number : 0);
     }
     return latest;
 }

@@ -185,6 +185,23 @@ TEST(CoreLevels, AgesByWhatALeaderMeasuredAndGivesTheNextOneTheRestOfALockDelay)
     EXPECT_THAT(cluster.core(other).machine().delayed_locks(), IsEmpty());
 }
 
+TEST(CoreLevels, AgesUnderALeaderThatNeverHeardOfItsPredecessorsBallot) {
+    statemachine::Machine machine({}, 8, {{.id = 1, .name = "n1"}});
+    machine.apply(1, {.command = statemachine::RaiseLevel{2, 1}});
+    const paxos::Ballot earlier{.round = 9, .member = {2}};
+    machine.apply(2, {.command = statemachine::PinMembers{}, .reading = {{earlier.number(), 1}}});
+    CoreCluster cluster(1);
+    cluster.start(1, std::move(machine));
+    cluster.leader();
+    cluster.run_for(100);
+    const auto before = cluster.globals(1).elapsed;
+
+    cluster.run_for(3'000);
+    cluster.submit(1, put("k", "v"));
+
+    EXPECT_GE(cluster.globals(1).elapsed - before, 3'000);
+}
+
 TEST(CoreLevels, RisesThoughTheLeaderDoesNotHearOneMember) {
     CoreCluster cluster = at_level_one();
     const std::uint16_t leader = cluster.leader();
@@ -220,6 +237,18 @@ TEST(CoreLevels, WaitsForTheFirstReportOfAMemberThatMayBeOld) {
     EXPECT_EQ(cluster.core(3).status().compared, 0U);
     cluster.run_for(200);
     EXPECT_GT(cluster.core(3).status().compared, 0U);
+}
+
+TEST(CoreLevels, TakesNoNewProgramForAnOldOneBeforeItsFirstReport) {
+    CoreCluster cluster(5, {}, {.compared_within_ms = 60'000}, {1});
+    cluster.kill(2);
+    cluster.run_for(3'000);
+    const auto& machine = cluster.core(3).machine();
+    ASSERT_GT(machine.applied(), 0U);
+
+    cluster.core(3).receive({2}, proto::Standing{.state = {machine.applied(), machine.hash()}});
+
+    EXPECT_EQ(cluster.core(3).status().compared, 0U);
 }
 
 TEST(CoreLevels, WritesNoEmptyCommandsForAMemberThatIsMerelySilent) {
