@@ -17,12 +17,14 @@ TimeMs age_clock(const Globals& globals) {
 }
 
 void pass_time(Globals& globals, const Entry& entry) {
-    globals.time = date_at(globals, entry.stamp);
-    if (level_1::governs(globals.level)) return;
     Reading& last = globals.reading;
-    // A deposed leader's command may be chosen among its successor's. Nobody knows when that was,
-    // so the time around it does not count: it would make the command older than it is.
-    if (!entry.reading || entry.reading->ballot < last.ballot) {
+    // A deposed leader's command may be chosen among its successor's, long after it was stamped.
+    // An early stamp of such a command does not mean that the clocks went back.
+    const bool is_late = entry.reading ? entry.reading->ballot < last.ballot : last.ballot != 0;
+    globals.time = date_at(globals, is_late ? std::max(entry.stamp, globals.time) : entry.stamp);
+    if (level_1::governs(globals.level)) return;
+    // The time around a late command does not count: it would make the command older than it is.
+    if (!entry.reading || is_late) {
         last.at = 0;
     } else if (entry.reading->ballot > last.ballot || last.at == 0) {
         last = *entry.reading;

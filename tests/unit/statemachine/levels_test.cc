@@ -112,6 +112,15 @@ TEST_F(LevelTwo, KeepsItsDateWithoutAStampAndAcrossASmallStepBack) {
     }
 }
 
+TEST_F(LevelTwo, KeepsItsDateAcrossALateCommandOfADeposedLeader) {
+    rise();
+    tick(today + day, Reading{2, 1});
+    for (const auto late : {std::optional(Reading{1, 1}), std::optional<Reading>()}) {
+        tick(today, late);
+        EXPECT_EQ(globals().time, today + day);
+    }
+}
+
 TEST_F(LevelTwo, KeepsTheLaterEndOfTwoLockDelays) {
     rise();
     const auto lock = lapse_one_after_the_other();
