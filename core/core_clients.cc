@@ -75,6 +75,10 @@ void Core::send_off(std::uint64_t ticket, api::Submission submission) {
                                     .command = std::move(submission.command)};
     auto bytes = proto::encode_at(machine_.globals().level, entry);
     if (!bytes) return refuse(Failure::Kind::needs_level);
+    // A follower would close the connection at each attempt to send it the command.
+    if (bytes->size() + proto::stamp_bytes_max > proto::command_bytes_max) {
+        return refuse(Failure::Kind::unreadable);
+    }
     Bytes encoded(*std::move(bytes));
     // Every member ends at a chosen command that it cannot read, at each restart again.
     if (!proto::decode_entry(encoded.view())) return refuse(Failure::Kind::unreadable);

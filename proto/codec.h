@@ -26,6 +26,8 @@ std::optional<std::string> encode_at(statemachine::FormatLevel level,
 // Refuses what that level lacks, as its programs do.
 Result<statemachine::Entry> decode_entry(
     std::string_view bytes, statemachine::FormatLevel level = statemachine::newest_level);
+// The most that `with_stamp` adds.
+inline constexpr std::size_t stamp_bytes_max = 48;
 // What the leader says, set without decoding the rest: its stamp, whether room is spared, and its
 // reading. An entry that has one of the last two already is not given here.
 std::string with_stamp(std::string_view entry, statemachine::TimeMs stamp, bool spares_room = false,

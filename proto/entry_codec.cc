@@ -730,13 +730,12 @@ std::string with_stamp(std::string_view entry, TimeMs stamp, bool spares_room,
     constexpr std::string_view tag = "\xF9\x7F";
     constexpr std::string_view spares = "\xF0\x7F\x01";
     constexpr std::size_t field_bytes = tag.size() + 8;
-    constexpr std::size_t added_bytes_max = 48;
 
     if (entry.size() >= field_bytes && entry.substr(entry.size() - field_bytes).starts_with(tag)) {
         entry.remove_suffix(field_bytes);
     }
     std::string stamped;
-    stamped.reserve(entry.size() + added_bytes_max);
+    stamped.reserve(entry.size() + stamp_bytes_max);
     stamped += entry;
     if (reading) {
         Scratch<schema::Entry> message;

@@ -57,6 +57,18 @@ TEST(Core, ProposesNothingThatTheMembersCouldNotRead) {
     EXPECT_TRUE(cluster.outcome<statemachine::KeyPut>(cluster.submit(leader, put("a", "1"))));
 }
 
+TEST(Core, ProposesNothingThatIsTooLongForAMessage) {
+    Cluster cluster(3);
+    const statemachine::PutOperation half{
+        .key = "k", .value = Bytes(std::string(statemachine::command_bytes_max / 2, 'v'))};
+    statemachine::Transact both;
+    both.then = {half, half};
+
+    const auto result = cluster.submit(cluster.leader(), both);
+
+    EXPECT_EQ(std::get<api::Failure>(result.value()).kind, api::Failure::Kind::unreadable);
+}
+
 TEST(Core, HandsACommandToTheNextLeaderWhenTheLeaderIsGone) {
     Cluster cluster(3);
     const auto leader = cluster.leader();
