@@ -69,10 +69,12 @@ std::string address_to_record(const Status& status, const std::string& name, std
     return unlike_the_others(present, name, std::move(text));
 }
 
-// Another member's record may be ahead of a move. It gives way only to a member that is there.
+// Another member's record may be ahead of a move. It gives way only to a member that is there, or
+// is recorded there already.
 std::string new_address_to_record(const Status& status, const Member& member, std::string text) {
     const MemberList& present = status.epochs.back().members;
-    const bool is_there = same_address(address_now(status, member), text);
+    const bool is_there =
+        same_address(address_now(status, member), text) || same_address(member.peer_address, text);
     for (const Member& other : present) {
         if (other.id == member.id || is_there) continue;
         if (same_address(address_now(status, other), text) ||
@@ -134,6 +136,11 @@ struct ChangesOf {
     }
     std::vector<statemachine::MemberChange> operator()(const auto& wish) const { return {wish}; }
 };
+
+bool is_as_asked(const statemachine::AddMember& command, const statemachine::AddMember& wish) {
+    return command.incarnation == wish.incarnation &&
+           same_address(command.peer_address, wish.peer_address);
+}
 
 PlannedMember planned(const Status& status, const Member& member) {
     PlannedMember planned{.member = member};
@@ -267,8 +274,7 @@ MemberPlan plan_members(const Status& status, const MemberWish& wish,
     const auto* add = std::get_if<statemachine::AddMember>(&wish);
     const bool is_new =
         add != nullptr &&
-        add->incarnation ==
-            std::get<statemachine::AddMember>(plan.command.changes.at(0)).incarnation;
+        is_as_asked(std::get<statemachine::AddMember>(plan.command.changes.at(0)), *add);
     plan.command.based_on = epoch.value_or(is_new ? 0 : newest.number);
     plan.before = voters_of(planned(status, present));
 

@@ -1358,7 +1358,7 @@ paths:
       description: >-
         No member can go back to an older program afterwards. Every member must know the level and be heard from
         after the request, else the answer is 409 `upgrade-blocked` with the `obstacles`. Safe to repeat. After 504
-        `outcome-unknown` the rise goes on by itself.
+        `outcome-unknown` the rise goes on by itself once one member has marked its directory.
       parameters:
         - $ref: '#/components/parameters/DryRun'
       responses:

@@ -18,6 +18,7 @@ using statemachine::Machine;
 using statemachine::MembersChanged;
 using statemachine::Role;
 
+constexpr std::uint64_t named_level_max = 99'999;
 constexpr std::size_t voters_listed_max = statemachine::Limits{}.members;
 
 // What all changes may be asked with.
@@ -98,10 +99,10 @@ Result<MemberWish, Problem> parse_newcomer(const Call& call) {
     if (add.peer_address.empty()) return bad_field("peer_address", "is missing");
     if (const auto* levels = call.request.header("gavel-levels")) {
         const auto dash = levels->find('-');
-        const bool is_range = dash != std::string::npos && levels->size() <= 11;
+        const bool is_range = dash != std::string::npos;
         const auto oldest = parse_number(levels->substr(0, dash));
         const auto newest = is_range ? parse_number(levels->substr(dash + 1)) : std::nullopt;
-        if (!oldest || !newest || *oldest == 0 || *newest == 0)
+        if (!oldest || !newest || *oldest == 0 || *oldest > *newest || *newest > named_level_max)
             return Problem{ProblemCode::bad_header, "Gavel-Levels is a range such as 1-2"};
         add.newest_level = *newest;
     }
@@ -276,10 +277,11 @@ void look_at_members_again(const CallPtr& call, const MemberWish& wish, const Te
 // What came between may be an earlier try of the same change.
 void answer_overtaken(const CallPtr& call, const MemberWish& wish, const Executed& executed) {
     look_at_status(call, [wish, executed](const CallPtr& back, const Status& status) {
-        if (std::holds_alternative<statemachine::AddMember>(wish)) {
+        if (const auto* add = std::get_if<statemachine::AddMember>(&wish)) {
             const MemberPlan plan = plan_members(status, wish);
             if (plan.has("nothing-to-do"))
-                return answer_added(back, std::get<MembersChanged>(plan.expected), false);
+                return answer_added(back, std::get<MembersChanged>(plan.expected),
+                                    add->incarnation != 0);
         }
         if (const auto changed = fulfilled_in(status, wish, {}))
             return answer_once_settled(back, *changed);
@@ -295,13 +297,26 @@ void show_plan(const CallPtr& call, const Status& status, const MemberPlan& plan
     call->respond(json_response(200, plan_json(plan, status.epochs.back().number)));
 }
 
-// A command of level 1 cannot say what the newcomer knows.
-bool was_overtaken_by_a_rise(const Call& call, const statemachine::AddMember& add,
-                             const Executed& executed) {
-    const statemachine::Outcome too_old =
-        statemachine::MembersRefused{statemachine::MembersRefused::Reason::old_program};
-    return executed.outcome == too_old && call.request.header("idempotency-key") == nullptr &&
-           (add.incarnation == 0 || add.newest_level >= call.services.gateway.level());
+// What came between the plan of an addition and its command, if that alone had it refused. Another
+// try gets another plan, unless a key keeps this outcome.
+std::optional<std::string> what_overtook(const Call& call, const statemachine::AddMember& add,
+                                         const Terms& terms, const Executed& executed) {
+    using Reason = statemachine::MembersRefused::Reason;
+    if (call.request.header("idempotency-key") != nullptr) return std::nullopt;
+    const auto* refused = std::get_if<statemachine::MembersRefused>(&executed.outcome);
+    const bool joins = add.incarnation != 0;
+    // A command of level 1 cannot say what the newcomer knows.
+    if (refused != nullptr && refused->reason == Reason::old_program &&
+        (!joins || add.newest_level >= call.services.gateway.level())) {
+        return "the format level rose";
+    }
+    // The plan named the directory, and a new address makes no new epoch.
+    if (refused != nullptr && refused->reason == Reason::registered_otherwise && !joins)
+        return "another address was recorded";
+    if (std::holds_alternative<statemachine::EpochMismatch>(executed.outcome) && joins &&
+        !terms.epoch)
+        return "the members changed";
+    return std::nullopt;
 }
 
 std::optional<Problem> check_level(const Status& status, const MemberWish& wish) {
@@ -339,13 +354,13 @@ void carry_out(const CallPtr& call, const Status& status, const MemberWish& wish
     // known here was not looked at, either.
     if (plan.command.based_on > newest) return respond(call, to_problem(plan.expected));
     const auto finish = [wish, terms](const CallPtr& back, const Executed& executed) {
+        const auto* add = std::get_if<statemachine::AddMember>(&wish);
+        if (const auto what =
+                add != nullptr ? what_overtook(*back, *add, terms, executed) : std::nullopt) {
+            return respond(back, {ProblemCode::not_ready, *what + " meanwhile; nothing was done"});
+        }
         if (!terms.epoch && std::holds_alternative<statemachine::EpochMismatch>(executed.outcome))
             return answer_overtaken(back, wish, executed);
-        const auto* add = std::get_if<statemachine::AddMember>(&wish);
-        if (add != nullptr && was_overtaken_by_a_rise(*back, *add, executed)) {
-            return respond(back, {ProblemCode::not_ready,
-                                  "the format level rose meanwhile; nothing was done"});
-        }
         const auto* changed = std::get_if<MembersChanged>(&executed.outcome);
         if (changed == nullptr) return respond(back, refusal(*back, executed));
         if (add != nullptr) return answer_added(back, *changed, add->incarnation != 0);

@@ -30,12 +30,19 @@ std::string marked_members(const Status& status) {
     return names;
 }
 
+// Only a mark outlasts a restart.
+std::string how_far_it_is(const Status& status) {
+    return marked_members(status).empty()
+               ? "the rise has begun, but no directory is marked yet: repeat the request"
+               : "the rise has begun and goes on by itself";
+}
+
 Problem blocked_by(const std::vector<Obstacle>& obstacles, const Status& status) {
     Problem problem{ProblemCode::upgrade_blocked};
     const std::string marked = marked_members(status);
     // This member's own mark may still wait for room.
     const bool has_begun = !marked.empty() || status.wanted_level > status.format_level;
-    if (has_begun) problem.detail = "the rise has begun and goes on by itself";
+    if (has_begun) problem.detail = how_far_it_is(status);
     if (!marked.empty())
         problem.detail += ", and " + marked + " cannot go back to an older program";
     JsonWriter json;
@@ -59,7 +66,7 @@ Problem unfinished_rise(const Status& status) {
         unmarked += (unmarked.empty() ? "; not marked yet: " : ", ") + view.member.name;
     }
     return {.code = ProblemCode::outcome_unknown,
-            .detail = "the rise has begun, and goes on by itself" + unmarked,
+            .detail = how_far_it_is(status) + unmarked,
             .safe_to_repeat = true};
 }
 

@@ -36,6 +36,17 @@ protected:
                          headers);
     }
 
+    // That command is executed between the plan of an addition and its own command.
+    std::shared_ptr<testing::FakeCall> add_behind(const statemachine::MemberChange& change,
+                                                  const std::string& body) {
+        const auto based_on = desk.get("/v1/members")->json()["epoch"].get<std::uint64_t>();
+        auto call = desk.send(Method::post, "/v1/members", body, {{"gavel-levels", "1-2"}});
+        desk.take_one();  // The status is taken.
+        desk.gateway.run(statemachine::ChangeMembers{.based_on = based_on, .changes = {change}});
+        desk.take_mail();
+        return call;
+    }
+
     testing::Desk desk{{}, {}, {testing::a_member(1), testing::a_member(2), testing::a_member(3)}};
 };
 
@@ -71,6 +82,13 @@ TEST_F(UpgradeOverHttp, SaysThatARiseGoesOnWhenItTakesTooLong) {
     const auto call = upgrade();
     EXPECT_EQ(call->code(), "outcome-unknown");
     EXPECT_THAT(call->json()["detail"], ::testing::EndsWith("not marked yet: n3"));
+}
+
+TEST_F(UpgradeOverHttp, PromisesNoRiseBeforeADirectoryIsMarked) {
+    desk.gateway.rises = false;
+    EXPECT_THAT(upgrade()->json()["detail"], ::testing::HasSubstr("repeat the request"));
+    desk.gateway.views[2].marked = 2;
+    EXPECT_THAT(upgrade()->json()["detail"], ::testing::HasSubstr("goes on by itself"));
 }
 
 TEST_F(UpgradeOverHttp, SaysOfAnObstacleWhetherTheRiseHasBegun) {
@@ -116,8 +134,8 @@ TEST_F(UpgradeOverHttp, KeepsAnOldNewcomerOutFromTheMarkOn) {
     EXPECT_EQ(join({})->json()["reason"], "old-program");
     upgrade();
     EXPECT_EQ(join({})->json()["reason"], "old-program");
-    EXPECT_EQ(join({{"gavel-levels", "2"}})->code(), "bad-header");
-    EXPECT_EQ(join({{"gavel-levels", "0-2"}})->code(), "bad-header");
+    for (const auto* levels : {"2", "0-2", "3-2", "1-100000"})
+        EXPECT_EQ(join({{"gavel-levels", levels}})->code(), "bad-header") << levels;
     EXPECT_EQ(join({{"gavel-levels", "2-3"}})->status(), 202U);
     EXPECT_EQ(join({{"gavel-levels", "1-2"}})->json()["format_level"], 2);
 }
@@ -158,6 +176,50 @@ TEST_F(UpgradeOverHttp, ProposesNoAddressThatNobodyAskedFor) {
         desk.post("/v1/members", R"({"name":"n4","peer_address":"moved:1"})")->json()["reason"],
         "address-taken");
     EXPECT_TRUE(desk.gateway.submissions.empty());
+}
+
+TEST_F(UpgradeOverHttp, GivesNoNewcomerTheRecordOfAMemberThatIsRemovedMeanwhile) {
+    upgrade();
+    desk.post("/v1/members", R"({"name":"n4","peer_address":"db4:1"})");
+    desk.gateway.views[4].member.peer_address = "moved:1";
+
+    const auto call =
+        add_behind(statemachine::RemoveMember{4}, R"({"name":"n4","peer_address":"moved:1"})");
+
+    EXPECT_EQ(call->code(), "epoch-mismatch");
+    EXPECT_EQ(desk.get("/v1/members/5")->status(), 404U);
+}
+
+TEST_F(UpgradeOverHttp, LetsANewcomerThatHasMovedAskAgainWhenTheMembersChanged) {
+    upgrade();
+    desk.post("/v1/members", R"({"name":"n4","peer_address":"old:1"})");
+    desk.gateway.views[4].member.peer_address = "db4:1";
+
+    const auto call =
+        add_behind(statemachine::SetRole{3, statemachine::Role::learner},
+                   R"({"name":"n4","peer_address":"db4:1","incarnation":"00000000000000ff"})");
+
+    EXPECT_EQ(call->code(), "not-ready");
+    EXPECT_EQ(join({{"gavel-levels", "1-2"}})->json()["member_id"], 4);
+}
+
+TEST_F(UpgradeOverHttp, BlamesNoDirectoryForAnAddressThatIsRecordedMeanwhile) {
+    upgrade();
+    join({{"gavel-levels", "1-2"}});
+
+    const auto call =
+        add_behind(statemachine::SetAddress{4, "new:1"}, R"({"name":"n4","peer_address":"db4:1"})");
+
+    EXPECT_EQ(call->code(), "not-ready");
+}
+
+TEST_F(UpgradeOverHttp, RecordsAnAddressAgainThoughANewcomerHasTakenIt) {
+    upgrade();
+    desk.put("/v1/members/3", R"({"peer_address":"new:1"})");
+    desk.gateway.views[3].member.peer_address = "old:1";
+    ASSERT_EQ(desk.post("/v1/members", R"({"name":"n4","peer_address":"new:1"})")->status(), 202U);
+
+    EXPECT_EQ(desk.put("/v1/members/3", R"({"peer_address":"new:1"})")->status(), 200U);
 }
 
 }  // namespace
