@@ -64,6 +64,11 @@ void AcceptedPeer::on_frame(const Frame& frame) {
 void AcceptedPeer::on_hello(const Frame& frame) {
     auto hello = proto::decode_hello(frame.payload);
     if (hello.has_error()) return refuse("a malformed hello");
+    if (handshake_.is_own(*hello)) {
+        // The side that dialled knows whether that is worth a warning.
+        handshake_.say_no(*connection_, {std::string(Handshake::dialled_itself)});
+        return gone();
+    }
     if (const auto reason = handshake_.refuse(*hello)) {
         // The hello of a start that has ended may have waited here while a later one was met.
         const bool is_late =

@@ -113,7 +113,10 @@ void DialledPeer::on_frame(const Frame& frame) {
             if (!up_) return on_farewell(frame);
             return refuse({"a farewell after the hello"});
         case FrameKind::refusal:
-            handshake_.complain(who(), "refused by a member", handshake_.explain(frame.payload));
+            // A newcomer often takes the address of the removed member that it calls on.
+            if (!retired_ || frame.payload != Handshake::dialled_itself)
+                handshake_.complain(who(), "refused by a member",
+                                    handshake_.explain(frame.payload));
             return on_broken("refused", true);
         case FrameKind::hello:
             if (!up_) return on_hello(frame);

@@ -33,6 +33,12 @@ public:
     void set_self(proto::Hello self) { self_ = std::move(self); }
     std::uint64_t writes() const { return writes_(); }
 
+    // This very process said it. A copy of the directory draws another run at its start.
+    bool is_own(const proto::Hello& hello) const {
+        return !hello.runs.empty() && hello.runs == self_.runs;
+    }
+    static constexpr std::string_view dialled_itself = "this member itself listens there";
+
     // Why the sender of this Hello is refused; nothing: it is welcome.
     std::optional<proto::Refusal> refuse(const proto::Hello& hello) const;
 

@@ -352,6 +352,24 @@ INSTANTIATE_TEST_SUITE_P(
         BadHello{"calls itself member 1", [](Peers::Options& o) { o.self.member = 1; }}),
     [](const auto& refusal) { return "Reason" + std::to_string(refusal.index); });
 
+TEST_F(PeersTest, WarnOfTheirOwnAddressOnlyWhereAMemberIsExpected) {
+    for (const bool is_removed : {true, false}) {
+        const Address own = at(free_port());
+        Peer alone(io, m1, {});
+        ASSERT_TRUE(alone.peers->listen({own}));
+        alone.peers->start();
+        testing::internal::CaptureStderr();
+
+        is_removed ? alone.peers->call_on(m2, own) : alone.peers->set_others({{m2, own}});
+        const bool connected = until([&] { return !alone.connected.empty(); }, 300ms);
+        const std::string log = testing::internal::GetCapturedStderr();
+
+        EXPECT_FALSE(connected);
+        EXPECT_THAT(log, testing::Not(HasSubstr("calls itself")));
+        EXPECT_EQ(log.find("this member itself listens there") == std::string::npos, is_removed);
+    }
+}
+
 TEST_F(PeersTest, AskTheirOwnerWhomToAdmit) {
     testing::internal::CaptureStderr();
     start_pair();
