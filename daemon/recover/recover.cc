@@ -80,6 +80,7 @@ Refusal unfit_for_making(const RecoverOptions& options, const std::string& clust
 Refusal unfit(const RecoverOptions& options, std::span<const Witness> witnesses,
               const Recovery& recovery) {
     for (const Witness& witness : witnesses) {
+        if (witness.is_too_new) return witness.trouble;
         if (!witness.trouble.empty()) {
             return witness.trouble +
                    "; a new cluster is made only from directories that can be "

@@ -254,6 +254,7 @@ Witness examine(const std::filesystem::path& folder) {
     auto survivor = Survivor::open(folder);
     if (!survivor) {
         witness.trouble = survivor.error().what;
+        witness.is_too_new = survivor.error().is_too_new;
         return witness;
     }
     witness.survivor = std::move(*survivor);

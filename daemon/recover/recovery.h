@@ -22,6 +22,7 @@ namespace gavel::daemon {
 struct Witness {
     std::filesystem::path folder{};
     std::string trouble{};  // Why nothing of it can be read. Empty: some can.
+    bool is_too_new{};      // That is the trouble, so it may be the best of all.
     std::optional<persistence::Survivor> survivor{};
     persistence::Identity identity{};
 

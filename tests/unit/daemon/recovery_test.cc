@@ -16,6 +16,7 @@
 #include "daemon/recover/recover_report.h"
 #include "daemon/recover/testimony.h"
 #include "persistence/log_store.h"
+#include "persistence/owner.h"
 #include "persistence/state_store.h"
 #include "proto/codec.h"
 #include "tests/unit/persistence/scratch.h"
@@ -730,6 +731,24 @@ TEST_F(RecoverCommand, RefusesADirectoryThatIsInUse) {
 
     EXPECT_THAT(refused({"--data-dir", one, "--data-dir", two, "--accept-loss", old_cluster}),
                 AllOf(HasSubstr("in use by a gaveld, process"), HasSubstr("leave it out")));
+}
+
+TEST_F(RecoverCommand, DoesNotAdviseToLeaveOutADirectoryOfANewerLevel) {
+    const auto one = leave({.member = 1}).string();
+    Identity newer = identity_of({.member = 2});
+    newer.format_level = statemachine::newest_level + 1;
+    const auto two = leave({.member = 2});
+    {
+        namespace lmdb = persistence::lmdb;
+        const lmdb::Environment environment((two / "log").string(), small_map, 8);
+        lmdb::Transaction transaction(environment, lmdb::Transaction::Kind::write);
+        persistence::write_owner(transaction, transaction.table("meta", 0), newer);
+        transaction.commit();
+    }
+
+    EXPECT_THAT(
+        refused({"--data-dir", one, "--data-dir", two.string(), "--accept-loss", old_cluster}),
+        AllOf(HasSubstr("use a version that knows it"), Not(HasSubstr("leave it out"))));
 }
 
 TEST_F(RecoverCommand, OverwritesNothing) {
