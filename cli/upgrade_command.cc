@@ -2,6 +2,7 @@
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <ostream>
+#include <utility>
 
 #include "cli/api_call.h"
 #include "cli/commands.h"
@@ -12,11 +13,14 @@
 namespace gavel::cli {
 namespace {
 
-Failure only_old_members() {
-    return {.code = "upgrade-blocked",
-            .detail =
-                "the members that answer know only format level 1: start each with the new "
-                "gaveld, one after the other"};
+Failure only_old_members(const std::vector<Endpoint>& silent = {}) {
+    std::string detail =
+        "the members that answer know only format level 1: start each with the new gaveld, one "
+        "after the other";
+    for (const char* before = "; no member answers at "; const Endpoint& endpoint : silent) {
+        detail += std::exchange(before, ", ") + endpoint.url();
+    }
+    return {.code = "upgrade-blocked", .detail = std::move(detail)};
 }
 
 // A member of the release at 705a2b5 has no such resource, and a newer one can name every obstacle.
@@ -35,7 +39,8 @@ Result<nlohmann::json, Failure> ask_for_rise(std::vector<Endpoint> endpoints, bo
         const std::string& code = answer.error().code;
         is_in_doubt = is_in_doubt || answer.error().was_in_doubt;
         if (code != "not-found") {
-            if (!met_an_old_one || code != "unreachable") failure = answer.error();
+            const bool rest_is_silent = met_an_old_one && code == "unreachable";
+            failure = rest_is_silent ? only_old_members(endpoints) : answer.error();
             break;
         }
         std::erase(endpoints, client.present());

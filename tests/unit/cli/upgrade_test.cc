@@ -21,6 +21,13 @@ TEST(Upgrade, SaysThatOnlyOldMembersAnswer) {
     EXPECT_THAT(run({"upgrade"}, {old.endpoint()}).err, HasSubstr("know only format level 1"));
 }
 
+TEST(Upgrade, NamesTheEndpointsThatAreSilentBesideAnOldMember) {
+    FakeServer old(as_an_old_member);
+    const Endpoint closed = test::closed_endpoint();
+    EXPECT_THAT(run({"upgrade"}, {closed, old.endpoint()}).err,
+                HasSubstr("the other; no member answers at " + closed.url()));
+}
+
 TEST(Upgrade, SaysThatARiseMayHaveBegunWhenAnAnswerWasLost) {
     FakeServer old(as_an_old_member);
     FakeServer lost([asked = 0](const FakeRequest& /*request*/) mutable {
