@@ -197,6 +197,10 @@ private:
         const auto stays = [&](const char* field) {
             return text_of(seen.data, field) == text_of(data, field);
         };
+        if (type == "member" && seen.stream != 0 && !stays("member_id")) {
+            // Another member has taken its name.
+            if (!tell_gone(std::exchange(seen, {}).data, *revision)) return false;
+        }
         const bool known =
             type == "member" ? stays("role") && stays("peer_address") : seen.revision == *revision;
         if (seen.stream == 0 || !known) {
@@ -205,6 +209,15 @@ private:
         }
         seen.stream = streams_;
         return true;
+    }
+
+    bool tell_gone(nlohmann::json gone, std::uint64_t revision) {
+        const bool is_key = gone.contains("key");
+        gone["revision"] = revision;
+        gone["snapshot"] = true;
+        if (!is_key) gone["change"] = gone.contains("lock") ? "released" : "removed";
+        const auto* type = is_key ? "delete" : gone.contains("lock") ? "lock" : "member";
+        return tell(type, revision, gone);
     }
 
     bool close_snapshot(const std::optional<EventId>& id, const nlohmann::json& data) {
@@ -218,12 +231,7 @@ private:
             // It was there when another stream brought it.
             auto gone = std::move(at->second.data);
             at = there_.erase(at);
-            const bool is_key = gone.contains("key");
-            gone["revision"] = *revision;
-            gone["snapshot"] = true;
-            if (!is_key) gone["change"] = gone.contains("lock") ? "released" : "removed";
-            const auto* type = is_key ? "delete" : gone.contains("lock") ? "lock" : "member";
-            if (!tell(type, *revision, gone)) return false;
+            if (!tell_gone(std::move(gone), *revision)) return false;
         }
         position_.begin_anew(*id);
         if (is_for_programs()) show("bookmark", *revision, data);

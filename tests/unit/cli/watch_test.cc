@@ -280,6 +280,25 @@ TEST_F(Watch, ShowsBehindAResetWhatChangedAndWhatWentMeanwhile) {
               "70  there  other  y\n90  delete  gone\n90  delete  new\n");
 }
 
+TEST_F(Watch, ShowsBehindAResetThatAMemberWasReplacedUnderItsName) {
+    const auto member = [](int revision, int id) {
+        return "event: member\ndata: {\"revision\":" + std::to_string(revision) +
+               R"(,"snapshot":true,"name":"n3","change":"added","role":"voter","member_id":)" +
+               std::to_string(id) + "}\n\n";
+    };
+    int streams = 0;
+    FakeServer server([&](const FakeRequest&) {
+        if (++streams == 1) return stream(member(6, 3) + closed(6));
+        return stream(reset(90, "compacted") + member(90, 4) + closed(90) +
+                      put_event(91, "a", "x") + put_event(92, "a", "y"));
+    });
+
+    const auto ran = run({"watch", "--members", "--snapshot", "--count", "3", "-o", "jsonl"},
+                         {server.endpoint()});
+
+    EXPECT_THAT(ran.out, testing::ContainsRegex("\"removed\"[^\n]*\n[^\n]*\"member_id\":4"));
+}
+
 TEST_F(Watch, ShowsAllOfAnotherCluster) {
     int streams = 0;
     FakeServer server([&streams](const FakeRequest&) {
