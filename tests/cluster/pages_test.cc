@@ -74,6 +74,7 @@ const std::vector<Untyped> untyped{
     {"docs/recovery.md", "systemctl disable ", "tests/procedures types it"},
     {"docs/recovery.md", "mv /var/lib/private/gavel ", "tests/procedures types it"},
     {"docs/simulation.md", "gavel-sim --seed 146 ", "the test simulation-campaign runs them"},
+    {"docs/simulation.md", "tests/simulation/prove ", "takes hours; simulation-prove tests it"},
     {"docs/storage.md", "<data directory>/ ", "files"},
     {"docs/tutorial.md", "scripts/setup ", "installs and builds"},
     {"tests/mutations/README.md", "tests/mutations/run ", "builds a copy, for minutes"},
