@@ -327,7 +327,7 @@ paths:
           schema: {$ref: '#/components/schemas/Token'}
         - name: force
           in: query
-          description: An operator takes the lock from all its holders, or from those whom `session` and `token` name, and ends its delay.
+          description: An operator takes the lock from all its holders, or from those whom `session` and `token` name. Without those two it also ends a lock-delay.
           schema: {type: boolean, default: false}
         - name: reason
           in: query
