@@ -19,12 +19,12 @@ TimeMs age_clock(const Globals& globals) {
 void pass_time(Globals& globals, const Entry& entry) {
     Reading& last = globals.reading;
     // A deposed leader's command may be chosen among its successor's, long after it was stamped.
-    // An early stamp of such a command does not mean that the clocks went back.
-    const bool is_late = entry.reading ? entry.reading->ballot < last.ballot : last.ballot != 0;
+    // So may one from before the rise. Its early stamp does not mean that the clocks went back.
+    const bool is_late = !entry.reading || entry.reading->ballot < last.ballot;
     globals.time = date_at(globals, is_late ? std::max(entry.stamp, globals.time) : entry.stamp);
     if (level_1::governs(globals.level)) return;
     // The time around a late command does not count: it would make the command older than it is.
-    if (!entry.reading || is_late) {
+    if (is_late) {
         last.at = 0;
     } else if (entry.reading->ballot > last.ballot || last.at == 0) {
         last = *entry.reading;

@@ -107,13 +107,15 @@ TEST_F(LevelTwo, CountsOnlyTheTimeBetweenTwoCommandsOfOneLeader) {
 TEST_F(LevelTwo, KeepsItsDateWithoutAStampAndAcrossASmallStepBack) {
     rise();
     for (const TimeMs stamp : {TimeMs{0}, today - step_back_ms_min + 1}) {
-        tick(stamp, {});
+        tick(stamp, Reading{1, 1});
         EXPECT_EQ(globals().time, today);
     }
 }
 
 TEST_F(LevelTwo, KeepsItsDateAcrossALateCommandOfADeposedLeader) {
     rise();
+    tick(today - day, {});
+    EXPECT_EQ(globals().time, today);
     tick(today + day, Reading{2, 1});
     for (const auto late : {std::optional(Reading{1, 1}), std::optional<Reading>()}) {
         tick(today, late);
