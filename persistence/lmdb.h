@@ -29,6 +29,15 @@ inline void check(int code, const char* operation) {
     if (code != MDB_SUCCESS) throw DiskError{operation, code};
 }
 
+// Bytes of the file that pages may stand in, whether they are in use or free again.
+inline std::uint64_t bytes_reached_by(MDB_env* env) {
+    MDB_envinfo info{};
+    MDB_stat stat{};
+    check(mdb_env_info(env, &info), "ask for the size");
+    check(mdb_env_stat(env, &stat), "ask for the size");
+    return (static_cast<std::uint64_t>(info.me_last_pgno) + 1) * stat.ms_psize;
+}
+
 // One map on the disk. Default flags: a commit that returns is on the disk. MDB_NOTLS lets a read
 // transaction belong to itself and not to the thread that began it.
 class Environment {
@@ -50,13 +59,21 @@ public:
     // As it is on the disk, which does not change by it. No process may write to it meanwhile.
     static Environment read_only(const std::string& folder, MDB_dbi tables_max) {
         Environment environment;
-        MDB_env* env = nullptr;
-        check(mdb_env_create(&env), "create");
-        environment.env_.reset(env);
-        check(mdb_env_set_maxdbs(env, tables_max), "set the number of tables");
-        environment.watch_for_damage();
-        constexpr unsigned flags = MDB_NOTLS | MDB_RDONLY | MDB_NOLOCK;
-        check(mdb_env_open(env, folder.c_str(), flags, 0), "open");
+        // A size of 0 maps as much as the writer did, which a limit on addresses may forbid here.
+        // LMDB raises a size of 1 to the pages that the file has reached.
+        for (const std::size_t map_bytes : {0U, 1U}) {
+            MDB_env* env = nullptr;
+            check(mdb_env_create(&env), "create");
+            environment.env_.reset(env);
+            check(mdb_env_set_mapsize(env, map_bytes), "set the largest size");
+            check(mdb_env_set_maxdbs(env, tables_max), "set the number of tables");
+            environment.watch_for_damage();
+            constexpr unsigned flags = MDB_NOTLS | MDB_RDONLY | MDB_NOLOCK;
+            const int code = mdb_env_open(env, folder.c_str(), flags, 0);
+            if (code == ENOMEM && map_bytes == 0) continue;
+            check(code, "open");
+            break;
+        }
         return environment;
     }
 
@@ -93,14 +110,7 @@ public:
         return true;
     }
 
-    // Bytes of the file that pages may stand in, whether they are in use or free again.
-    std::uint64_t bytes_reached() const {
-        MDB_envinfo info{};
-        MDB_stat stat{};
-        check(mdb_env_info(get(), &info), "ask for the size");
-        check(mdb_env_stat(get(), &stat), "ask for the size");
-        return (static_cast<std::uint64_t>(info.me_last_pgno) + 1) * stat.ms_psize;
-    }
+    std::uint64_t bytes_reached() const { return bytes_reached_by(get()); }
 
     std::size_t page_bytes() const {
         MDB_stat stat{};
@@ -188,7 +198,7 @@ class Transaction {
 public:
     enum class Kind : unsigned { write = 0, read = MDB_RDONLY };
 
-    Transaction(const Environment& environment, Kind kind) {
+    Transaction(const Environment& environment, Kind kind) : kind_(kind) {
         MDB_txn* transaction = nullptr;
         check(mdb_txn_begin(environment.get(), nullptr, static_cast<unsigned>(kind), &transaction),
               "begin");
@@ -265,9 +275,24 @@ public:
         return stat.ms_entries;
     }
 
-    void commit() { check(mdb_txn_commit(transaction_.release()), "commit"); }
+    void commit() {
+        MDB_env* env = mdb_txn_env(get());
+        check(mdb_txn_commit(transaction_.release()), "commit");
+        if (kind_ == Kind::write) lengthen_file(env);
+    }
 
 private:
+    // LMDB leaves free pages at the end unwritten, and the program of level 1 refuses such a file.
+    // ftruncate() could cut off the next commit. This program needs no success here.
+    static void lengthen_file(MDB_env* env) {
+        int file = -1;
+        struct stat status {};
+        if (mdb_env_get_fd(env, &file) != MDB_SUCCESS || ::fstat(file, &status) != 0) return;
+        const auto end = static_cast<off_t>(bytes_reached_by(env));
+        if (status.st_size < end) static_cast<void>(::fallocate(file, 0, end - 1, 1));
+    }
+
+    Kind kind_;
     struct Abort {
         void operator()(MDB_txn* transaction) const { mdb_txn_abort(transaction); }
     };

@@ -279,13 +279,14 @@ TEST_F(DataDirectory, CutOffInTheMiddleIsRefused) {
 
 // LMDB does not write what one transaction takes at the end of the file and gives back: here some
 // pages of long values in whose place others were chosen.
-TEST_F(DataDirectory, ThatLacksNothingButFreePagesIsWhole) {
+TEST_F(DataDirectory, ThatLacksNothingButFreePagesIsWholeAndIsLengthened) {
     Prng prng(1);
     const auto some_value = [&prng] {
         return paxos::Value{std::string(prng.chance(50) ? prng.below(300'000) : 9, 'v')};
     };
-    int lacked_some = 0;
-    for (std::uint64_t slot = 1; slot < 400 && lacked_some == 0; slot += 4) {
+    std::size_t written = 0;
+    std::size_t whole = 0;
+    for (std::uint64_t slot = 1; slot < 400 && written >= whole; slot += 4) {
         {
             LogStore log = open().value();
             std::vector<Record> records;
@@ -303,11 +304,15 @@ TEST_F(DataDirectory, ThatLacksNothingButFreePagesIsWhole) {
         const std::string file = file_bytes(log_file);
         const auto last = std::max(number_at_front(file.substr(last_page_at)),
                                    number_at_front(file.substr(page + last_page_at)));
-        if (file.size() < (last + 1) * page) ++lacked_some;
+        whole = (last + 1) * page;
+        ASSERT_GE(file.size(), whole) << "the program of level 1 would refuse it";
+        written = (file.find_last_not_of('\0') / page + 1) * page;
     }
+    ASSERT_LT(written, whole) << "else nothing was tried";
+    fs::resize_file(log_file, written);
 
-    EXPECT_GT(lacked_some, 0) << "else nothing was tried";
     EXPECT_EQ(refusal(), "");
+    EXPECT_GE(fs::file_size(log_file), whole);
 }
 
 TEST_F(DataDirectory, WithADamagedIdentityIsRefused) {

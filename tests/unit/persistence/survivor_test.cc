@@ -102,6 +102,16 @@ TEST_F(SurvivorTest, TellsWhatAStartWouldFind) {
     EXPECT_GE(survivor.state_map_bytes(), small_map);
 }
 
+TEST_F(SurvivorTest, IsReadWhereItsWritersMapFindsNoAddresses) {
+    leave_a_member(1);
+    // MDB_meta::mm_mapsize, of the first two pages: more than any process can map.
+    std::string file = file_bytes(data / "state/data.mdb");
+    for (const std::size_t page : {0U, 4'096U}) file.at(page + 32 + 7) = '\x10';
+    write_file(data / "state/data.mdb", file);
+
+    EXPECT_THAT(keys_of(Survivor::open(data).value()), ElementsAre("k"));
+}
+
 // It is evidence: of what happened, and for a second try.
 TEST_F(SurvivorTest, IsLeftAsItWasToTheByte) {
     leave_a_member(1);
