@@ -102,6 +102,18 @@ TEST_F(Clocks, ChooseAnewWhenAMemberThatWasAwayHasCaughtUp) {
     EXPECT_EQ(before_a_tick.time(), right);
 }
 
+TEST_F(Clocks, ForgetAJumpThatDatedNothing) {
+    const auto three = std::span(voters).first(3);
+    ClockBook book({1}, {}, right);
+    for (const TimeMs both : {right, right + years}) {
+        book.note({2}, both);
+        book.tick({}, both, three, right);
+        ASSERT_EQ(book.time(), both);
+    }
+    book.tick({}, right, three, right);
+    EXPECT_EQ(book.time(), right);
+}
+
 TEST_F(Clocks, KeepTheirChoiceWhileTheLogIsQuiet) {
     const auto three = std::span(voters).first(3);
     const TimeMs stopped = right - years;
