@@ -239,6 +239,7 @@ Effects Proposer::on_tick(Tick now, std::uint64_t retransmit_ms, std::uint64_t p
         // it, once there is one.
         ++reached_.promises_set_aside;
         promises_[*learn_from_].set_aside = true;
+        waits_to_learn_since_ = now;  // The next one that knows has not been asked yet.
     }
     append(effects, advance(now));
 

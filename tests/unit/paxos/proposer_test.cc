@@ -151,6 +151,18 @@ TEST(Proposer, SetsAPromiseAsideWhoseChosenValuesCannotBeHad) {
     EXPECT_THAT(asked_of(m3, effects), ElementsAre(Pair(Slot{1}, Value{"found"})));
 }
 
+TEST(Proposer, IsPatientAnewWithEveryMemberThatKnows) {
+    Stage stage;
+    stage.proposer.start(ballot, stage.now);
+    for (const MemberId member : {m2, m3}) stage.promised(member, {}, {1});
+
+    stage.tick(patience);
+    stage.tick(patience - 1);
+
+    EXPECT_EQ(stage.proposer.reached().promises_set_aside, 1U);
+    EXPECT_TRUE(stage.proposer.wants_to_learn_from());
+}
+
 TEST(Proposer, IsPatientAnewWithEveryBallot) {
     Stage stage;
     stage.proposer.start(earlier, stage.now);
