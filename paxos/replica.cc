@@ -241,6 +241,7 @@ Effects Replica::on(const TimePassed& time) {
         if (ballot) hear_of(tally_.last_voter(missing), missing);
     }
     const bool again = asked_to_learn_ && now_ - *asked_to_learn_ >= retransmit_ms;
+    if (again) asks_in_vain_ = learner_.is_behind();
     append(effects, ask_to_learn(again));
     return effects;
 }
@@ -405,7 +406,10 @@ Effects Replica::on_message(MemberId from, const LearnAnswer& answer) {
         slot = slot.next();
     }
     if (answer.oldest > before.next()) effects.snapshot_wanted = from;
-    if (learner_.chosen_prefix() > before) asked_to_learn_.reset();
+    if (learner_.chosen_prefix() > before) {
+        asked_to_learn_.reset();
+        asks_in_vain_ = false;
+    }
     append(effects, proposer_.advance(now_));
     append(effects, lead());
     append(effects, ask_to_learn(false));

@@ -159,6 +159,7 @@ private:
     void follow(MemberId leader, Ballot ballot);
     void step_down();
     void hear_of(MemberId from, Slot chosen_prefix);
+    void hear_in_canvass(MemberId from, Slot chosen_prefix);
     Effects learn_value(Slot slot, const Value& value);
     Effects learned(Slot slot, const Value& value);
     void tell_learners(MemberId proposer, const Accept& accept, Effects& effects);
@@ -234,6 +235,7 @@ private:
     std::uint64_t learned_by_notice_ = 0;
     std::optional<MemberId> informant_;  // Who told of chosen slots that are missing here.
     std::optional<Tick> asked_to_learn_;
+    bool asks_in_vain_{};  // The informant has let a Learn go without a value.
     Tick asked_read_index_{};
 };
 

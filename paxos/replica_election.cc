@@ -56,8 +56,17 @@ Effects Replica::ask_in_canvass() {
     return effects;
 }
 
+// Without a leader nobody else replaces an informant that is gone, and the others may know less.
+void Replica::hear_in_canvass(MemberId from, Slot chosen_prefix) {
+    hear_of(from, chosen_prefix);
+    if (asks_in_vain_ && from != informant_ && chosen_prefix > learner_.chosen_prefix()) {
+        informant_ = from;
+        asks_in_vain_ = false;
+    }
+}
+
 Effects Replica::on_message(MemberId from, const Canvass& canvass) {
-    hear_of(from, canvass.chosen_prefix);
+    hear_in_canvass(from, canvass.chosen_prefix);
     // Nobody came to lead at the higher ballot, and the others still stick to this member.
     if (from == deposed_by_) elector_.hurry(now_);
     const bool leads = proposer_.leads() && from != config_.self;
@@ -69,7 +78,7 @@ Effects Replica::on_message(MemberId from, const Canvass& canvass) {
 
 Effects Replica::on_message(MemberId from, const CanvassAnswer& answer) {
     highest_seen_ = std::max(highest_seen_, answer.promised);
-    hear_of(from, answer.chosen_prefix);
+    hear_in_canvass(from, answer.chosen_prefix);
     if (!canvass_ || answer.number != canvass_number_) return {};
     if (proposer_.phase() != Proposer::Phase::idle) return {};
     if (answer.chosen_prefix > ahead_prefix_) {
@@ -111,7 +120,7 @@ Effects Replica::stand() {
 Effects Replica::on(const Outbid& outbid) {
     if (!proposer_.leads() || proposer_.ballot() >= outbid.ballot) return {};
     // One that is leaving has to go on until its successors can take over.
-    if (!membership_.may_stand(config_.self)) return {};
+    if (!membership_.may_lead(config_.self, proposer_.next())) return {};
     highest_seen_ = std::max(highest_seen_, outbid.ballot);
     step_down();
     return stand();

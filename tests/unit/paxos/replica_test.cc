@@ -87,6 +87,20 @@ TEST(Replica, LearnsBeforeItStandsWhenAnotherIsAhead) {
     EXPECT_EQ(prepares.front().second.from, Slot{2});
 }
 
+TEST(Replica, LearnsFromAnotherWhenItsInformantIsGoneAndNobodyLeads) {
+    Driven newcomer{{.self = m4, .epochs = {{{1}, epoch_of_members(1, {m1, m2, m3}, {m4})}}}};
+    newcomer.hears(m1, Heartbeat{older, 1, {9}});
+    newcomer.step(PeerDied{m1});
+    newcomer.pass(1'000);
+
+    newcomer.hears(m2, CanvassAnswer{.chosen_prefix = {8}});
+    newcomer.hears(m3, CanvassAnswer{});
+
+    const auto asked = sent<Learn>(newcomer.pass(1'000));
+    ASSERT_THAT(asked, Not(IsEmpty()));
+    EXPECT_EQ(asked.back().first, m2);
+}
+
 TEST(Replica, StandsAtOnceWhenItsLeaderHandsOver) {
     Driven driven;
     driven.hears(m2, Heartbeat{theirs, 1, {}});
