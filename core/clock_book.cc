@@ -21,12 +21,12 @@ TimeMs nearest_to(TimeMs time, std::span<const TimeMs> clocks) {
 }  // namespace
 
 ClockBook::ClockBook(MemberId self, paxos::Tick now, TimeMs wall)
-    : self_(self), at_(now), time_(wall), by_log_(wall) {}
+    : self_(self), at_(now), time_(wall), last_sure_(wall) {}
 
 void ClockBook::tick(paxos::Tick now, TimeMs wall, std::span<const MemberId> voters,
                      TimeMs logged) {
     time_ += static_cast<DurationMs>(now - at_);
-    by_log_ += static_cast<DurationMs>(now - at_);
+    last_sure_ += static_cast<DurationMs>(now - at_);
     at_ = now;
     wall_ = wall;
     const auto monotonic = static_cast<DurationMs>(now - paxos::Tick{});
@@ -54,15 +54,16 @@ void ClockBook::tick(paxos::Tick now, TimeMs wall, std::span<const MemberId> vot
     credible_.erase(credible_.begin(), credible_.begin() + outvoted);
     is_agreed_ = true;
     // A newcomer's state has no date yet.
-    take(nearest_to(logged == 0 ? wall : by_log_, credible_));
+    take(nearest_to(logged == 0 ? wall : last_sure_, credible_));
     follow(logged);
+    if (outvoted + majority == std::ssize(voters)) last_sure_ = time_;
 }
 
 void ClockBook::follow(TimeMs logged) {
     if (credible_.empty() || logged == logged_) return;
     logged_ = logged;
     take(nearest_to(logged, credible_));
-    by_log_ = time_;
+    last_sure_ = logged;
 }
 
 bool ClockBook::is_in_doubt() const {

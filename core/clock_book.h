@@ -54,8 +54,8 @@ private:
     paxos::MemberId self_;
     paxos::Tick at_;
     statemachine::TimeMs time_;
-    // Runs on from the choice at the latest command: a jump that dated nothing leaves no trace.
-    statemachine::TimeMs by_log_;
+    // Runs on from the latest command, or from a later choice at which all voters were heard.
+    statemachine::TimeMs last_sure_;
     bool is_agreed_ = false;
     statemachine::TimeMs wall_{};
     statemachine::TimeMs logged_{};                 // At the last choice.

@@ -104,22 +104,26 @@ TEST_F(Clocks, ChooseAnewWhenAMemberThatWasAwayHasCaughtUp) {
 
 TEST_F(Clocks, ForgetAJumpThatDatedNothing) {
     const auto three = std::span(voters).first(3);
-    ClockBook book({1}, {}, right);
-    for (const TimeMs both : {right, right + years}) {
-        book.note({2}, both);
-        book.tick({}, both, three, right);
-        ASSERT_EQ(book.time(), both);
+    for (const TimeMs at_start : {right, right + years}) {
+        ClockBook book({1}, {}, at_start);
+        for (const TimeMs both : {at_start, right + years}) {
+            book.note({2}, both);
+            book.tick({}, both, three, right);
+            ASSERT_EQ(book.time(), both);
+        }
+        book.tick({}, right, three, right);
+        EXPECT_EQ(book.time(), right);
     }
-    book.tick({}, right, three, right);
-    EXPECT_EQ(book.time(), right);
 }
 
 TEST_F(Clocks, KeepTheirChoiceWhileTheLogIsQuiet) {
     const auto three = std::span(voters).first(3);
     const TimeMs stopped = right - years;
     ClockBook book({1}, {}, stopped);
-    for (const paxos::MemberId other : {voters[1], voters[2]}) book.note(other, right);
-    book.tick({}, stopped, three, stopped);
+    for (const paxos::MemberId other : {voters[1], voters[2]}) {
+        book.note(other, right);
+        book.tick({}, stopped, three, stopped);
+    }
     book.note({2}, right + 6'000);
     book.tick({6'000}, stopped, three, stopped);
     EXPECT_EQ(book.time(), right + 6'000);
