@@ -81,6 +81,7 @@ Proposer::Standing Proposer::standing_of(Slot slot) const {
                 best_knower = &promised;
                 standing.knower = member;
             }
+            if (promised.set_aside) standing.set_aside = member;
             continue;
         }
         const auto covered = covered_to(promised, slot);
@@ -117,13 +118,19 @@ Effects Proposer::advance(Tick now) {
     next_is_free_ = false;
     const auto unpromised_since = std::exchange(unpromised_since_, std::nullopt);
     for (; next_ <= membership_.window_end(); next_ = next_.next()) {
-        if (learner_.knows(next_)) continue;
+        if (learner_.knows(next_)) {
+            // Another leader may have executed it, though a slot before it is open here.
+            recovered_ = next_;
+            continue;
+        }
         Standing standing = standing_of(next_);
         switch (standing.kind) {
             case Standing::Kind::unknown:
                 // A leader that is removed from here on leaves its successors' acceptors alone.
                 if (!may_lead_on()) return effects;
                 unpromised_since_ = unpromised_since.value_or(now);
+                // No majority of others may ever report, and a leader that all answer stays.
+                if (phase_ == Phase::leading) learn_from_ = standing.set_aside;
                 prepare_missing(next_, now, effects);
                 return effects;
             case Standing::Kind::to_learn:

@@ -99,6 +99,7 @@ private:
         };
         Kind kind{};
         MemberId knower{};
+        std::optional<MemberId> set_aside{};  // Knows it chosen, too.
         Value value{};
         bool open_ended{};  // A majority of C(slot) has reported on every later slot as well.
     };

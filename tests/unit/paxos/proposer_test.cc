@@ -242,6 +242,35 @@ TEST(Proposer, ProposesAgainWhatMembersOfANewEpochReport) {
     EXPECT_EQ(stage.proposer.recovered(), Slot{2});
 }
 
+// It leads, and slots 3 and 4 are for a new set that has not promised yet.
+void lead_up_to_a_new_set(Stage& stage) {
+    stage.lead();
+    for (const char* value : {"v", "w"}) stage.proposer.propose({value}, stage.now);
+    stage.membership.on_executed({1}, epoch_of_members(2, {m1, m4}));
+    stage.membership.on_executed({2});
+}
+
+TEST(Proposer, LetsNoReadStopShortOfWhatANewEpochKnowsChosen) {
+    Stage stage{2};
+    lead_up_to_a_new_set(stage);
+    stage.learner.on_chosen({4}, {"chosen"});
+
+    stage.promised(m4, {{{3}, Proposal{earlier, {"found"}}}, {{4}, KnownChosen{{"chosen"}}}});
+
+    EXPECT_EQ(stage.proposer.recovered(), Slot{4});
+}
+
+TEST(Proposer, GoesOnAskingAMemberThatIsSetAsideWhileItLeads) {
+    Stage stage{2};
+    lead_up_to_a_new_set(stage);
+    stage.promised(m4, {}, {3});
+
+    stage.tick(patience);
+
+    ASSERT_EQ(stage.proposer.reached().promises_set_aside, 1U);
+    EXPECT_EQ(stage.proposer.wants_to_learn_from(), m4);
+}
+
 TEST(Proposer, CountsAVoteOnceAndOnlyAtItsBallot) {
     Stage stage;
     stage.lead();
