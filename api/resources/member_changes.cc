@@ -353,10 +353,12 @@ void carry_out(const CallPtr& call, const Status& status, const MemberWish& wish
     // An epoch that was: the state machine says so, or knows the Idempotency-Key. One that is not
     // known here was not looked at, either.
     if (plan.command.based_on > newest) return respond(call, to_problem(plan.expected));
-    const auto finish = [wish, terms](const CallPtr& back, const Executed& executed) {
+    const auto finish = [wish, terms, planned = plan.expected](const CallPtr& back,
+                                                               const Executed& executed) {
         const auto* add = std::get_if<statemachine::AddMember>(&wish);
+        const bool is_unforeseen = add != nullptr && executed.outcome != planned;
         if (const auto what =
-                add != nullptr ? what_overtook(*back, *add, terms, executed) : std::nullopt) {
+                is_unforeseen ? what_overtook(*back, *add, terms, executed) : std::nullopt) {
             return respond(back, {ProblemCode::not_ready, *what + " meanwhile; nothing was done"});
         }
         if (!terms.epoch && std::holds_alternative<statemachine::EpochMismatch>(executed.outcome))

@@ -213,6 +213,17 @@ TEST_F(UpgradeOverHttp, BlamesNoDirectoryForAnAddressThatIsRecordedMeanwhile) {
     EXPECT_EQ(call->code(), "not-ready");
 }
 
+TEST_F(UpgradeOverHttp, AsksForNoRetryOfARefusalThatThePlanForesaw) {
+    const auto add = [this](const std::string& name, const std::string& more = "") {
+        return desk.post("/v1/members", R"({"role":"learner","name":")" + name +
+                                            R"(","peer_address":")" + name + ":1\"" + more + "}");
+    };
+    add("a");
+    for (const char* name : {"b", "a"}) add(name, R"(,"incarnation":"00000000000000aa")");
+
+    EXPECT_EQ(add("b")->status(), 409U);
+}
+
 TEST_F(UpgradeOverHttp, RecordsAnAddressAgainThoughANewcomerHasTakenIt) {
     upgrade();
     desk.put("/v1/members/3", R"({"peer_address":"new:1"})");
