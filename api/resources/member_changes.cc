@@ -102,7 +102,8 @@ Result<MemberWish, Problem> parse_newcomer(const Call& call) {
         const bool is_range = dash != std::string::npos;
         const auto oldest = parse_number(levels->substr(0, dash));
         const auto newest = is_range ? parse_number(levels->substr(dash + 1)) : std::nullopt;
-        if (!oldest || !newest || *oldest == 0 || *oldest > *newest || *newest > named_level_max)
+        if (!oldest || !newest || *oldest == 0 || *newest == 0 ||
+            std::max(*oldest, *newest) > named_level_max)
             return Problem{ProblemCode::bad_header, "Gavel-Levels is a range such as 1-2"};
         add.newest_level = *newest;
     }

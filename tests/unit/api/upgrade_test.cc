@@ -134,7 +134,7 @@ TEST_F(UpgradeOverHttp, KeepsAnOldNewcomerOutFromTheMarkOn) {
     EXPECT_EQ(join({})->json()["reason"], "old-program");
     upgrade();
     EXPECT_EQ(join({})->json()["reason"], "old-program");
-    for (const auto* levels : {"2", "0-2", "3-2", "1-100000"})
+    for (const auto* levels : {"2", "0-2", "1-0", "1-100000"})
         EXPECT_EQ(join({{"gavel-levels", levels}})->code(), "bad-header") << levels;
     EXPECT_EQ(join({{"gavel-levels", "2-3"}})->status(), 202U);
     EXPECT_EQ(join({{"gavel-levels", "1-2"}})->json()["format_level"], 2);
