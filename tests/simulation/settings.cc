@@ -204,7 +204,12 @@ void set_levels(Settings& settings) {
     if (prng.chance(50)) settings.leap_every = prng.between(200, 5'000) * millisecond;
     settings.one_clock_leaps = prng.chance(50);
     // It takes up to a thousand slots each time.
-    if (!prng.chance(10)) settings.core_limits.compared_within_ms = UINT64_MAX;
+    if (prng.chance(10)) {
+        // Its empty commands would fill a narrow window and shut clients out. A real one is wider.
+        settings.state_limits.request_window = statemachine::Limits{}.request_window;
+    } else {
+        settings.core_limits.compared_within_ms = UINT64_MAX;
+    }
     if (!prng.chance(60) && settings.seed < Settings::first_of_mixed_levels) return;
     settings.old_percent = prng.between(30, 100);
     settings.change_program_every = prng.between(200, 2'500) * millisecond;
