@@ -161,6 +161,9 @@ void set_differences(Settings& settings) {
     settings.learner_modes_differ = prng.chance(50);
     if (prng.chance(50)) settings.speeds_permille = prng.between(1, 50);
     if (prng.chance(25)) settings.alpha = prng.between(513, 4'096);
+    // A window that was lost is sent again within 512 ticks, as where alpha is 512.
+    std::size_t& per_tick = settings.paxos_limits.retransmissions;
+    per_tick = std::max<std::size_t>(per_tick, (settings.alpha + 511) / 512);
 }
 
 // Commands at the limits, where bytes and work take their time. By numbers of its own.
