@@ -1,5 +1,6 @@
 #include "tests/simulation/settings.h"
 
+#include <algorithm>
 #include <array>
 
 #include "base/prng.h"
