@@ -1,4 +1,4 @@
-gavel_room(cli gavel-base gavel-net)
+gavel_room(cli gavel-base gavel-net gavel-tls)
 target_link_libraries(gavel-cli PRIVATE nlohmann_json::nlohmann_json CLI11::CLI11)
 # The tool waits for the network; more optimisation would only make its build longer.
 target_compile_options(gavel-cli PRIVATE $<$<CONFIG:Release>:-Os>)

@@ -79,6 +79,10 @@ constexpr std::array notes{
           "Fetches a consistent copy of the whole state from one member, compares it with its "
           "digest, and only then gives the file its name. gaveld recover makes a new cluster from "
           "it."},
+    Entry{"cert",
+          "Works on files, and asks no cluster. Members and clients have a CA each, so that no "
+          "client's certificate passes for a member's. Only the owner may read the files, and no "
+          "key is ever replaced. gaveld has no TLS yet: the certificates serve a proxy before it."},
     Entry{"playground",
           "Runs gaveld, the one beside gavel or on PATH, in the foreground. Everything is removed "
           "when it ends."},

@@ -1,6 +1,8 @@
 #include "cli/rfc3339.h"
 
+#include <array>
 #include <charconv>
+#include <ctime>
 
 namespace gavel::cli {
 
@@ -35,6 +37,16 @@ std::optional<std::chrono::system_clock::time_point> parse_rfc3339(std::string_v
     if (!good || !date.ok() || h > 23 || mi > 59 || s > 60) return std::nullopt;
     if (y < 1970 || y > 2261) return std::nullopt;  // The clock counts nanoseconds in 64 bits.
     return sys_days{date} + hours{h} + minutes{mi} + seconds{s} + milliseconds{ms};
+}
+
+std::string write_rfc3339(std::chrono::sys_seconds time) {
+    const std::time_t seconds = time.time_since_epoch().count();
+    std::tm parts{};
+    gmtime_r(&seconds, &parts);
+    std::array<char, 40> text{};
+    const std::size_t size = std::strftime(text.data(), text.size(), "%FT%T.000Z", &parts);
+    constexpr std::size_t whole = 24;  // A year before 1000 comes without its zeros.
+    return std::string(size < whole ? whole - size : 0, '0').append(text.data(), size);
 }
 
 }  // namespace gavel::cli

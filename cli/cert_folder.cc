@@ -1,0 +1,211 @@
+#include "cli/cert_folder.h"
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+#include <optional>
+#include <utility>
+
+#include "cli/atomic_file.h"
+#include "cli/pem_file.h"
+#include "cli/rfc3339.h"
+#include "cli/text.h"
+
+namespace gavel::cli {
+namespace {
+
+struct PairOfFiles {
+    explicit PairOfFiles(const std::filesystem::path& stem)
+        : certificate(stem.string() + ".crt"), key(stem.string() + ".key") {}
+
+    std::string certificate;
+    std::string key;
+};
+
+struct FileToWrite {
+    std::string name{};
+    std::string text{};
+};
+
+// Waits until no other command works in the folder. A file system without locks goes without.
+class FolderTurn {
+public:
+    explicit FolderTurn(const std::filesystem::path& folder)
+        : descriptor_(::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)) {
+        if (descriptor_ >= 0) ::flock(descriptor_, LOCK_EX);
+    }
+    ~FolderTurn() {
+        if (descriptor_ >= 0) ::close(descriptor_);
+    }
+    FolderTurn(const FolderTurn&) = delete;
+    FolderTurn& operator=(const FolderTurn&) = delete;
+
+private:
+    int descriptor_;
+};
+
+std::string word_for(CertRole role) { return role == CertRole::member ? "member" : "client"; }
+
+PairOfFiles files_of_authority(const std::filesystem::path& folder, CertRole role) {
+    return PairOfFiles(folder / (word_for(role) + "-ca"));
+}
+
+// A link that leads nowhere counts, too.
+bool is_taken(const std::string& file) {
+    struct stat found {};
+    return ::lstat(file.c_str(), &found) == 0;
+}
+
+std::optional<Complaint> make_private_folder(const std::filesystem::path& folder) {
+    if (::mkdir(folder.c_str(), S_IRWXU) == 0 || errno == EEXIST) return std::nullopt;
+    return Complaint{"cannot make " + folder.string() + ": " + std::strerror(errno)};
+}
+
+// All are written before the first gets its name, so that a full disk leaves none.
+std::optional<Complaint> write_together(const std::vector<FileToWrite>& files) {
+    std::vector<AtomicFile> written;
+    for (const auto& [name, text] : files) {
+        auto file = AtomicFile::make(name);
+        if (!file) return file.error();
+        if (auto complaint = file->write(text)) return complaint;
+        written.push_back(std::move(*file));
+    }
+    for (AtomicFile& file : written) {
+        if (auto complaint = file.finish()) return complaint;
+    }
+    return std::nullopt;
+}
+
+Result<tls::Authority, Complaint> load_authority(const PairOfFiles& files, tls::Date now) {
+    if (::access(files.certificate.c_str(), F_OK) != 0 && errno == ENOENT) {
+        return Complaint{"there is no " + files.certificate +
+                         ": gavel cert ca makes CAs in a new folder, and --dir names the folder"};
+    }
+    const auto certificates = read_certificates(files.certificate);
+    if (!certificates) return certificates.error();
+    const auto key = read_private_key(files.key);
+    if (!key) return key.error();
+    const tls::Certificate& certificate = certificates->front();
+    if (certificates->size() > 1) {
+        return Complaint{files.certificate +
+                         " holds several certificates: leave only the CA's own"};
+    }
+    if (!certificate.is_authority()) return Complaint{files.certificate + " is not that of a CA"};
+    if (!certificate.belongs_to(*key)) {
+        return Complaint{files.key + " is not the key of " + files.certificate};
+    }
+    const auto [begins, ends] = certificate.validity();
+    if (now < begins || now > ends) {
+        return Complaint{files.certificate + " is valid from " + write_rfc3339(begins) + " to " +
+                         write_rfc3339(ends) + ", and this machine's clock says " +
+                         write_rfc3339(now)};
+    }
+    return tls::Authority{certificate, *key};
+}
+
+Result<std::vector<std::string>, Complaint> hosts_of(const std::string& file) {
+    const auto refusal = [](const std::string& why) { return Complaint{why + "; give --host"}; };
+    const auto certificates = read_certificates(file);
+    if (!certificates) return refusal(certificates.error().text);
+    tls::Names names = certificates->front().names();
+    std::vector<std::string> hosts = std::move(names.dns);
+    hosts.insert(hosts.end(), names.ips.begin(), names.ips.end());
+    if (hosts.empty()) return refusal(file + " names no host");
+    for (std::string& host : hosts) {
+        const auto read = tls::read_host(host);
+        if (!read) return refusal(file + ": " + read.error().what);
+        host = *read;
+    }
+    return hosts;
+}
+
+// Nothing may be lost with the file but an older certificate of this key.
+std::optional<Complaint> check_replaceable(const PairOfFiles& files, const tls::Key& key) {
+    const auto refusal = [](const std::string& why) {
+        return Complaint{why + "; --renew does not replace such a file"};
+    };
+    const auto blocks = read_pem_blocks(files.certificate);
+    if (!blocks) return refusal(blocks.error().text);
+    if (blocks->size() > 1) return refusal(files.certificate + " holds more than a certificate");
+    const auto old = read_certificates(files.certificate);
+    if (!old) return refusal(old.error().text);
+    if (old->front().is_authority()) return refusal(files.certificate + " is that of a CA");
+    if (old->front().belongs_to(key)) return std::nullopt;
+    return refusal(files.certificate + " is of another key than " + files.key);
+}
+
+Result<tls::Key, Complaint> key_for(const PairOfFiles& files, bool renew) {
+    const bool has_key = is_taken(files.key);
+    if (renew && has_key) return read_private_key(files.key);
+    if (has_key) return Complaint{files.key + " exists: --renew makes a new certificate for it"};
+    if (is_taken(files.certificate)) {
+        return Complaint{files.certificate + " exists without its key: put " + files.key +
+                         " back and use --renew, or remove it and begin anew"};
+    }
+    if (renew) return Complaint{"there is no " + files.key + ": leave out --renew"};
+    return tls::Key::generate();
+}
+
+}  // namespace
+
+Result<std::vector<MadeCert>, Complaint> make_authorities(const std::filesystem::path& folder,
+                                                          tls::Validity validity) {
+    if (auto complaint = make_private_folder(folder)) return *complaint;
+    const FolderTurn turn(folder);
+    // Old and new CAs stand in one bundle during a change, and people must tell them apart.
+    const std::string mark = " CA " + random_id().substr(0, 8);
+    std::vector<MadeCert> made;
+    std::vector<FileToWrite> texts;
+    for (const CertRole role : {CertRole::member, CertRole::client}) {
+        const PairOfFiles files = files_of_authority(folder, role);
+        for (const std::string& file : {files.key, files.certificate}) {
+            if (is_taken(file)) return Complaint{file + " exists: new CAs need another --dir"};
+        }
+        const auto authority = tls::Authority::found("Gavel " + word_for(role) + mark, validity);
+        texts.push_back({files.key, authority.key.pem()});
+        texts.push_back({files.certificate, authority.certificate.pem()});
+        made.push_back({authority.certificate, files.certificate, files.key});
+    }
+    if (auto complaint = write_together(texts)) return *complaint;
+    return made;
+}
+
+Result<MadeCert, Complaint> make_certificate(const std::filesystem::path& folder, CertOrder order,
+                                             tls::Date now) {
+    const FolderTurn turn(folder);
+    const PairOfFiles ca_files = files_of_authority(folder, order.role);
+    const auto authority = load_authority(ca_files, now);
+    if (!authority) return authority.error();
+    const std::filesystem::path place = folder / (word_for(order.role) + 's');
+    const PairOfFiles files(place / order.subject.name);
+    const auto key = key_for(files, order.renew);
+    if (!key) return key.error();
+    if (is_taken(files.certificate)) {
+        if (auto complaint = check_replaceable(files, *key)) return *complaint;
+    }
+    if (order.role == CertRole::member && order.subject.hosts.empty()) {
+        const auto hosts = hosts_of(files.certificate);
+        if (!hosts) return hosts.error();
+        order.subject.hosts = *hosts;
+    }
+    order.validity.ends = std::min(order.validity.ends, authority->certificate.validity().ends);
+    const auto certificate = authority->sign(order.subject, *key, order.validity);
+    if (!certificate) {
+        return Complaint{ca_files.certificate +
+                         " cannot vouch for it: " + certificate.error().what};
+    }
+
+    std::vector<FileToWrite> texts;
+    if (!order.renew) texts.push_back({files.key, key->pem()});
+    texts.push_back({files.certificate, certificate->pem()});
+    if (auto complaint = make_private_folder(place)) return *complaint;
+    if (auto complaint = write_together(texts)) return *complaint;
+    return MadeCert{*certificate, files.certificate, files.key};
+}
+
+}  // namespace gavel::cli

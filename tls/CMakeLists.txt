@@ -1,0 +1,1 @@
+gavel_room(tls gavel-base OpenSSL::Crypto)

@@ -1,0 +1,153 @@
+#include "tls/certificate.h"
+
+#include <arpa/inet.h>
+#include <openssl/x509v3.h>
+
+#include <algorithm>
+#include <array>
+#include <ctime>
+
+#include "tls/der.h"
+#include "tls/owned.h"
+#include "tls/pem.h"
+
+namespace gavel::tls {
+namespace {
+
+std::string text_of(const ASN1_STRING* string) {
+    unsigned char* bytes = nullptr;
+    const int size = ASN1_STRING_to_UTF8(&bytes, string);
+    if (size < 0) return {};
+    std::string text(bytes, bytes + size);
+    OPENSSL_free(bytes);
+    return text;
+}
+
+// Of several, the last one is the most specific.
+std::string common_name_of(const X509_NAME* name) {
+    for (int at = X509_NAME_entry_count(name) - 1; at >= 0; --at) {
+        const X509_NAME_ENTRY* entry = X509_NAME_get_entry(name, at);
+        if (OBJ_obj2nid(X509_NAME_ENTRY_get_object(entry)) == NID_commonName) {
+            return text_of(X509_NAME_ENTRY_get_data(entry));
+        }
+    }
+    return {};
+}
+
+void add_ip(std::vector<std::string>& ips, const ASN1_OCTET_STRING* ip) {
+    const int size = ASN1_STRING_length(ip);
+    if (size != 4 && size != 16) return;
+    std::array<char, INET6_ADDRSTRLEN> text{};
+    inet_ntop(size == 4 ? AF_INET : AF_INET6, ASN1_STRING_get0_data(ip), text.data(), text.size());
+    ips.emplace_back(text.data());
+}
+
+Date date_of(const ASN1_TIME* time) {
+    std::tm parts{};
+    invariant(ASN1_TIME_to_tm(time, &parts) == 1, "a certificate's dates were checked");
+    return Date(std::chrono::seconds(timegm(&parts)));
+}
+
+// OpenSSL decodes dates and extensions only when they are asked for.
+bool is_sound(X509* certificate) {
+    return ASN1_TIME_check(X509_get0_notBefore(certificate)) == 1 &&
+           ASN1_TIME_check(X509_get0_notAfter(certificate)) == 1 &&
+           (X509_get_extension_flags(certificate) & EXFLAG_INVALID) == 0;
+}
+
+// Any other block might hold a certificate, which must not be left out without a word.
+bool is_beside_the_point(const PemBlock& block) {
+    return std::ranges::any_of(std::array{"KEY", "PARAMETERS", "REQUEST", "CRL"},
+                               [&](const char* kind) { return block.label.ends_with(kind); });
+}
+
+// As RFC 2253 writes it, in ASCII.
+std::string whole_name_of(const X509_NAME* name) {
+    const auto text = owned(surely(BIO_new(BIO_s_mem())), BIO_free_all);
+    X509_NAME_print_ex(text.get(), name, 0, XN_FLAG_RFC2253);
+    char* bytes = nullptr;
+    const long size = BIO_get_mem_data(text.get(), &bytes);
+    return {bytes, bytes + size};
+}
+
+std::string capital_hex(const unsigned char* bytes, std::size_t count) {
+    constexpr std::string_view digits = "0123456789ABCDEF";
+    std::string text;
+    for (std::size_t at = 0; at < count; ++at) {
+        text += {digits[bytes[at] / 16U], digits[bytes[at] % 16U]};
+    }
+    return text;
+}
+
+}  // namespace
+
+Certificate::Certificate(X509* adopted) : certificate_(adopted, X509_free) {}
+
+Result<std::vector<Certificate>, ConfigError> Certificate::read_all(std::string_view pem) {
+    const auto blocks = read_pem(pem);
+    if (!blocks) return blocks.error();
+    std::vector<Certificate> all;
+    for (const PemBlock& block : *blocks) {
+        const std::string line = std::to_string(block.line);
+        if (is_beside_the_point(block)) continue;
+        if (block.label != "CERTIFICATE") {
+            return ConfigError{"has a block in line " + line +
+                               " that is no plain CERTIFICATE: convert it with openssl"};
+        }
+        const auto& read = all.emplace_back(from_der(block.der, d2i_X509, X509_free));
+        if (read.native() == nullptr || !is_sound(read.native())) {
+            return ConfigError{"has a damaged certificate in line " + line};
+        }
+    }
+    if (!all.empty()) return all;
+    return ConfigError{std::ranges::any_of(*blocks, &PemBlock::is_key)
+                           ? "holds a private key, and no certificate"
+                           : "holds no certificate in PEM"};
+}
+
+Names Certificate::names() const {
+    Names names{.common = common_name_of(X509_get_subject_name(native()))};
+    void* extension = X509_get_ext_d2i(native(), NID_subject_alt_name, nullptr, nullptr);
+    const auto others = owned(static_cast<GENERAL_NAMES*>(extension), GENERAL_NAMES_free);
+    for (int at = 0; at < sk_GENERAL_NAME_num(others.get()); ++at) {
+        const GENERAL_NAME* name = sk_GENERAL_NAME_value(others.get(), at);
+        if (name->type == GEN_DNS) names.dns.push_back(text_of(name->d.dNSName));
+        if (name->type == GEN_IPADD) add_ip(names.ips, name->d.iPAddress);
+        if (name->type == GEN_URI) names.uris.push_back(text_of(name->d.uniformResourceIdentifier));
+    }
+    return names;
+}
+
+std::string Certificate::subject() const { return whole_name_of(X509_get_subject_name(native())); }
+
+std::string Certificate::issuer() const { return whole_name_of(X509_get_issuer_name(native())); }
+
+Validity Certificate::validity() const {
+    return {date_of(X509_get0_notBefore(native())), date_of(X509_get0_notAfter(native()))};
+}
+
+bool Certificate::is_authority() const { return X509_check_ca(native()) != 0; }
+
+bool Certificate::belongs_to(const Key& key) const {
+    return X509_check_private_key(native(), key.native()) == 1;
+}
+
+std::string Certificate::serial() const {
+    const ASN1_INTEGER* number = X509_get0_serialNumber(native());
+    return (ASN1_STRING_type(number) == V_ASN1_NEG_INTEGER ? "-" : "") +
+           capital_hex(ASN1_STRING_get0_data(number),
+                       static_cast<std::size_t>(ASN1_STRING_length(number)));
+}
+
+std::string Certificate::sha256() const {
+    std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
+    unsigned size = 0;
+    surely(X509_digest(native(), EVP_sha256(), digest.data(), &size));
+    return capital_hex(digest.data(), size);
+}
+
+std::string Certificate::pem() const {
+    return write_pem("CERTIFICATE", to_der(native(), i2d_X509));
+}
+
+}  // namespace gavel::tls

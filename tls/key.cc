@@ -1,0 +1,50 @@
+#include "tls/key.h"
+
+#include <openssl/ec.h>
+#include <openssl/x509.h>
+
+#include <algorithm>
+
+#include "tls/der.h"
+#include "tls/owned.h"
+#include "tls/pem.h"
+
+namespace gavel::tls {
+namespace {
+
+// A key with a damaged private half still matches its certificate, and signs what nobody accepts.
+bool can_sign(EVP_PKEY* key) {
+    const auto context = owned(EVP_PKEY_CTX_new(key, nullptr), EVP_PKEY_CTX_free);
+    return context && EVP_PKEY_can_sign(key) == 1 && EVP_PKEY_pairwise_check(context.get()) == 1;
+}
+
+}  // namespace
+
+Key::Key(EVP_PKEY* adopted) : key_(adopted, EVP_PKEY_free) {}
+
+Key Key::generate() { return Key(surely(EVP_PKEY_Q_keygen(nullptr, nullptr, "EC", "P-256"))); }
+
+Result<Key, ConfigError> Key::read(std::string_view pem) {
+    auto blocks = read_pem(pem);
+    if (!blocks) return blocks.error();
+    std::erase_if(*blocks, [](const PemBlock& block) { return !block.is_key(); });
+    if (blocks->empty()) return ConfigError{"holds no private key in PEM"};
+    if (blocks->size() > 1) return ConfigError{"holds more than one private key"};
+    const PemBlock& block = blocks->front();
+    if (block.is_encrypted) {
+        return ConfigError{"holds a key with a passphrase: openssl pkey writes it without one"};
+    }
+    const Key key(from_der(block.der, d2i_AutoPrivateKey, EVP_PKEY_free));
+    if (key.native() == nullptr || !can_sign(key.native())) {
+        return ConfigError{"has a key in line " + std::to_string(block.line) +
+                           " that is damaged, or not made for TLS"};
+    }
+    return key;
+}
+
+std::string Key::pem() const {
+    const auto pkcs8 = owned(surely(EVP_PKEY2PKCS8(native())), PKCS8_PRIV_KEY_INFO_free);
+    return write_pem("PRIVATE KEY", to_der(pkcs8.get(), i2d_PKCS8_PRIV_KEY_INFO));
+}
+
+}  // namespace gavel::tls
