@@ -104,7 +104,8 @@ void Core::propose_rise() {
 // A program of level 1 tells its hash only at every 1,024th slot, which a quiet cluster reaches
 // after hours. So a member that was just upgraded fills the log up to there with empty commands.
 void Core::seek_comparison() {
-    constexpr std::size_t at_once = 64;
+    // What does not fit into the window queues at the leader, and every client waits behind it.
+    const std::uint64_t at_once = std::min<std::uint64_t>(64, machine_.globals().alpha);
     // The others may have passed that slot before their start. But they may also never tell a hash.
     constexpr std::uint64_t times_max = 3;
     if (sought_slot_ != 0 && machine_.applied() >= sought_slot_) {
@@ -136,8 +137,9 @@ std::optional<statemachine::Revision> Core::compared_with_old_programs() const {
         const paxos::Tick since = contact != contact_.end() ? contact->second : started_at_;
         if (now_ - since > away_after_ms) continue;
         // Only a new program is compared before its first report, and its word does not count.
-        const bool is_old = rise_.newest_of({member.id}) != 0;
-        latest = std::max(latest.value_or(0), is_old ? hashes_.equal_with({member.id}).number : 0);
+        const bool has_reported = rise_.newest_of({member.id}) != 0;
+        latest =
+            std::max(latest.value_or(0), has_reported ? hashes_.equal_with({member.id}).number : 0);
     }
     return latest;
 }

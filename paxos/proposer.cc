@@ -129,7 +129,8 @@ Effects Proposer::advance(Tick now) {
                 // A leader that is removed from here on leaves its successors' acceptors alone.
                 if (!may_lead_on()) return effects;
                 unpromised_since_ = unpromised_since.value_or(now);
-                // No majority of others may ever report, and a leader that all answer stays.
+                // The others may never make a majority, and nobody deposes a leader that all
+                // answer. So the leader asks a member that it has set aside again.
                 if (phase_ == Phase::leading) learn_from_ = standing.set_aside;
                 prepare_missing(next_, now, effects);
                 return effects;

@@ -220,6 +220,22 @@ TEST(CoreLevels, LetsNoTwoNewProgramsVouchForEachOtherBesideAnOldOne) {
     EXPECT_EQ(cluster.core(3).status().compared, HashBook::every_slots);
 }
 
+TEST(CoreLevels, PutsNoMoreThanAWindowOfEmptyCommandsBeforeItsClients) {
+    CoreCluster cluster(3, {}, {.compared_within_ms = 5'000}, {1, 2});
+    const auto& machine = cluster.core(3).machine();
+    cluster.run_for(4'000);
+
+    std::uint64_t most_in_a_tick = 0;
+    for (int tick = 0; tick < 400; ++tick) {
+        const auto before = machine.applied();
+        cluster.run_for(10);
+        most_in_a_tick = std::max(most_in_a_tick, machine.applied() - before);
+    }
+
+    EXPECT_EQ(most_in_a_tick, machine.globals().alpha);
+    EXPECT_EQ(cluster.core(3).status().compared, HashBook::every_slots);
+}
+
 TEST(CoreLevels, RaisesAnAlarmAtLevelOneForAClockThatItDoesNotBelieve) {
     CoreCluster cluster = at_level_one({1, 2});
     cluster.clock_errors[3] = a_day;
