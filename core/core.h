@@ -267,6 +267,7 @@ private:
         paxos::Tick deadline{};
         paxos::Tick last_sent{};
         bool sent{};
+        bool is_filler{};  // An empty command of seek_comparison().
         statemachine::DurationMs wait{};
         std::optional<std::weak_ptr<void>> asker{};
 

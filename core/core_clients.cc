@@ -55,11 +55,15 @@ void Core::on_done(std::uint64_t ticket) {
 void Core::send_off(std::uint64_t ticket, api::Submission submission) {
     const auto refuse = [&](Failure::Kind kind) { answer(ticket, Failure{kind}); };
     if (shutting_down_ || has_left()) return refuse(Failure::Kind::shutting_down);
-    if (pending_.size() >= config_.limits.submissions) return refuse(Failure::Kind::overloaded);
+    const bool is_filler = ticket == 0;
     // The window of numbers the state remembers must span everything that is outstanding.
-    if (!pending_.empty() &&
-        last_number_ + 1 - pending_.begin()->first >= machine_.limits().request_window) {
-        return refuse(Failure::Kind::overloaded);
+    while (!pending_.empty() &&
+           (pending_.size() >= config_.limits.submissions ||
+            last_number_ + 1 - pending_.begin()->first >= machine_.limits().request_window)) {
+        // A filler may be lost, and must not shut clients out until it is given up.
+        if (is_filler || !pending_.begin()->second.is_filler)
+            return refuse(Failure::Kind::overloaded);
+        pending_.erase(pending_.begin());
     }
 
     statemachine::DurationMs wait = 0;
@@ -87,6 +91,7 @@ void Core::send_off(std::uint64_t ticket, api::Submission submission) {
                .request = entry.request,
                .entry = std::move(encoded),
                .deadline = now_ + ms(submission.timeout) + static_cast<std::uint64_t>(wait),
+               .is_filler = is_filler,
                .wait = wait,
                .asker = std::move(submission.asker)};
     dispatch(pending);
@@ -110,7 +115,9 @@ void Core::dispatch(Pending& pending) {
 // now and then. The state's request window sees to it that nothing happens twice.
 void Core::resend() {
     for (auto& [number, pending] : pending_) {
-        if (now_ - pending.last_sent >= resend_after_ms || !pending.sent) {
+        // A slow leader would spend a slot on each copy, and a lost filler is replaced anyway.
+        const bool is_due = !pending.is_filler && now_ - pending.last_sent >= resend_after_ms;
+        if (is_due || !pending.sent) {
             dispatch(pending);
         }
     }

@@ -106,6 +106,8 @@ void Core::propose_rise() {
 void Core::seek_comparison() {
     // What does not fit into the window queues at the leader, and every client waits behind it.
     const std::uint64_t at_once = std::min<std::uint64_t>(64, machine_.globals().alpha);
+    // One that is given up sooner may still be in that queue, and the next would pile up on it.
+    constexpr std::chrono::seconds lost_after{10};
     // The others may have passed that slot before their start. But they may also never tell a hash.
     constexpr std::uint64_t times_max = 3;
     if (sought_slot_ != 0 && machine_.applied() >= sought_slot_) {
@@ -121,7 +123,7 @@ void Core::seek_comparison() {
         HashBook::every_slots - machine_.applied() % HashBook::every_slots;
     sought_slot_ = machine_.applied() + lacking;
     for (std::size_t open = pending_.size(); open < std::min(at_once, lacking); ++open) {
-        send_off(0, {.command = statemachine::PinMembers{}, .timeout = std::chrono::seconds(1)});
+        send_off(0, {.command = statemachine::PinMembers{}, .timeout = lost_after});
     }
 }
 

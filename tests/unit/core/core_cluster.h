@@ -105,6 +105,10 @@ public:
             bag_.pop_front();
             if (cut_off_.contains(from) != cut_off_.contains(outgoing.to)) continue;
             if (cut_link == std::set{from.number, outgoing.to.number}) continue;
+            if (held_forwards && std::holds_alternative<proto::Forward>(outgoing.message)) {
+                ++*held_forwards;
+                continue;
+            }
             const auto to = cores_.find(outgoing.to);
             if (to != cores_.end()) to->second->receive(from, std::move(outgoing.message));
         }
@@ -164,7 +168,9 @@ public:
     std::map<MemberId, paxos::Slot> diverged;
     std::set<MemberId> retired;
     std::set<std::uint16_t> cut_link;  // These two do not hear each other.
-    bool marks = true;                 // Else the level cannot rise.
+    // While it is set, forwarded commands are counted here and never executed.
+    std::optional<std::size_t> held_forwards{};
+    bool marks = true;  // Else the level cannot rise.
     std::map<std::uint16_t, statemachine::DurationMs> clock_errors;
 
 private:

@@ -236,6 +236,33 @@ TEST(CoreLevels, PutsNoMoreThanAWindowOfEmptyCommandsBeforeItsClients) {
     EXPECT_EQ(cluster.core(3).status().compared, HashBook::every_slots);
 }
 
+TEST(CoreLevels, AddsNoEmptyCommandsWhileASlowLeaderHasSomeAndReplacesLostOnes) {
+    CoreCluster cluster(3, {}, {.compared_within_ms = 5'000}, {1, 2});
+    ASSERT_NE(cluster.leader(), 3);
+    cluster.held_forwards = 0;
+
+    cluster.run_for(12'000);
+    EXPECT_EQ(cluster.held_forwards, cluster.globals(3).alpha);
+
+    cluster.held_forwards.reset();
+    cluster.run_for(6'000);
+    EXPECT_EQ(cluster.core(3).status().compared, HashBook::every_slots);
+}
+
+TEST(CoreLevels, LetsNoLostEmptyCommandShutAClientOut) {
+    CoreCluster cluster(3, {}, {.submissions = 4, .compared_within_ms = 5'000}, {1, 2});
+    ASSERT_NE(cluster.leader(), 3);
+    cluster.held_forwards = 0;
+    cluster.run_for(6'000);
+    ASSERT_EQ(cluster.held_forwards, 4U);
+    cluster.held_forwards.reset();
+
+    const auto answer = cluster.submit(3, statemachine::PinMembers{});
+
+    ASSERT_TRUE(answer);
+    EXPECT_TRUE(std::holds_alternative<api::Executed>(*answer));
+}
+
 TEST(CoreLevels, RaisesAnAlarmAtLevelOneForAClockThatItDoesNotBelieve) {
     CoreCluster cluster = at_level_one({1, 2});
     cluster.clock_errors[3] = a_day;
