@@ -96,7 +96,8 @@ public:
     // While it is to wait for a change: what ends that wait. Goes with the answer or the
     // connection.
     std::shared_ptr<void> watching{};
-    std::size_t route{};  // Index in routes(), or routes().size() for none.
+    bool is_of_a_stranger{};  // A probe that lacks the TLS or the certificate that others need.
+    std::size_t route{};      // Index in routes(), or routes().size() for none.
 };
 using CallPtr = std::shared_ptr<Call>;
 

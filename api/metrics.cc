@@ -166,6 +166,22 @@ void write_http(Samples& samples, const Call& call) {
                    std::to_string(metrics.watches_overrun));
 }
 
+void write_tls(Samples& samples, const Call& call) {
+    const auto& status = call.services.options.tls.status;
+    if (!status) return;
+    samples.one("gavel_tls_handshakes_total", "counter", "With clients.",
+                call.services.metrics.handshakes);
+    samples.one("gavel_tls_handshakes_failed_total", "counter", "With clients.",
+                call.services.metrics.handshakes_failed);
+    constexpr std::string_view name = "gavel_certificate_expires_seconds";
+    samples.head(name, "gauge", "Until the first certificate in that option's file ends.");
+    const auto now = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
+    for (const auto& ending : status().certificates) {
+        samples.sample(name, "option=\"" + ending.option + '"',
+                       std::to_string((ending.ends - now).count()));
+    }
+}
+
 }  // namespace
 
 Metrics::Metrics(std::size_t routes) : answers_(routes + 1) {}
@@ -206,6 +222,7 @@ void get_metrics(const CallPtr& call) {
         samples.sample("gavel_build_info", "version=\"" + status.version + '"', "1");
         write_member(samples, status);
         write_http(samples, back);
+        write_tls(samples, back);
         Response response;
         response.add("Content-Type", "text/plain; version=0.0.4; charset=utf-8");
         response.body = samples.take();

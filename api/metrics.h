@@ -34,6 +34,8 @@ public:
     std::atomic<std::uint64_t> connections{};  // Open now.
     std::atomic<std::uint64_t> accepted{};
     std::atomic<std::uint64_t> refused{};  // For want of room.
+    std::atomic<std::uint64_t> handshakes{};
+    std::atomic<std::uint64_t> handshakes_failed{};
     std::atomic<std::uint64_t> bytes_in{};
     std::atomic<std::uint64_t> bytes_out{};
     // Watchers cut: their client did not take what it was sent; their HTTP thread fell behind.

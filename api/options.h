@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "api/tls_options.h"
 #include "statemachine/limits.h"
 
 namespace gavel::api {
@@ -66,6 +67,8 @@ struct ServerOptions {
     // The web sites whose pages may read answers and write, each as an Origin field has it: CORS
     // (WHATWG Fetch, section 3.2). None: it is off.
     std::vector<std::string> origins{};
+
+    TlsOptions tls{};
 
     // Called on an HTTP thread for each answer; it must not block. Empty: no log.
     std::function<void(const AccessRecord&)> access_log{};

@@ -22,6 +22,8 @@ enum class ProblemCode : std::uint8_t {
     unsupported_header,
     unsupported_mode,
     value_not_json,
+    tls_required,
+    certificate_required,
     origin_not_allowed,
     not_found,
     session_not_found,

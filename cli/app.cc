@@ -23,17 +23,18 @@ enum class Color { automatic, always, never };
 
 struct GlobalOptions {
     std::vector<std::string> endpoints{};
+    TlsFiles tls{};
     Format format = Format::table;
     Color color = Color::automatic;
 };
 
 // Where the next word that is not one of the global options stands.
 std::size_t find_word(const std::vector<std::string>& arguments, std::size_t from) {
+    constexpr std::array with_values{"--endpoint", "--ca",     "--cert", "--cert-key",
+                                     "-o",         "--output", "--color"};
     std::size_t i = from;
     while (i < arguments.size() && arguments[i].starts_with('-')) {
-        const bool takes_value = arguments[i] == "--endpoint" || arguments[i] == "-o" ||
-                                 arguments[i] == "--output" || arguments[i] == "--color";
-        i += takes_value ? 2 : 1;
+        i += std::ranges::count(with_values, arguments[i]) > 0 ? 2 : 1;
     }
     return i;
 }
@@ -46,6 +47,14 @@ void build(CLI::App& app, GlobalOptions& options, Action& action) {
     app.add_option("--endpoint", options.endpoints,
                    "Where a member listens, repeatable (GAVEL_ENDPOINTS, http://127.0.0.1:7400)")
         ->allow_extra_args(false);
+    add_name(app, "--ca", options.tls.authorities,
+             "The CAs that https:// members are checked by (GAVEL_CA, else the system's)")
+        ->type_name("FILE");
+    add_name(app, "--cert", options.tls.certificate, "The certificate to show them (GAVEL_CERT)")
+        ->type_name("FILE");
+    add_name(app, "--cert-key", options.tls.key,
+             "Its key (GAVEL_CERT_KEY, else NAME.key beside NAME.crt, else in the same file)")
+        ->type_name("FILE");
     add_choice(
         app, "-o,--output", {"table", "json", "jsonl", "value"},
         [&options](std::size_t chosen) {
@@ -183,7 +192,8 @@ int run_gavel(const std::vector<std::string>& arguments, const Surroundings& sur
     }
     if (split.empty_command) return usage_error(surroundings, "a command is needed at the end");
 
-    auto endpoints = choose_endpoints(options.endpoints, surroundings.endpoints);
+    auto endpoints = choose_endpoints(options.endpoints, surroundings.endpoints,
+                                      choose_tls_files(options.tls, surroundings.tls));
     if (!endpoints) return usage_error(surroundings, endpoints.error().text);
     Context context{
         .out = surroundings.out,

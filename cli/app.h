@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "cli/command_tree.h"
+#include "cli/credentials.h"
 
 namespace gavel::cli {
 
@@ -17,6 +18,7 @@ struct Surroundings {
     bool err_is_terminal = false;
     bool no_color = false;       // NO_COLOR, or a terminal that has none.
     std::string endpoints{};     // GAVEL_ENDPOINTS
+    TlsFiles tls{};              // GAVEL_CA, GAVEL_CERT, GAVEL_CERT_KEY
     std::string held_lock{};     // GAVEL_LOCK_NAME, of a command that `gavel lock` runs.
     std::string held_token{};    // GAVEL_LOCK_TOKEN
     std::string held_session{};  // GAVEL_SESSION

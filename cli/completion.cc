@@ -47,7 +47,7 @@ public:
     }
 
     Completion complete(const std::string& word) const {
-        Completion completion{.partial = word, .endpoints = endpoints_};
+        Completion completion{.partial = word, .endpoints = endpoints_, .tls = tls_};
         if (value_of_ != nullptr) {
             complete_value(*value_of_, completion);
         } else if (!only_arguments_ && word.starts_with('-')) {
@@ -82,6 +82,9 @@ private:
 
     void take_value(const Parameter& option, const std::string& value) {
         if (option.flags.back() == "--endpoint") endpoints_.push_back(value);
+        if (option.flags.back() == "--ca") tls_.authorities = value;
+        if (option.flags.back() == "--cert") tls_.certificate = value;
+        if (option.flags.back() == "--cert-key") tls_.key = value;
     }
 
     const Parameter* argument() const {
@@ -132,6 +135,7 @@ private:
     bool only_arguments_ = false;
     std::size_t arguments_ = 0;
     std::vector<std::string> endpoints_{};
+    TlsFiles tls_{};
 };
 
 }  // namespace

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "cli/command_tree.h"
+#include "cli/credentials.h"
 
 namespace gavel::cli {
 
@@ -33,6 +34,7 @@ struct Completion {
     std::string partial{};  // That part, as far as it is typed.
     std::size_t command_from = 0;
     std::vector<std::string> endpoints{};  // Those given before it.
+    TlsFiles tls{};                        // Likewise.
 };
 
 // `words` are those behind "gavel"; the last, which may be empty, is the one to complete. Pure.

@@ -165,7 +165,8 @@ int answer_shell(const CommandNode& tree, std::span<const std::string> arguments
     if (wanted.kind == Kind::file) return complete_file;
     if (wanted.kind == Kind::command) return complete_command;
 
-    const auto endpoints = choose_endpoints(wanted.endpoints, surroundings.endpoints);
+    const auto endpoints = choose_endpoints(wanted.endpoints, surroundings.endpoints,
+                                            choose_tls_files(wanted.tls, surroundings.tls));
     if (!endpoints) return exit_success;
     const Printer printer(*shell, line.open_quote, line.kept);
     for (const auto& candidate : names_of(wanted, *endpoints)) {

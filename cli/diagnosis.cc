@@ -8,6 +8,7 @@
 #include "cli/duration.h"
 #include "cli/endpoint.h"
 #include "cli/text.h"
+#include "cli/wire_diagnosis.h"
 
 namespace gavel::cli {
 
@@ -48,7 +49,7 @@ bool is_heard(const KnownMember& member) {
 bool same_place(const std::string& one, const std::string& other) {
     const auto a = parse_endpoint(one);
     const auto b = parse_endpoint(other);
-    return a && b && *a == *b;
+    return a && b && a->address() == b->address();
 }
 
 class Doctor {
@@ -70,6 +71,7 @@ public:
         alarms();
         versions();
         levels();
+        for (Finding& each : diagnose_wires(survey_)) found_.push_back(std::move(each));
         clocks();
         endpoints();
         changes();
@@ -238,6 +240,7 @@ private:
             if (!asked.answered() || !is_first(asked)) continue;
             for (const auto& alarm : asked.status.alarms) {
                 if (alarm.ends_with("run gavel upgrade")) continue;  // No problem: see levels().
+                if (is_alarm_of_plain(alarm)) continue;
                 auto& members = who[alarm];
                 members += (members.empty() ? "" : ", ") + called(asked);
             }
@@ -355,7 +358,10 @@ private:
                     "it tells clients that it is at " + member.client_address,
                     "Set its --advertise to an address that clients on other machines reach.");
             }
-            all += (all.empty() ? "" : ",") + member.client_address;
+            const Asked* found = survey_.find(member.id);
+            const bool is_there = found != nullptr && same_place(found->url, member.client_address);
+            const bool is_secure = is_there && found->url.starts_with("https://");
+            all += (all.empty() ? "" : ",") + (is_secure ? found->url : member.client_address);
             const bool is_given = std::ranges::any_of(survey_.asked, [&](const Asked& asked) {
                 const bool here = asked.answered() && asked.status.id == member.id &&
                                   asked.status.cluster == best_->status.cluster;

@@ -22,6 +22,7 @@
 #include "cli/signals.h"
 #include "cli/supervisor.h"
 #include "cli/text.h"
+#include "tls/saved_text.h"
 
 namespace gavel::cli {
 
@@ -134,7 +135,7 @@ private:
         const bool is_new = original_.etag.empty();
         const std::string_view mark = byte_order_mark(text);
         if (!mark.empty() && mark != byte_order_mark(before)) {
-            const std::string plain = as_utf8(text).value_or(text);
+            const std::string plain = tls::as_utf8(text).value_or(text);
             // Without a type only JSON is surely text.
             const bool is_text = content_type().empty() ? is_json_type(default_content_type(plain))
                                                         : is_utf8_type(content_type());

@@ -22,20 +22,21 @@ std::string Endpoint::authority() const {
     return (host.find(':') == std::string::npos ? host : "[" + host + "]") + ":" + port;
 }
 
-std::string Endpoint::url() const { return "http://" + authority(); }
+std::string Endpoint::url() const { return (is_secure ? "https://" : "http://") + authority(); }
 
-Result<Endpoint, Complaint> parse_endpoint(std::string_view text) {
+Result<Endpoint, Complaint> parse_endpoint(std::string_view text, bool is_secure) {
     const Complaint complaint{"'" + std::string(text) + "' is not an endpoint such as " +
                               std::string(default_endpoint)};
     std::string_view rest = text;
     if (const auto scheme = rest.find("://"); scheme != std::string_view::npos) {
-        if (rest.substr(0, scheme) != "http")
-            return Complaint{complaint.text + " (only http is spoken)"};
+        is_secure = rest.substr(0, scheme) == "https";
+        if (!is_secure && rest.substr(0, scheme) != "http")
+            return Complaint{complaint.text + " (only http and https are spoken)"};
         rest.remove_prefix(scheme + 3);
     }
     if (rest.ends_with('/')) rest.remove_suffix(1);
 
-    Endpoint endpoint{.host = {}, .port = std::string(default_port)};
+    Endpoint endpoint{.host = {}, .port = std::string(default_port), .is_secure = is_secure};
     std::string_view after_host;
     if (rest.starts_with('[')) {
         const auto close = rest.find(']');
@@ -57,7 +58,8 @@ Result<Endpoint, Complaint> parse_endpoint(std::string_view text) {
 }
 
 Result<std::vector<Endpoint>, Complaint> choose_endpoints(const std::vector<std::string>& flags,
-                                                          std::string_view environment) {
+                                                          std::string_view environment,
+                                                          bool is_secure) {
     std::vector<std::string> texts = flags;
     while (flags.empty() && !environment.empty()) {
         const auto comma = std::min(environment.find(','), environment.size());
@@ -68,11 +70,11 @@ Result<std::vector<Endpoint>, Complaint> choose_endpoints(const std::vector<std:
         if (!entry.empty()) texts.push_back(std::move(entry));
         environment.remove_prefix(std::min(comma + 1, environment.size()));
     }
-    if (texts.empty()) texts.emplace_back(default_endpoint);
+    if (texts.empty()) texts.emplace_back(default_endpoint.substr(default_endpoint.rfind('/') + 1));
 
     std::vector<Endpoint> endpoints;
     for (const auto& text : texts) {
-        auto endpoint = parse_endpoint(text);
+        auto endpoint = parse_endpoint(text, is_secure);
         if (!endpoint) return endpoint.error();
         endpoints.push_back(*std::move(endpoint));
     }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -10,10 +11,14 @@
 
 namespace gavel::cli {
 
+class Credentials;
+
 // Where one member listens for clients.
 struct Endpoint {
     std::string host{};
     std::string port{};
+    bool is_secure{};
+    std::shared_ptr<Credentials> credentials{};
 
     // As a person would type it: "http://127.0.0.1:7400".
     std::string url() const;
@@ -22,17 +27,19 @@ struct Endpoint {
     Address address() const { return {host, static_cast<std::uint16_t>(std::stoi(port))}; }
 
     bool operator==(const Endpoint& other) const {
-        return same_host(host, other.host) && port == other.port;
+        return same_host(host, other.host) && port == other.port && is_secure == other.is_secure;
     }
 };
 
 inline constexpr std::string_view default_endpoint = "http://127.0.0.1:7400";
 
-// "http://host:port", "host:port", "http://[::1]:7400". The port may be left out (7400).
-Result<Endpoint, Complaint> parse_endpoint(std::string_view text);
+// "http://host:port", "host:port", "https://[::1]:7400". The port may be left out (7400).
+// `is_secure`: of one without a scheme.
+Result<Endpoint, Complaint> parse_endpoint(std::string_view text, bool is_secure = false);
 
 // The flags if there are any, else the comma separated list of GAVEL_ENDPOINTS, else the default.
 Result<std::vector<Endpoint>, Complaint> choose_endpoints(const std::vector<std::string>& flags,
-                                                          std::string_view environment);
+                                                          std::string_view environment,
+                                                          bool is_secure = false);
 
 }  // namespace gavel::cli

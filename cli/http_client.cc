@@ -7,16 +7,19 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <boost/beast/core/error.hpp>
 #include <boost/beast/core/flat_buffer.hpp>
-#include <boost/beast/core/tcp_stream.hpp>
 #include <boost/beast/http.hpp>
 #include <optional>
 #include <utility>
 
+#include "cli/credentials.h"
 #include "cli/text.h"
 #include "net/dial.h"
 #include "net/names.h"
 #include "net/turns.h"
+#include "tls/stream.h"
 
 namespace gavel::cli {
 
@@ -179,7 +182,9 @@ private:
     std::optional<HttpFailure> connect(const Endpoint& endpoint, const HttpRequest& request,
                                        Clock::time_point deadline) {
         close();
-        stream_.emplace(io_);
+        const auto keyring = keyring_for(endpoint);
+        if (!keyring) return HttpFailure{HttpFailure::Kind::refused, keyring.error().text};
+        stream_.emplace(asio::ip::tcp::socket(io_));
         net::DialOptions options{.addresses = {endpoint.address()},
                                  .lookup_limit = request.lookup_limit.value_or(request.time_limit),
                                  .deadline = deadline};
@@ -191,7 +196,7 @@ private:
             options.lookup_limit = request.time_limit;
         options.turns = &address_turns();
         std::optional<net::DialResult> dialled;
-        wait(deadline, [&](auto handler) {
+        wait(Clock::time_point::max(), [&](auto handler) {
             dialling_ = net::dial(io_, options, [&dialled, handler](net::DialResult result) {
                 dialled.emplace(std::move(result));
                 handler(error_code());
@@ -206,6 +211,13 @@ private:
         stream_->socket().set_option(asio::ip::tcp::no_delay(true), ignored);
         ::setsockopt(stream_->socket().native_handle(), IPPROTO_TCP, TCP_NOTSENT_LOWAT,
                      &unsent_bytes_max, sizeof unsent_bytes_max);
+        if (endpoint.is_secure) {
+            const auto error = wait(deadline, [&](auto handler) {
+                stream_->async_shake_hands(*keyring, tls::Session::Side::dials, endpoint.host,
+                                           std::move(handler));
+            });
+            if (error) return fail(error, "no handshake");
+        }
         buffer_.reserve(read_bytes);
         connected_to_ = endpoint;
         return std::nullopt;
@@ -250,33 +262,57 @@ private:
     error_code wait(Clock::time_point deadline, Start start) {
         error_code result;
         bool done = false;
+        bool is_late = false;
         interrupted_ = false;
         io_.restart();
-        stream_->expires_at(deadline);
+        const auto finish = [&] {
+            done = true;
+            timer_.cancel();
+            if (interrupt_.is_open()) interrupt_.cancel();
+        };
+        // Cancelling would miss an operation that stands between two of its steps.
+        const auto break_off = [&] {
+            finish();
+            dialling_.reset();
+            error_code ignored;
+            stream_->socket().close(ignored);
+        };
         start([&](error_code error, auto&&...) {
             result = error;
-            done = true;
-            if (interrupt_.is_open()) interrupt_.cancel();
+            finish();
+        });
+        timer_.expires_at(deadline);
+        timer_.async_wait([&](error_code error) {
+            if (error || done) return;
+            is_late = true;
+            break_off();
         });
         if (interrupt_.is_open()) {
             interrupt_.async_wait(asio::posix::descriptor_base::wait_read, [&](error_code error) {
                 if (error || done) return;
                 interrupted_ = true;
-                dialling_.reset();
-                stream_->cancel();
+                break_off();
             });
         }
         io_.run();
-        return result;
+        // A step that has just succeeded still leaves a closed socket.
+        if (is_late) return beast::error::timeout;
+        return interrupted_ ? asio::error::operation_aborted : result;
     }
 
     HttpFailure fail(error_code error, const std::string& what) {
+        const tls::Session* session = stream_->session();
+        const bool is_refused =
+            session != nullptr &&
+            (session->was_refused() || (!connected_to_ && !session->trouble().empty()));
+        const std::string why = stream_->describe(error);
         close();
         if (interrupted_) return {HttpFailure::Kind::interrupted, "interrupted"};
+        if (is_refused) return {HttpFailure::Kind::refused, why};
         if (error == beast::error::timeout) {
             return {HttpFailure::Kind::timed_out, what + ": timed out"};
         }
-        return {HttpFailure::Kind::broken, what + ": " + error.message()};
+        return {HttpFailure::Kind::broken, what + ": " + why};
     }
 
     HttpFailure fail_as_foreign() {
@@ -295,7 +331,8 @@ private:
 
     asio::io_context io_{1};
     asio::posix::stream_descriptor interrupt_{io_};
-    std::optional<beast::tcp_stream> stream_{};
+    asio::steady_timer timer_{io_};
+    std::optional<tls::Stream<asio::ip::tcp::socket>> stream_{};
     std::shared_ptr<void> dialling_{};
     std::optional<Address> chosen_{};  // Among the addresses of a name.
     beast::flat_buffer buffer_{unparsed_bytes_max};

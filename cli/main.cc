@@ -30,6 +30,7 @@ int main(int count, char** arguments) {
                                     .err_is_terminal = ::isatty(STDERR_FILENO) == 1,
                                     .no_color = !of("NO_COLOR").empty() || of("TERM") == "dumb",
                                     .endpoints = of("GAVEL_ENDPOINTS"),
+                                    .tls = {of("GAVEL_CA"), of("GAVEL_CERT"), of("GAVEL_CERT_KEY")},
                                     .held_lock = of("GAVEL_LOCK_NAME"),
                                     .held_token = of("GAVEL_LOCK_TOKEN"),
                                     .held_session = of("GAVEL_SESSION"),

@@ -36,6 +36,9 @@ constexpr std::array environment{
     Entry{"GAVEL_ENDPOINTS",
           "Where members listen, with commas between, unless --endpoint is given. Without either: "
           "http://127.0.0.1:7400."},
+    Entry{"GAVEL_CA, GAVEL_CERT, GAVEL_CERT_KEY",
+          "The files for https://, unless --ca, --cert and --cert-key are given. With any of them, "
+          "an endpoint without a scheme is https://, and so is the default one."},
     Entry{"GAVEL_LOCK_NAME, GAVEL_LOCK_TOKEN",
           "The lock that --guard is about; gavel lock sets them for the command that it runs."},
     Entry{"GAVEL_AUTHOR",
@@ -82,7 +85,7 @@ constexpr std::array notes{
     Entry{"cert",
           "Works on files, and asks no cluster. Members and clients have a CA each, so that no "
           "client's certificate passes for a member's. Only the owner may read the files, and no "
-          "key is ever replaced. gaveld has no TLS yet: the certificates serve a proxy before it."},
+          "key is ever replaced."},
     Entry{"playground",
           "Runs gaveld, the one beside gavel or on PATH, in the foreground. Everything is removed "
           "when it ends."},

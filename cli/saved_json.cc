@@ -6,30 +6,10 @@
 #include "base/utf8.h"
 #include "cli/input.h"
 #include "cli/json.h"
+#include "tls/saved_text.h"
 
 namespace gavel::cli {
 namespace {
-
-// None: half a character is missing.
-std::optional<std::string> from_utf16(std::string_view bytes, bool is_big_endian) {
-    if (bytes.size() % 2 != 0) return std::nullopt;
-    const auto unit_at = [&](std::size_t at) -> char32_t {
-        if (at == bytes.size()) return 0;
-        const auto high = static_cast<unsigned char>(bytes[at + (is_big_endian ? 0 : 1)]);
-        return high * 256U + static_cast<unsigned char>(bytes[at + (is_big_endian ? 1 : 0)]);
-    };
-    std::string text;
-    for (std::size_t at = 0; at < bytes.size(); at += 2) {
-        char32_t point = unit_at(at);
-        if (point >= 0xD800 && point < 0xE000) {
-            const char32_t low = unit_at(at += 2);
-            if (point >= 0xDC00 || low < 0xDC00 || low >= 0xE000) return std::nullopt;
-            point = 0x10000 + ((point - 0xD800) << 10U) + (low - 0xDC00);
-        }
-        append_utf8(text, point);
-    }
-    return text;
-}
 
 std::string place_of(std::string_view text, std::size_t at) {
     const std::string_view before = text.substr(0, at);
@@ -59,20 +39,10 @@ std::string_view byte_order_mark(std::string_view bytes) {
     return {};
 }
 
-// JSON begins with ASCII, so a zero byte tells UTF-16 also where there is no mark.
-std::optional<std::string> as_utf8(std::string_view bytes) {
-    const bool is_big = bytes.starts_with("\xFE\xFF") || bytes.starts_with('\0');
-    const bool is_little = bytes.starts_with("\xFF\xFE") || (bytes.size() > 1 && bytes[1] == '\0');
-    auto text = is_big || is_little ? from_utf16(bytes, is_big) : std::string(bytes);
-    if (!text || text->find('\0') != std::string::npos) return std::nullopt;
-    if (text->starts_with("\xEF\xBB\xBF")) text->erase(0, 3);
-    return text;
-}
-
 std::optional<std::string> read_saved_json(const std::string& file, Complaint& complaint) {
     const auto bytes = read_input(file, complaint);
     if (!bytes) return std::nullopt;
-    auto text = as_utf8(*bytes);
+    auto text = tls::as_utf8(*bytes);
     const std::string wrong =
         text ? what_is_wrong(*text) : "is neither UTF-8 nor UTF-16: save it as UTF-8";
     if (wrong.empty()) return text;

@@ -11,10 +11,6 @@ namespace gavel::cli {
 // Of UTF-8 or UTF-16; empty: the bytes begin with none.
 std::string_view byte_order_mark(std::string_view bytes);
 
-// Without a byte-order mark, and turned from UTF-16. None: it is neither that nor free of zero
-// bytes.
-std::optional<std::string> as_utf8(std::string_view bytes);
-
 // JSON as an editor or a shell saved it, made plain UTF-8: with a byte-order mark or without, or in
 // UTF-16. None, and where and why, when it cannot be read or is no JSON. `file` as of read_input().
 std::optional<std::string> read_saved_json(const std::string& file, Complaint& complaint);

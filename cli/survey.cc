@@ -35,6 +35,31 @@ bool flag(const json& object, const char* member, bool otherwise) {
     return found != object.end() && found->is_boolean() ? found->get<bool>() : otherwise;
 }
 
+// An empty one where the member is missing, or of another type than `empty`.
+json part(const json& object, const char* member, const json& empty) {
+    const auto found = object.find(member);
+    return found != object.end() && found->type() == empty.type() ? *found : empty;
+}
+
+std::vector<std::string> texts(const json& object, const char* member) {
+    std::vector<std::string> all;
+    for (const auto& each : part(object, member, json::array())) {
+        if (each.is_string()) all.push_back(each.get<std::string>());
+    }
+    return all;
+}
+
+PortStatus port_from(const json& document, const char* name) {
+    const json told = part(part(document, "tls", json::object()), name, json::object());
+    if (told.empty()) return {};
+    PortStatus port{.mode = text(told, "mode"), .plain = texts(told, "plain")};
+    for (const auto& each : part(told, "authorities", json::array())) {
+        port.authorities.push_back(
+            {text(each, "subject"), text(each, "sha256"), texts(each, "used_by")});
+    }
+    return port;
+}
+
 MemberStatus status_from(const json& document) {
     MemberStatus status{.id = number(document, "member_id"),
                         .name = text(document, "name"),
@@ -65,9 +90,9 @@ MemberStatus status_from(const json& document) {
     status.newest_level = std::max(status.newest_level, number(document, "newest_level"));
     status.marked_level = std::max(status.marked_level, number(document, "marked_level"));
     status.compared = number(document, "compared");
-    for (const auto& alarm : document.value("alarms", json::array())) {
-        if (alarm.is_string()) status.alarms.push_back(alarm.get<std::string>());
-    }
+    status.alarms = texts(document, "alarms");
+    status.clients = port_from(document, "clients");
+    status.peers = port_from(document, "peers");
     return status;
 }
 
@@ -126,14 +151,25 @@ Asked ask_member(const Endpoint& endpoint, bool given, milliseconds patience, in
     return asked;
 }
 
-void ask_all(const std::vector<Endpoint>& endpoints, bool given, milliseconds patience,
-             int interrupt_fd, std::vector<Asked>& into) {
+// A member that prefers TLS tells its plain address. Asked there, it would name this tool as a
+// client that still has to move.
+Asked ask_securely(const Endpoint& endpoint, milliseconds patience, int interrupt_fd) {
+    Endpoint secure = endpoint;
+    secure.is_secure = true;
+    const auto began = std::chrono::steady_clock::now();
+    Asked asked = ask_member(secure, false, patience, interrupt_fd);
+    const bool is_silent = std::chrono::steady_clock::now() - began >= patience / 2;
+    if (asked.answered() || endpoint.is_secure || is_silent) return asked;
+    return ask_member(endpoint, false, patience, interrupt_fd);
+}
+
+template <class Ask>
+void ask_all(const std::vector<Endpoint>& endpoints, Ask ask, std::vector<Asked>& into) {
     const std::size_t before = into.size();
     into.resize(before + endpoints.size());
     std::vector<std::thread> threads;
     for (std::size_t i = 0; i < endpoints.size(); ++i) {
-        threads.emplace_back(
-            [&, i] { into[before + i] = ask_member(endpoints[i], given, patience, interrupt_fd); });
+        threads.emplace_back([&, i] { into[before + i] = ask(endpoints[i]); });
     }
     for (auto& thread : threads) thread.join();
 }
@@ -142,7 +178,8 @@ void add_unasked(const Endpoint& endpoint, const std::vector<Asked>& asked,
                  std::vector<Endpoint>& endpoints) {
     const bool known = std::ranges::find(endpoints, endpoint) != endpoints.end() ||
                        std::ranges::any_of(asked, [&](const Asked& a) {
-                           return lower(a.url) == lower(endpoint.url());
+                           const auto other = parse_endpoint(a.url);
+                           return other && other->address() == endpoint.address();
                        });
     if (!known && asked.size() + endpoints.size() < asked_max) endpoints.push_back(endpoint);
 }
@@ -176,18 +213,26 @@ Survey take_survey(const std::vector<Endpoint>& endpoints, milliseconds patience
     Survey survey;
     std::vector<Endpoint> given;
     for (const auto& endpoint : endpoints) add_unasked(endpoint, {}, given);
-    ask_all(given, true, patience, interrupt_fd, survey.asked);
+    ask_all(
+        given, [&](const Endpoint& each) { return ask_member(each, true, patience, interrupt_fd); },
+        survey.asked);
 
     std::vector<Endpoint> named;
     for (const auto& each : survey.asked) {
         for (const auto& member : each.members) {
-            const auto endpoint = parse_endpoint(member.client_address);
+            auto endpoint = parse_endpoint(member.client_address);
             if (!member.client_address.empty() && endpoint) {
+                endpoint->credentials = given.front().credentials;
                 add_unasked(*endpoint, survey.asked, named);
             }
         }
     }
-    ask_all(named, false, patience, interrupt_fd, survey.asked);
+    const bool is_secure = std::ranges::any_of(given, &Endpoint::is_secure);
+    const auto ask_named = [&](const Endpoint& each) {
+        return is_secure ? ask_securely(each, patience, interrupt_fd)
+                         : ask_member(each, false, patience, interrupt_fd);
+    };
+    ask_all(named, ask_named, survey.asked);
     // A newcomer lists no members yet. Its status is worth showing beside the list of another.
     const bool has_list = survey.best() != nullptr;
     for (auto& each : survey.asked) {

@@ -10,6 +10,18 @@
 
 namespace gavel::cli {
 
+// What a member says of the TLS of one of its ports.
+struct PortStatus {
+    struct Authority {
+        std::string subject{};
+        std::string sha256{};
+        std::vector<std::string> used_by{};
+    };
+    std::string mode = "off";
+    std::vector<std::string> plain{};
+    std::vector<Authority> authorities{};
+};
+
 // What a member says of itself (GET /v1/status). A number that it does not tell is 0.
 struct MemberStatus {
     std::uint64_t id = 0;
@@ -43,6 +55,8 @@ struct MemberStatus {
     std::uint64_t newest_level = 1;
     std::uint64_t marked_level = 1;
     std::uint64_t compared = 0;
+    PortStatus clients{};
+    PortStatus peers{};
 };
 
 // What a member says of another one, or of itself (GET /v1/members).

@@ -10,6 +10,7 @@
 
 #include "daemon/stop_request.h"
 #include "net/dial.h"
+#include "tls/stream.h"
 
 namespace gavel::daemon {
 namespace {
@@ -27,24 +28,28 @@ public:
     Exchange(asio::io_context& io, const Address& to, const std::string& target,
              const std::string& fields, const std::string& body)
         : to_(to),
-          socket_(io),
+          stream_(asio::ip::tcp::socket(io)),
           request_("POST " + target + " HTTP/1.1\r\nHost: " + to_string(to) + "\r\n" + fields +
                    "Content-Type: application/json\r\nConnection: close\r\nContent-Length: " +
                    std::to_string(body.size()) + "\r\n\r\n" + body) {
         parser_.body_limit(answer_bytes_max);
     }
 
-    void start(asio::io_context& io, net::Turns& turns) {
-        dialling_ =
-            net::dial(io, {.addresses = {to_}, .turns = &turns}, [this](net::DialResult dialled) {
+    void start(asio::io_context& io, net::Turns& turns,
+               const std::shared_ptr<const tls::Keyring>& keyring) {
+        dialling_ = net::dial(
+            io, {.addresses = {to_}, .turns = &turns}, [this, keyring](net::DialResult dialled) {
                 if (!dialled) {
                     trouble_ = dialled.error().why;
                     ended_ = true;
                     return;
                 }
 
-                socket_ = std::move(dialled->socket);
-                write();
+                stream_.socket() = std::move(dialled->socket);
+                if (!keyring) return write();
+                stream_.async_shake_hands(
+                    keyring, tls::Session::Side::dials, to_.host,
+                    [this](error_code error, std::size_t) { error ? end(error) : write(); });
             });
     }
 
@@ -54,13 +59,13 @@ public:
 
 private:
     void write() {
-        asio::async_write(socket_, asio::buffer(request_), [this](error_code error, std::size_t) {
+        asio::async_write(stream_, asio::buffer(request_), [this](error_code error, std::size_t) {
             if (error) return end(error);
             read();
         });
     }
     void read() {
-        socket_.async_read_some(asio::buffer(piece_), [this](error_code error, std::size_t count) {
+        stream_.async_read_some(asio::buffer(piece_), [this](error_code error, std::size_t count) {
             if (error == asio::error::eof && parser_.got_some()) {
                 parser_.put_eof(error);
             } else if (!error) {
@@ -79,13 +84,13 @@ private:
         return error == http::error::need_more ? error_code() : error;
     }
     void end(error_code error) {
-        if (error) trouble_ = error.message();
+        if (error) trouble_ = stream_.describe(error);
         ended_ = true;
     }
 
     const Address to_;
     std::shared_ptr<void> dialling_{};
-    asio::ip::tcp::socket socket_;
+    tls::Stream<asio::ip::tcp::socket> stream_;
     const std::string request_;
     http::response_parser<http::string_body> parser_{};
     std::array<char, 4'096> piece_{};
@@ -98,10 +103,11 @@ private:
 
 Result<HttpAnswer, HttpSilence> http_post(const Address& to, const std::string& target,
                                           const std::string& fields, const std::string& body,
-                                          std::chrono::milliseconds within, net::Turns& turns) {
+                                          std::chrono::milliseconds within, net::Turns& turns,
+                                          const std::shared_ptr<const tls::Keyring>& keyring) {
     asio::io_context io(1);
     Exchange exchange(io, to, target, fields, body);
-    exchange.start(io, turns);
+    exchange.start(io, turns, keyring);
     const auto deadline = std::chrono::steady_clock::now() + within;
     while (!exchange.ended() && std::chrono::steady_clock::now() < deadline &&
            !is_asked_to_stop()) {

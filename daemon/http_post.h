@@ -1,11 +1,13 @@
 #pragma once
 
 #include <chrono>
+#include <memory>
 #include <string>
 
 #include "base/address.h"
 #include "base/result.h"
 #include "net/turns.h"
+#include "tls/keyring.h"
 
 namespace gavel::daemon {
 
@@ -20,9 +22,11 @@ struct HttpSilence {
 
 // One request of this member to another one's HTTP door, with a JSON body. Blocks its caller for at
 // most `within`, or until the process is asked to stop. The address that was used goes last in
-// `turns`. `fields` are further lines of the head, each with its end.
+// `turns`. `fields` are further lines of the head, each with its end. Without a keyring it speaks
+// plain.
 Result<HttpAnswer, HttpSilence> http_post(const Address& to, const std::string& target,
                                           const std::string& fields, const std::string& body,
-                                          std::chrono::milliseconds within, net::Turns& turns);
+                                          std::chrono::milliseconds within, net::Turns& turns,
+                                          const std::shared_ptr<const tls::Keyring>& keyring);
 
 }  // namespace gavel::daemon

@@ -20,6 +20,7 @@
 #include "daemon/complaint.h"
 #include "daemon/http_post.h"
 #include "daemon/stop_request.h"
+#include "daemon/wires/wires.h"
 #include "persistence/folder.h"
 #include "statemachine/levels.h"
 
@@ -145,6 +146,9 @@ bool is_worth_another_try(unsigned status) {
 Result<Newcomer, ConfigError> join_cluster(const Options& options) {
     const auto peer_address = own_peer_address(options);
     if (!peer_address) return peer_address.error();
+    Result<std::shared_ptr<tls::Keyring>, ConfigError> keyring;
+    if (options.joins_by_tls) keyring = keyring_to_join(options.tls);
+    if (!keyring) return keyring.error();
     const auto incarnation = incarnation_for(options.data_dir);
     if (!incarnation) return incarnation.error();
 
@@ -162,10 +166,11 @@ Result<Newcomer, ConfigError> join_cluster(const Options& options) {
     std::vector<std::string> said(options.join.size());
     net::Turns turns;
     for (std::size_t at = 0;; at = (at + 1) % said.size()) {
-        const auto response =
-            http_post(options.join[at], "/v1/members", levels, wish.dump(), answer_within, turns);
+        if (*keyring) (*keyring)->renew(tls::Keyring::When::at_once);
+        const auto response = http_post(options.join[at], "/v1/members", levels, wish.dump(),
+                                        answer_within, turns, *keyring);
         if (response && response->status / 100 == 2) return newcomer_from(response->body, identity);
-        const std::string url = std::string(join_scheme) + to_string(options.join[at]);
+        const std::string url = to_string(ClientUrl{options.join[at], options.joins_by_tls});
         const std::string reason = response ? reason_in(*response) : response.error().reason;
         if (response && !is_worth_another_try(response->status)) {
             return ConfigError{"--join: " + url + " says no: " + reason};

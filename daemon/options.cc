@@ -191,15 +191,7 @@ Result<void, ConfigError> check_together(const Options& options) {
     if (options.listen == options.peer_listen) {
         return ConfigError{"--listen and --peer-listen are the same: " + to_string(options.listen)};
     }
-    for (const auto& [flag, address] :
-         {std::pair("--listen", options.listen), std::pair("--peer-listen", options.peer_listen)}) {
-        if (!is_loopback(address) && !options.insecure_listen) {
-            return ConfigError{
-                std::string(flag) + ": others can reach " + to_string(address) +
-                " and there is no TLS: add --insecure-listen if the network is trusted"};
-        }
-    }
-    return {};
+    return check_tls(options);
 }
 
 std::string toml_string(const std::string& text) {
@@ -232,13 +224,26 @@ Result<void, ConfigError> set_all(const GivenTexts& given, Options& options) {
         if (found == given.end()) continue;
         const auto& [text, where] = found->second;
         if (const auto wrong = setting.set(options, text)) {
-            return ConfigError{where + ": '" + text + "' is not right: " + *wrong};
+            const bool may_be_a_key = text.find("-----BEGIN") != std::string::npos;
+            return ConfigError{where + ": '" + (may_be_a_key ? "-----BEGIN…" : text) +
+                               "' is not right: " + *wrong};
         }
     }
     return {};
 }
 
 }  // namespace
+
+std::optional<ClientUrl> parse_client_url(std::string_view text) {
+    const bool is_secure = text.starts_with("https://");
+    if (!is_secure && !text.starts_with("http://")) return std::nullopt;
+    const auto address = parse_address(text.substr(text.find("://") + 3));
+    return address ? std::optional(ClientUrl{*address, is_secure}) : std::nullopt;
+}
+
+std::string to_string(const ClientUrl& url) {
+    return (url.is_secure ? "https://" : "http://") + to_string(url.address);
+}
 
 Environment environment_of_process() {
     Environment found;
@@ -287,7 +292,8 @@ Result<Invocation, ConfigError> parse_options(std::span<const std::string> argum
         return checked.error();
     }
     if (invocation.options.advertise.empty()) {
-        const std::string url = "http://" + to_string(invocation.options.listen);
+        const bool is_secure = invocation.options.tls.clients.mode() == api::TlsMode::require;
+        const std::string url = to_string(ClientUrl{invocation.options.listen, is_secure});
         // The other members could not read what they are told of this one.
         if (url.size() <= statemachine::label_bytes_max) invocation.options.advertise = url;
     }

@@ -14,6 +14,7 @@
 #include "base/result.h"
 #include "daemon/log.h"
 #include "daemon/undecodable.h"
+#include "daemon/wires/tls_settings.h"
 #include "paxos/messages.h"
 #include "paxos/options.h"
 
@@ -28,6 +29,7 @@ struct Options {
     std::optional<std::string> cluster_token{};
     std::optional<std::uint64_t> alpha{};
     std::vector<Address> join{};  // Members of a running cluster, where they serve clients.
+    bool joins_by_tls = false;
     std::string join_as = "voter";
     bool begins_by_clock = true;  // A cluster that this member founds; false: at revision 1.
 
@@ -38,6 +40,7 @@ struct Options {
     std::optional<Address> peer_advertise{};
     std::map<std::string, Address> peer_addresses{};  // By name.
     bool insecure_listen = false;
+    TlsSettings tls{};
 
     std::optional<log::Format> log_format{};  // None: what suits stderr.
     log::Level log_level = log::Level::info;
@@ -52,7 +55,14 @@ struct Options {
     api::ServerOptions http{};
 };
 
-inline constexpr std::string_view join_scheme = "http://";
+// Where a member serves clients: "http://HOST:PORT" or "https://HOST:PORT".
+struct ClientUrl {
+    Address address{};
+    bool is_secure{};
+};
+std::optional<ClientUrl> parse_client_url(std::string_view text);
+std::string to_string(const ClientUrl& url);
+
 inline constexpr std::uint64_t alpha_max = 4'096;
 inline constexpr std::uint64_t alpha_default = 512;
 inline constexpr std::string_view name_default = "default";

@@ -22,6 +22,7 @@
 #include "daemon/node/node.h"
 #include "daemon/notify.h"
 #include "daemon/version.h"
+#include "daemon/wires/wires.h"
 #include "persistence/failure.h"
 #include "persistence/log_store.h"
 
@@ -116,9 +117,8 @@ void make_room_for_connections(api::ServerOptions& http) {
 
 void allow_own_names(Options& options) {
     options.http.hosts.push_back(options.listen.host);
-    if (options.advertise.empty()) return;
-    const auto advertised = parse_address(options.advertise.substr(join_scheme.size()));
-    if (advertised) options.http.hosts.push_back(advertised->host);
+    const auto advertised = parse_client_url(options.advertise);
+    if (advertised) options.http.hosts.push_back(advertised->address.host);
 }
 
 void log_access(const api::AccessRecord& access) {
@@ -212,7 +212,8 @@ Node::Options node_options(const Options& options, const persistence::Identity& 
 using NodeResult = Result<std::unique_ptr<Node>, persistence::StorageError>;
 
 // Recovery: from nothing to a member that listens for its peers.
-NodeResult open_node(const Options& options, const std::vector<Address>& peer_listen) {
+NodeResult open_node(const Options& options, const std::vector<Address>& peer_listen,
+                     Wires& wires) {
     const ManagerPatience patience;
     const DamageWatch watch;
     auto log = open_log(options);
@@ -226,17 +227,21 @@ NodeResult open_node(const Options& options, const std::vector<Address>& peer_li
     if (!state) return state.error();
     auto of_node = node_options(options, identity);
     of_node.peer_listen = peer_listen;
+    of_node.peer_tls = {.keyring = wires.for_peers(),
+                        .allows_plain = options.tls.peers.mode() != api::TlsMode::require};
+    of_node.on_plain_members = std::bind_front(&Wires::set_plain_members, &wires);
     // Its threads would inherit that they take the signals.
     of_node.on_recovered = [&stop] { stop.reset(); };
     return Node::open(std::move(of_node), std::move(*log), std::move(*state));
 }
 
 // SIGHUP: what may change while it runs is read again.
-void reload(const ReadOptionsAgain& read_again) {
+void reload(const ReadOptionsAgain& read_again, Wires& wires) {
     notify::reloading();
     const auto again = read_again();
     if (again) {
         log::set_level(again->options.log_level);
+        wires.reload(again->options.tls);
         log::info("reloaded", {{"log_level", to_string(again->options.log_level)}});
     } else {
         log::warning("not reloaded", {{"reason", again.error().what}});
@@ -252,13 +257,18 @@ sigset_t handled_signals() {
 }
 
 // Returns when the process is asked to end.
-void wait_for_the_end(const ReadOptionsAgain& read_again) {
+void wait_for_the_end(const ReadOptionsAgain& read_again, Wires& wires) {
     const sigset_t set = handled_signals();
+    constexpr timespec pause{.tv_sec = 0,
+                             .tv_nsec = std::chrono::nanoseconds(Wires::tend_interval).count()};
     for (;;) {
-        int signal = 0;
-        if (sigwait(&set, &signal) != 0) continue;
+        const int signal = sigtimedwait(&set, nullptr, wires.has_tls() ? &pause : nullptr);
+        if (signal < 0) {
+            wires.tend();
+            continue;
+        }
         if (signal == SIGHUP) {
-            reload(read_again);
+            reload(read_again, wires);
             continue;
         }
         log::info("stopping", {{"signal", signal}});
@@ -283,6 +293,9 @@ int run_service(Options options, const ReadOptionsAgain& read_again) {
     make_room_for_connections(options.http);
     options.http.access_log = log_access;
     allow_own_names(options);
+    const auto wires = Wires::open(options.tls);
+    if (!wires) return refuse(wires.error().what);
+    options.http.tls = (*wires)->for_clients();
 
     const auto for_clients = addresses_to_bind(options.listen);
     const auto for_peers = addresses_to_bind(options.peer_listen);
@@ -290,7 +303,7 @@ int run_service(Options options, const ReadOptionsAgain& read_again) {
     if (const auto free = can_listen({for_clients, for_peers}); !free) {
         return refuse(free.error().what);
     }
-    auto node = open_node(options, for_peers);
+    auto node = open_node(options, for_peers, **wires);
     if (!node) return refuse(node.error().what);
     api::Server server(**node, options.http);
     const auto port = server.listen(for_clients);
@@ -315,7 +328,7 @@ int run_service(Options options, const ReadOptionsAgain& read_again) {
     warn_of_listener("--peer-listen", options.peer_listen, for_peers);
     notify::ready();
 
-    wait_for_the_end(read_again);
+    wait_for_the_end(read_again, **wires);
     notify::stopping();
     const ManagerPatience patience;
     (*node)->hand_over(hand_over_patience);

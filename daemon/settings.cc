@@ -150,22 +150,6 @@ Error set_name(Options& options, const std::string& text) {
     return std::nullopt;
 }
 
-std::string joined(const std::vector<std::string>& names) {
-    std::string text;
-    for (const auto& name : names) text += (text.empty() ? "" : ",") + name;
-    return text;
-}
-
-// People put blanks behind commas.
-std::vector<std::string> entries_of(std::string_view text) {
-    auto entries = split(text);
-    for (std::string& entry : entries) {
-        entry.erase(entry.find_last_not_of(" \t\r\n") + 1)
-            .erase(0, entry.find_first_not_of(" \t\r\n"));
-    }
-    return entries;
-}
-
 Error set_initial_cluster(Options& options, const std::string& text) {
     const std::string plain = joined(entries_of(text));
     const auto members = parse_initial_cluster(plain);
@@ -175,13 +159,15 @@ Error set_initial_cluster(Options& options, const std::string& text) {
 }
 
 Error set_join(Options& options, const std::string& text) {
-    constexpr const char* form = "http://HOST:PORT, or up to 32 of them with commas between";
+    constexpr const char* form =
+        "http://HOST:PORT or https://HOST:PORT, or up to 32 of one kind with commas between";
     options.join.clear();
-    for (const std::string& url : entries_of(text)) {
-        if (!url.starts_with(join_scheme)) return form;
-        const auto parsed = parse_address(url.substr(join_scheme.size()));
-        if (!parsed || options.join.size() == statemachine::Limits{}.members) return form;
-        options.join.push_back(*parsed);
+    for (const std::string& entry : entries_of(text)) {
+        const auto url = parse_client_url(entry);
+        if (!url || options.join.size() == statemachine::Limits{}.members) return form;
+        if (!options.join.empty() && url->is_secure != options.joins_by_tls) return form;
+        options.joins_by_tls = url->is_secure;
+        options.join.push_back(url->address);
     }
     return options.join.empty() ? form : Error{};
 }
@@ -189,7 +175,7 @@ Error set_join(Options& options, const std::string& text) {
 std::string show_join(const Options& options) {
     std::vector<std::string> urls;
     for (const Address& each : options.join)
-        urls.push_back(std::string(join_scheme) + to_string(each));
+        urls.push_back(to_string(ClientUrl{each, options.joins_by_tls}));
     return joined(urls);
 }
 
@@ -282,12 +268,8 @@ Error set_peer_advertise(Options& options, const std::string& text) {
 }
 
 Error set_advertise(Options& options, const std::string& text) {
-    constexpr std::string_view scheme = "http://";
-    const std::string_view rest =
-        std::string_view(text).substr(std::min(scheme.size(), text.size()));
-    if (!text.starts_with(scheme) || text.size() > statemachine::label_bytes_max ||
-        parse_address(rest).has_error()) {
-        return "http://HOST:PORT";
+    if (text.size() > statemachine::label_bytes_max || !parse_client_url(text)) {
+        return "http://HOST:PORT or https://HOST:PORT";
     }
     options.advertise = text;
     return std::nullopt;
@@ -374,14 +356,14 @@ std::vector<Setting> network_settings() {
                 [](Options& o) -> Address& { return o.listen; }),
         address("peer-listen", "where the other members are served",
                 [](Options& o) -> Address& { return o.peer_listen; }),
-        {"advertise", "URL", "how clients reach this member (default: http:// and --listen)",
+        {"advertise", "URL", "how clients reach this member (default: by --listen and --tls)",
          set_advertise, [](const Options& o) { return o.advertise; }},
         {"peer-advertise", "HOST:PORT",
          "how members reach this one (default: as in --initial-cluster)", set_peer_advertise,
          [](const Options& o) { return o.peer_advertise ? to_string(*o.peer_advertise) : ""; }},
         {"peer-addresses", "NAME=HOST:PORT,…", "where members are now that have moved",
          set_peer_addresses, show_peer_addresses},
-        {"insecure-listen", "", "allow listeners that others can reach, without TLS",
+        {"insecure-listen", "", "allow listeners that serve whoever reaches them from elsewhere",
          set_insecure_listen,
          [](const Options& o) { return std::string(o.insecure_listen ? "true" : "false"); }},
         {"hosts", "NAME,…", "host names that clients may use besides addresses and localhost",
@@ -471,11 +453,27 @@ std::vector<Setting> http_settings() {
 
 }  // namespace
 
+std::string joined(const std::vector<std::string>& names) {
+    std::string text;
+    for (const auto& name : names) text += (text.empty() ? "" : ",") + name;
+    return text;
+}
+
+// People put blanks behind commas.
+std::vector<std::string> entries_of(std::string_view text) {
+    auto entries = split(text);
+    for (std::string& entry : entries) {
+        entry.erase(entry.find_last_not_of(" \t\r\n") + 1)
+            .erase(0, entry.find_first_not_of(" \t\r\n"));
+    }
+    return entries;
+}
+
 const std::vector<Setting>& settings() {
     static const std::vector<Setting> all = [] {
         std::vector<Setting> table;
-        for (auto* part :
-             {&identity_settings, &network_settings, &running_settings, &http_settings}) {
+        for (auto* part : {&identity_settings, &network_settings, &tls_settings, &running_settings,
+                           &http_settings}) {
             for (auto& setting : part()) table.push_back(std::move(setting));
         }
         return table;

@@ -3,6 +3,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "daemon/options.h"
@@ -23,5 +24,9 @@ struct Setting {
 };
 
 const std::vector<Setting>& settings();
+
+// Of a value that is a list, with commas between.
+std::vector<std::string> entries_of(std::string_view text);
+std::string joined(const std::vector<std::string>& names);
 
 }  // namespace gavel::daemon

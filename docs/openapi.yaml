@@ -1838,7 +1838,8 @@ components:
           schema: {$ref: '#/components/schemas/Problem'}
     AnyProblem:
       description: |
-        What any request may be answered, whatever it asks for: 400 `malformed-request`, 403
+        What any request may be answered, whatever it asks for: 400 `malformed-request` or
+        `tls-required`, 403 `certificate-required` or
         `origin-not-allowed` (a write), 404 `not-found`, 405 `method-not-allowed`, 408
         `request-timeout`, 413 `body-too-large`, 414 `target-too-long`, 417 `expectation-failed`,
         421 `host-not-allowed`, 431 `header-too-large`, 501 `unknown-method`, 503 `overloaded` or
@@ -2691,7 +2692,41 @@ components:
         version_bytes: {type: integer}
         versions_floor: {description: Lists as of a revision below it are not known any more., allOf: [{$ref: '#/components/schemas/Revision'}]}
         elections: {type: integer}
+        tls:
+          description: Only of a member that speaks TLS on one of its ports.
+          type: object
+          required: [clients, peers, certificates]
+          properties:
+            clients: {$ref: '#/components/schemas/PortTls'}
+            peers: {$ref: '#/components/schemas/PortTls'}
+            certificates:
+              description: For each file of certificates, the one that ends first.
+              type: array
+              items:
+                type: object
+                required: [option, file, subject, ends]
+                properties:
+                  option: {type: string, examples: [--peer-cert]}
+                  file: {type: string}
+                  subject: {type: string}
+                  ends: {type: string, format: date-time}
         alarms: {type: array, items: {type: string}}
+    PortTls:
+      type: object
+      required: [mode, plain, authorities]
+      properties:
+        mode: {enum: ['off', prefer, require]}
+        plain: {description: 'With `prefer`: the members that speak plain now, or the addresses of up to 16 clients that did within ten minutes.', type: array, items: {type: string}}
+        authorities:
+          description: The first 16 CAs that the port trusts.
+          type: array
+          items:
+            type: object
+            required: [subject, sha256, used_by]
+            properties:
+              subject: {type: string}
+              sha256: {type: string}
+              used_by: {description: 'This member, if its certificate comes from that CA; or up to 16 clients that showed one within ten minutes.', type: array, items: {type: string}}
     Problem:
       type: object
       description: RFC 9457.

@@ -69,6 +69,7 @@ add_subdirectory(moves)
 add_subdirectory(neighbours)
 add_subdirectory(procedures)
 add_subdirectory(releases)
+add_subdirectory(wires)
 
 add_test(NAME install COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/install/check ${CMAKE_BINARY_DIR})
 add_test(NAME systemd-unit COMMAND ${CMAKE_SOURCE_DIR}/scripts/check-unit $<TARGET_FILE:gaveld>)

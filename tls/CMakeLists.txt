@@ -1,1 +1,1 @@
-gavel_room(tls gavel-base OpenSSL::Crypto)
+gavel_room(tls gavel-base gavel-asio OpenSSL::SSL)

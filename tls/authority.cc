@@ -16,7 +16,6 @@ namespace {
 
 constexpr std::size_t label_bytes_max = 63;  // RFC 1035, section 2.3.4.
 constexpr int serial_bits = 127;             // Sixteen bytes of a positive number.
-constexpr int security_level = 2;            // Debian's default: no RSA below 2,048 bits.
 
 std::optional<std::string> as_ip(const std::string& text) {
     const int family = text.find(':') == std::string::npos ? AF_INET : AF_INET6;

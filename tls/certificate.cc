@@ -42,12 +42,6 @@ void add_ip(std::vector<std::string>& ips, const ASN1_OCTET_STRING* ip) {
     ips.emplace_back(text.data());
 }
 
-Date date_of(const ASN1_TIME* time) {
-    std::tm parts{};
-    invariant(ASN1_TIME_to_tm(time, &parts) == 1, "a certificate's dates were checked");
-    return Date(std::chrono::seconds(timegm(&parts)));
-}
-
 // OpenSSL decodes dates and extensions only when they are asked for.
 bool is_sound(X509* certificate) {
     return ASN1_TIME_check(X509_get0_notBefore(certificate)) == 1 &&
@@ -81,7 +75,18 @@ std::string capital_hex(const unsigned char* bytes, std::size_t count) {
 
 }  // namespace
 
+Date date_of(const ASN1_TIME* time) {
+    std::tm parts{};
+    invariant(ASN1_TIME_to_tm(time, &parts) == 1, "a date was checked before");
+    return Date(std::chrono::seconds(timegm(&parts)));
+}
+
 Certificate::Certificate(X509* adopted) : certificate_(adopted, X509_free) {}
+
+Certificate Certificate::share(X509* kept) {
+    surely(X509_up_ref(kept));
+    return Certificate(kept);
+}
 
 Result<std::vector<Certificate>, ConfigError> Certificate::read_all(std::string_view pem) {
     const auto blocks = read_pem(pem);
@@ -118,6 +123,36 @@ Names Certificate::names() const {
     return names;
 }
 
+bool Certificate::has_name(const std::string& name) const {
+    const Names all = names();
+    const auto is_it = [&](const std::string& each) { return same_host(each, name); };
+    return is_it(all.common) || std::ranges::any_of(all.dns, is_it) ||
+           std::ranges::find(all.ips, name) != all.ips.end() ||
+           std::ranges::find(all.uris, name) != all.uris.end();
+}
+
+bool Certificate::names_host(std::string host) const {
+    if (is_numeric({.host = host})) {
+        return X509_check_ip_asc(native(), host.substr(0, host.find('%')).c_str(), 0) == 1;
+    }
+    if (host.ends_with('.')) host.pop_back();
+    // OpenSSL would take ".example.org" for every name below it.
+    if (host.empty() || host.starts_with('.')) return false;
+    // A member's name in the subject is no host.
+    constexpr unsigned flags =
+        X509_CHECK_FLAG_NEVER_CHECK_SUBJECT | X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS;
+    return X509_check_host(native(), host.data(), host.size(), flags, nullptr) == 1;
+}
+
+std::string Certificate::called() const {
+    const Names all = names();
+    if (!all.common.empty()) return all.common;
+    for (const auto* others : {&all.uris, &all.dns, &all.ips}) {
+        if (!others->empty()) return others->front();
+    }
+    return "serial " + serial();
+}
+
 std::string Certificate::subject() const { return whole_name_of(X509_get_subject_name(native())); }
 
 std::string Certificate::issuer() const { return whole_name_of(X509_get_issuer_name(native())); }
@@ -130,6 +165,10 @@ bool Certificate::is_authority() const { return X509_check_ca(native()) != 0; }
 
 bool Certificate::belongs_to(const Key& key) const {
     return X509_check_private_key(native(), key.native()) == 1;
+}
+
+bool Certificate::has_key_of(const Certificate& other) const {
+    return EVP_PKEY_eq(X509_get0_pubkey(native()), X509_get0_pubkey(other.native())) == 1;
 }
 
 std::string Certificate::serial() const {

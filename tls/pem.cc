@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <optional>
 #include <utility>
+#include "tls/saved_text.h"
 
 namespace gavel::tls {
 namespace {
@@ -114,6 +115,23 @@ Result<std::vector<PemBlock>, ConfigError> read_pem(std::string_view text) {
         blocks.push_back(std::move(*block));
         line += count_line_ends(from_begin.substr(0, from_begin.size() - text.size()));
     }
+}
+
+bool holds_pem(std::string_view bytes) {
+    return bytes.find("-----BEGIN") != std::string_view::npos;
+}
+
+Result<std::string, ConfigError> pem_text_of(std::string_view bytes) {
+    // DER begins with a sequence and its long length, which no text does.
+    if (bytes.starts_with("\x30\x81") || bytes.starts_with("\x30\x82")) {
+        return ConfigError{"is DER or PKCS #12: convert it to PEM with openssl"};
+    }
+    if (holds_pem(bytes) && bytes.find('\0') != std::string_view::npos) {
+        return ConfigError{"mixes ASCII with UTF-16 or zero bytes: save it as UTF-8"};
+    }
+    auto text = as_utf8(bytes);
+    if (!text) return ConfigError{"is no text in UTF-8 or UTF-16, so it is not PEM"};
+    return {boost::system::in_place_value, std::move(*text)};
 }
 
 std::string write_pem(std::string_view label, std::string_view der) {

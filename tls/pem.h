@@ -28,6 +28,11 @@ struct PemBlock {
 // which may be a key.
 Result<std::vector<PemBlock>, ConfigError> read_pem(std::string_view text);
 
+bool holds_pem(std::string_view bytes);
+
+// The text of a file that was saved in UTF-8 or UTF-16. Errors as of read_pem().
+Result<std::string, ConfigError> pem_text_of(std::string_view bytes);
+
 std::string write_pem(std::string_view label, std::string_view der);
 
 }  // namespace gavel::tls

@@ -7,6 +7,36 @@
 namespace gavel::api {
 namespace {
 
+void write_texts(JsonWriter& json, std::string_view name, const std::vector<std::string>& texts) {
+    json.key(name).open('[');
+    for (const auto& text : texts) json.text(text);
+    json.close(']');
+}
+
+void write_port(JsonWriter& json, std::string_view name, const TlsStatus::Port& port) {
+    json.key(name).open('{').text("mode", to_string(port.mode));
+    write_texts(json, "plain", port.plain);
+    json.key("authorities").open('[');
+    for (const auto& authority : port.authorities) {
+        json.open('{').text("subject", authority.subject).text("sha256", authority.sha256);
+        write_texts(json, "used_by", authority.used_by);
+        json.close('}');
+    }
+    json.close(']').close('}');
+}
+
+void write_tls_status(JsonWriter& json, const TlsStatus& tls) {
+    json.key("tls").open('{');
+    write_port(json, "clients", tls.clients);
+    write_port(json, "peers", tls.peers);
+    json.key("certificates").open('[');
+    for (const auto& [option, file, subject, ends] : tls.certificates) {
+        json.open('{').text("option", option).text("file", file).text("subject", subject);
+        json.text("ends", format_time(ends.time_since_epoch().count() * 1'000)).close('}');
+    }
+    json.close(']').close('}');
+}
+
 Response described(const Call& call, const Status& status) {
     using namespace std::chrono;
     const auto now = duration_cast<milliseconds>(system_clock::now().time_since_epoch());
@@ -33,9 +63,9 @@ Response described(const Call& call, const Status& status) {
     json.number("history_floor", status.history_floor).number("versions", status.versions);
     json.number("version_bytes", status.version_bytes);
     json.number("versions_floor", status.versions_floor).number("elections", status.elections);
-    json.key("alarms").open('[');
-    for (const auto& alarm : status.alarms) json.text(alarm);
-    return json_response(200, json.close(']').close('}').take());
+    if (const auto& tls = call.services.options.tls.status) write_tls_status(json, tls());
+    write_texts(json, "alarms", status.alarms);
+    return json_response(200, json.close('}').take());
 }
 
 Response text_response(std::string text) {
@@ -63,7 +93,10 @@ std::string checks(const Status& status) {
 
 void look_at_status(const CallPtr& call, StatusThen then) {
     call->services.gateway.status([call, then = std::move(then)](Status status) {
-        call->services.mailbox.post([call, then, status = std::move(status)] {
+        call->services.mailbox.post([call, then, status = std::move(status)]() mutable {
+            if (const auto& tls = call->services.options.tls.status) {
+                for (auto& alarm : tls().alarms) status.alarms.push_back(std::move(alarm));
+            }
             call->revision = status.applied;
             then(call, status);
         });
@@ -95,7 +128,8 @@ void get_readyz(const CallPtr& call) {
     if (!verbose) return respond(call, verbose.error());
     with_status(call, [verbose = *verbose](const Call& back, const Status& status) {
         if (!status.ready) {
-            return problem_response(back, {ProblemCode::not_ready, status.not_ready_reason});
+            const auto why = back.is_of_a_stranger ? "not ready" : status.not_ready_reason;
+            return problem_response(back, {ProblemCode::not_ready, why});
         }
         return text_response(verbose ? checks(status) : "ok\n");
     });

@@ -38,36 +38,38 @@ Problem no_room_for_request() {
 //
 // On its worker's thread. Kept alive by the worker, by the operation under way, and by whoever owes
 // the answer.
-template <class Stream>
 class StreamConnection final : public Call, public Connection {
 public:
-    StreamConnection(std::shared_ptr<Worker> worker, Stream stream, bool loopback,
+    StreamConnection(std::shared_ptr<Worker> worker, Worker::Socket socket, bool loopback,
                      std::shared_ptr<void> place)
         : Call(worker->services()),
           worker_(std::move(worker)),
-          stream_(std::move(stream)),
+          stream_(std::move(socket), services.options.tls, services.metrics),
           loopback_(loopback),
           place_(std::move(place)) {}
 
     // Connection.
     void start() override {
-        configure(stream_);
-        if (place_ == nullptr) return turn_away();
-        // A first request is read even when the server stops: a probe is to learn just that.
-        set_deadline(services.options.idle_time);
-        read();
+        configure(stream_.socket());
+        if (services.options.tls.mode == TlsMode::off) return serve();
+        set_deadline(place_ ? services.options.idle_time : services.options.linger_time);
+        stream_.async_listen_in([me = self()](bool is_tls) {
+            if (me->phase_ != Phase::closed) is_tls ? me->shake_hands() : me->serve();
+        });
     }
 
     void sweep(steady_clock::time_point now) override {
         if (is_sending()) note_progress(now);
         if (now >= deadline_ || is_in_the_way(now)) return on_deadline();
+        stream_.keep_caller_known(now);
+        if (stream_.is_to_be_judged_again()) judge_in_turn();
         // A wait that goes on: find out if the client has gone. Short ones need not ask.
         if (phase_ != Phase::handling) return;
         if (half_closed_) return send_ahead();
         skip_empty_lines();
         if (filled_ == 0) return read();
         // What was sent ahead stays unread, so the end behind it has to be asked for.
-        const Presence client = presence_of(stream_);
+        const Presence client = presence_of(stream_.socket());
         if (client == Presence::gone) return close();
         if (client == Presence::may_have_gone) send_ahead();
     }
@@ -82,7 +84,7 @@ public:
 
     void close() override {
         if (std::exchange(phase_, Phase::closed) == Phase::closed) return;
-        close_now(stream_);
+        close_now(stream_.socket());
         if (streaming_ != nullptr) {
             auto gone = std::move(streaming_->events.on_gone);
             streaming_->events = {};
@@ -191,7 +193,33 @@ private:
         return streaming_ && streaming_->events.has_own_limit && !streaming_->ending;
     }
 
+    // --- TLS ---
+
+    void shake_hands() {
+        if (place_ != nullptr) set_deadline(services.options.header_time);
+        stream_.shake_hands([me = self()](bool is_shaken) {
+            if (me->phase_ != Phase::closed) is_shaken ? me->serve() : me->linger();
+        });
+    }
+
+    // A new revocation list is about all connections at once, and each check takes its time.
+    void judge_in_turn() {
+        if (std::exchange(awaits_judgement_, true)) return;
+        worker_->in_turn(0, [me = self()] {
+            me->awaits_judgement_ = false;
+            if (!me->stream_.is_still_trusted()) me->close();
+        });
+    }
+
     // --- Reading ---
+
+    void serve() {
+        is_of_a_stranger = stream_.is_of_a_stranger();
+        if (place_ == nullptr) return turn_away();
+        // A first request is read even when the server stops: a probe is to learn just that.
+        set_deadline(services.options.idle_time);
+        read();
+    }
 
     void next_request() {
         phase_ = Phase::reading;
@@ -265,8 +293,8 @@ private:
     // the same until it is sent something: then its system resets the connection.
     void on_half_close() {
         half_closed_ = true;
-        stream_.async_wait(asio::socket_base::wait_error,
-                           [me = self()](error_code) { me->close(); });
+        stream_.socket().async_wait(asio::socket_base::wait_error,
+                                    [me = self()](error_code) { me->close(); });
         if (phase_ == Phase::handling) {
             send_ahead();
         } else if (phase_ == Phase::streaming && !streaming_->events.idle_piece.empty()) {
@@ -311,6 +339,8 @@ private:
             return refuse_part(parser_->problem());
         if (!make_room_for_body(before)) return refuse_part(no_room_for_request());
         if (parser_->state() == RequestParser::State::complete) return handle();
+        // Its body would take room from the others.
+        if (is_of_a_stranger && parser_->header_complete()) return refuse_part(stream_.refusal());
         if (in_header && parser_->header_complete()) set_deadline(options.body_time);
         if (parser_->wants_continue() && !std::exchange(continued_, true)) return say_continue();
         read();
@@ -354,9 +384,11 @@ private:
     }
 
     void handle() {
+        if (!stream_.is_still_trusted()) return close();
         request = parser_->take();
         parser_.reset();
         begin();
+        if (const auto problem = stream_.admit(request)) return fail(*problem);
         if (const auto problem = refuse(request, door_rules())) {
             if (problem->code == ProblemCode::malformed_request) return fail(*problem);
             return respond(to_response(*problem, request_id));
@@ -416,8 +448,8 @@ private:
         const auto& origins = services.options.origins;
         return {.date = worker_->date(),
                 .request_id = request_id,
-                .applied = response.applied.value_or(revision),
-                .leader = services.gateway.leader(),
+                .applied = is_of_a_stranger ? 0 : response.applied.value_or(revision),
+                .leader = is_of_a_stranger ? std::uint16_t{0} : services.gateway.leader(),
                 .http_1_0 = request.http_1_0,
                 .keep_alive = !closing_,
                 .streamed = streamed,
@@ -443,7 +475,7 @@ private:
 
     // A write has its time for as long as the client takes anything.
     void note_progress(steady_clock::time_point now) {
-        const auto made = progress_.look(bytes_unacknowledged(stream_));
+        const auto made = progress_.look(bytes_unacknowledged(stream_.socket()));
         if (made.any || has_own_limit()) deadline_ = now + services.options.write_time;
         if (made.a_stride) progressed_at_ = now;
     }
@@ -466,7 +498,8 @@ private:
     void write() {
         const auto buffers = output_.buffers();
         // In the kernel it would take as much memory, beside the budget.
-        if (buffers.back().size() > write_bytes_max) bound_unsent(stream_, write_bytes_max);
+        if (buffers.back().size() > write_bytes_max)
+            bound_unsent(stream_.socket(), write_bytes_max);
         send(buffers, &StreamConnection::on_written);
     }
 
@@ -475,7 +508,7 @@ private:
         if (error) return close();
         services.metrics.bytes_out.fetch_add(count, std::memory_order_relaxed);
         output_.on_written();
-        if (count > write_bytes_max) bound_unsent(stream_, 0);
+        if (count > write_bytes_max) bound_unsent(stream_.socket(), 0);
         if (closing_) return linger();
         next_request();
     }
@@ -538,12 +571,13 @@ private:
     }
 
     std::shared_ptr<Worker> worker_;  // Before the stream, which needs its loop to the end.
-    Stream stream_;
+    Wire stream_;
     bool loopback_;
-    bool reading_{};            // A read is under way; it may be ahead of its time.
-    bool closing_{};            // The connection ends with the present answer.
-    bool continued_{};          // 100 was sent for the present request.
-    bool half_closed_{};        // The client sends no more.
+    bool reading_{};      // A read is under way; it may be ahead of its time.
+    bool closing_{};      // The connection ends with the present answer.
+    bool continued_{};    // 100 was sent for the present request.
+    bool half_closed_{};  // The client sends no more.
+    bool awaits_judgement_{};
     std::size_t sent_ahead_{};  // Bytes of the next answer that left before it was made.
     unsigned probes_due_{};     // Ever fewer of them are sent.
     Phase phase_{Phase::reading};
@@ -565,8 +599,8 @@ private:
 
 std::shared_ptr<Connection> make_connection(std::shared_ptr<Worker> worker, Worker::Socket socket,
                                             bool loopback, std::shared_ptr<void> place) {
-    return std::make_shared<StreamConnection<Worker::Socket>>(std::move(worker), std::move(socket),
-                                                              loopback, std::move(place));
+    return std::make_shared<StreamConnection>(std::move(worker), std::move(socket), loopback,
+                                              std::move(place));
 }
 
 }  // namespace gavel::api

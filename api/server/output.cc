@@ -74,7 +74,9 @@ void OutputProgress::end_write(std::size_t count) {
 }
 
 OutputProgress::Made OutputProgress::look(std::size_t unacknowledged) {
-    const std::uint64_t taken = written_ + writing_ - unacknowledged;
+    // With TLS the kernel holds more bytes than were written.
+    const std::uint64_t given = written_ + writing_;
+    const std::uint64_t taken = given - std::min<std::uint64_t>(given, unacknowledged);
     const Made made{.any = std::exchange(taken_, taken) != taken,
                     .a_stride = taken >= last_stride_ + stride_bytes};
     if (made.a_stride) last_stride_ = taken;

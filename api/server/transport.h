@@ -9,9 +9,9 @@
 #include <cstdint>
 #include <string_view>
 
-#include "api/server/worker.h"
+#include "api/server/wire.h"
 
-// What a connection needs of the transport below it. A TLS stream adds its own overloads.
+// What a connection needs of the transport below it.
 namespace gavel::api {
 
 inline void configure(Worker::Socket& socket) {
@@ -19,15 +19,18 @@ inline void configure(Worker::Socket& socket) {
     socket.set_option(boost::asio::ip::tcp::no_delay(true), ignored);
 }
 
-inline void shut_down_sending(Worker::Socket& socket) {
+inline void shut_down_sending(Wire& wire) {
+    if (wire.session() != nullptr) wire.session()->say_goodbye();
     boost::system::error_code ignored;
-    socket.shutdown(boost::asio::socket_base::shutdown_send, ignored);
+    wire.socket().shutdown(boost::asio::socket_base::shutdown_send, ignored);
 }
 
-inline std::size_t send_if_there_is_room(Worker::Socket& socket, std::string_view text) {
+// The next write has to begin with what was not sent, for TLS may have made a record of it.
+inline std::size_t send_if_there_is_room(Wire& wire, std::string_view text) {
+    if (wire.session() != nullptr) return wire.session()->write(text).bytes;
     boost::system::error_code ignored;
-    socket.non_blocking(true, ignored);
-    return socket.write_some(boost::asio::buffer(text), ignored);
+    wire.socket().non_blocking(true, ignored);
+    return wire.socket().write_some(boost::asio::buffer(text), ignored);
 }
 
 inline void close_now(Worker::Socket& socket) {

@@ -145,7 +145,6 @@ private:
     std::vector<Mail> taken_{};  // Of the worker's thread; kept for its room.
 };
 
-// TCP without TLS; the connection's code is the same for any stream.
 std::shared_ptr<Connection> make_connection(std::shared_ptr<Worker> worker, Worker::Socket socket,
                                             bool loopback, std::shared_ptr<void> place);
 

@@ -14,6 +14,7 @@
 #include "base/result.h"
 #include "core/core.h"
 #include "daemon/peers/address_book.h"
+#include "daemon/peers/peer_tls.h"
 #include "paxos/options.h"
 #include "persistence/log_store.h"
 #include "persistence/state_store.h"
@@ -32,6 +33,7 @@ public:
         std::vector<statemachine::Member> initial_members{};
         std::vector<Address> peer_listen{};  // Numeric.
         GivenAddresses given{};
+        PeerTls peer_tls{};
         std::string client_address{};  // As told to the other members and to clients.
         std::string version{};
         paxos::Options protocol{};
@@ -47,6 +49,8 @@ public:
         std::function<void()> on_removed{};
         // Called on the core thread, a few times per second for as long as the loop turns.
         std::function<void(const api::Status&)> alive{};
+        // Likewise, if this member has TLS: the names of those with which it speaks plain.
+        std::function<void(std::vector<std::string>)> on_plain_members{};
     };
 
     // Recovers, verifying what it reads; listens for peers. The error is one line for an operator.

@@ -65,6 +65,7 @@ void Node::Impl::tend_addresses() {
     tend_at_ = Clock::now() + tend_interval;
     // Also before there is a core or a state: a member that nobody reaches gets neither.
     if (!has_left_) peers_->complain_of_one_way_links();
+    tend_wires();
     if (!core_) return;
     for (const auto& [member, hello] : std::exchange(unproved_, {})) note_address(hello);
     book_.follow(globals(), core_->time());

@@ -135,6 +135,8 @@ private:
     bool may_vote() const;
     void follow_members();
     void note_others();
+    RecordedNames recorded_names(paxos::MemberId member) const;
+    void tend_wires();
 
     // Where they are.
     std::map<paxos::MemberId, Address> addresses() const;

@@ -59,6 +59,8 @@ void Node::Impl::make_peers() {
         .others = addresses(),
         .candidates =
             [this](paxos::MemberId member) { return book_.candidates(member.number, globals()); },
+        .tls = options_.peer_tls,
+        .recorded = [this](paxos::MemberId member) { return recorded_names(member); },
         .initial_cluster = identity_.initial_cluster,
         .seed = random_number()};
     options.budget.bulk_bytes = options_.peer_queue_bytes;
@@ -177,6 +179,27 @@ void Node::Impl::follow_members() {
     if (std::exchange(followed_epochs_, window) == window) return;
     book_.follow(globals(), core_->time());
     peers_->set_others(addresses());
+}
+
+RecordedNames Node::Impl::recorded_names(paxos::MemberId member) const {
+    const auto names_of = [](const auto& known) {
+        const auto address = parse_address(known.peer_address);
+        return RecordedNames{known.name, address ? address->host : ""};
+    };
+    if (const auto* known = core::find_member(globals(), member.number)) return names_of(*known);
+    const auto* removed = core::find_removed(globals(), member.number);
+    return removed != nullptr ? names_of(*removed) : RecordedNames{};
+}
+
+void Node::Impl::tend_wires() {
+    if (!options_.peer_tls.keyring) return;
+    peers_->review_wires();
+    std::vector<std::string> plain;
+    for (const paxos::MemberId member : peers_->plain_members()) {
+        const std::string name = recorded_names(member).name;
+        plain.push_back(name.empty() ? "member " + std::to_string(member.number) : name);
+    }
+    options_.on_plain_members(std::move(plain));
 }
 
 void Node::Impl::note_others() {

@@ -27,8 +27,36 @@ void AcceptedPeer::start(tcp::socket socket) {
     const auto self = shared_from_this();
     deadline_.expires_after(options_.handshake_timeout);
     deadline_.async_wait([self](boost::system::error_code cancelled) {
-        if (!cancelled && !self->member_ && self->connection_) self->refuse("no hello in time");
+        if (cancelled || self->member_ || !self->connection_) return;
+        if (self->connection_->session() != nullptr && !self->secure_since_) {
+            return self->on_shaken("no handshake in time");
+        }
+        self->refuse("no hello in time");
     });
+    connection_->listen_in([self](bool is_tls) { self->on_first_bytes(is_tls); });
+}
+
+void AcceptedPeer::on_first_bytes(bool is_tls) {
+    if (!connection_) return;
+    if (!is_tls) return receive();
+    if (!options_.tls.keyring)
+        return on_shaken("it speaks TLS, and this member has no --peer-cert");
+    connection_->shake_hands(options_.tls.keyring, tls::Session::Side::accepts,
+                             std::bind_front(&AcceptedPeer::on_shaken, shared_from_this()));
+}
+
+void AcceptedPeer::on_shaken(const std::string& trouble) {
+    if (trouble.empty()) {
+        secure_since_ = std::chrono::steady_clock::now();
+        return receive();
+    }
+    handshake_.complain(who_, "a handshake of TLS failed", trouble);
+    connection_->close();
+    gone();
+}
+
+void AcceptedPeer::receive() {
+    const auto self = shared_from_this();
     connection_->start({.on_frame = [self](const Frame& frame) { self->on_frame(frame); },
                         .on_read = [self] { self->callbacks_.on_read(); },
                         .on_written = [] {},
@@ -62,6 +90,9 @@ void AcceptedPeer::on_frame(const Frame& frame) {
 }
 
 void AcceptedPeer::on_hello(const Frame& frame) {
+    if (!secure_since_ && !options_.tls.allows_plain) {
+        return refuse("it speaks plain, and this member has --peer-tls require");
+    }
     auto hello = proto::decode_hello(frame.payload);
     if (hello.has_error()) return refuse("a malformed hello");
     if (handshake_.is_own(*hello)) {
@@ -69,7 +100,7 @@ void AcceptedPeer::on_hello(const Frame& frame) {
         handshake_.say_no(*connection_, {std::string(Handshake::dialled_itself)});
         return gone();
     }
-    if (const auto reason = handshake_.refuse(*hello)) {
+    if (const auto reason = handshake_.refuse(*hello, *connection_)) {
         // The hello of a start that has ended may have waited here while a later one was met.
         const bool is_late =
             reason->farewell == proto::Farewell::Why::set_back && connection_->has_hung_up();
@@ -121,6 +152,11 @@ void AcceptedPeer::demand(statemachine::FormatLevel level) {
     if (!connection_ || proto::newest_level_in(hello_.version) >= level) return;
     connection_->close();
     gone();
+}
+
+void AcceptedPeer::review() {
+    if (!connection_) return;
+    if (const auto doubt = handshake_.doubt_certificate(member_, *connection_)) refuse(*doubt);
 }
 
 void AcceptedPeer::close() {

@@ -2,8 +2,10 @@
 
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/steady_timer.hpp>
+#include <chrono>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "daemon/peers/connection.h"
@@ -29,12 +31,21 @@ public:
     void close();
     // Ends the connection if it comes from a program that does not know the level.
     void demand(statemachine::FormatLevel level);
+    // Ends the connection if its certificate counts no more.
+    void review();
 
+    // None: it speaks plain.
+    std::optional<std::chrono::steady_clock::time_point> secure_since() const {
+        return secure_since_;
+    }
     paxos::MemberId member() const { return member_; }
     std::uint64_t run() const { return hello_.runs.back().id; }
     const std::string& host() const { return who_; }  // Where it came from.
 
 private:
+    void on_first_bytes(bool is_tls);
+    void on_shaken(const std::string& trouble);
+    void receive();
     void on_frame(const Frame& frame);
     void on_hello(const Frame& frame);
     void on_batch(const Frame& frame);
@@ -51,6 +62,7 @@ private:
     std::string who_{};
     paxos::MemberId member_{};  // None until it has said hello.
     proto::Hello hello_{};
+    std::optional<std::chrono::steady_clock::time_point> secure_since_{};
     bool in_use_ = false;
 };
 

@@ -24,12 +24,29 @@ void set_option(int socket, int level, int name, int value) {
 }  // namespace
 
 Connection::Connection(boost::asio::ip::tcp::socket socket, std::size_t payload_max)
-    : socket_(std::move(socket)), decoder_(payload_max) {}
+    : stream_(std::move(socket)), decoder_(payload_max) {
+    set_option(socket_.native_handle(), IPPROTO_TCP, TCP_NODELAY, 1);
+}
+
+void Connection::listen_in(std::function<void(bool)> done) {
+    stream_.async_listen_in([self = shared_from_this(), done = std::move(done)](bool is_tls) {
+        if (!self->closed_) done(is_tls);
+    });
+}
+
+void Connection::shake_hands(std::shared_ptr<const tls::Keyring> keyring, tls::Session::Side side,
+                             std::function<void(const std::string&)> done) {
+    stream_.async_shake_hands(std::move(keyring), side, {},
+                              [self = shared_from_this(), done = std::move(done)](
+                                  boost::system::error_code error, std::size_t) {
+                                  if (!self->closed_)
+                                      done(error ? self->stream_.describe(error) : "");
+                              });
+}
 
 void Connection::start(Events events, std::chrono::milliseconds unacknowledged) {
     events_ = std::move(events);
     const int socket = socket_.native_handle();
-    set_option(socket, IPPROTO_TCP, TCP_NODELAY, 1);
     // A peer that vanished without a word breaks the connection in time even when nothing is sent.
     const int seconds = static_cast<int>(unacknowledged.count() / 1000) + 1;
     set_option(socket, SOL_SOCKET, SO_KEEPALIVE, 1);
@@ -70,11 +87,11 @@ bool Connection::is_stalled(std::chrono::milliseconds patience) {
 
 void Connection::read() {
     const auto room = decoder_.room();
-    socket_.async_read_some(
+    stream_.async_read_some(
         boost::asio::buffer(room.data(), room.size()),
         [self = shared_from_this()](boost::system::error_code error, std::size_t count) {
             if (self->closed_) return;
-            if (error) return self->broken(error.message());
+            if (error) return self->broken(self->stream_.describe(error));
             self->on_bytes(count);
         });
 }
@@ -101,10 +118,10 @@ void Connection::write(FrameKind kind, std::vector<std::string> pieces) {
     for (const auto& piece : pieces_) buffers.push_back(boost::asio::buffer(piece));
     bytes_taken_ += boost::asio::buffer_size(buffers);
     boost::asio::async_write(
-        socket_, buffers,
+        stream_, buffers,
         [self = shared_from_this()](boost::system::error_code error, std::size_t) {
             if (self->closed_) return;
-            if (error) return self->broken(error.message());
+            if (error) return self->broken(self->stream_.describe(error));
             self->written();
         });
 }

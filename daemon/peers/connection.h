@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "daemon/peers/frame.h"
+#include "tls/stream.h"
 
 namespace gavel::daemon {
 
@@ -26,6 +27,14 @@ public:
     };
 
     Connection(boost::asio::ip::tcp::socket socket, std::size_t payload_max);
+
+    // Both come before start(), and neither calls back after close(). `trouble` is empty when the
+    // handshake has succeeded.
+    void listen_in(std::function<void(bool begins_a_handshake)> done);
+    void shake_hands(std::shared_ptr<const tls::Keyring> keyring, tls::Session::Side side,
+                     std::function<void(const std::string& trouble)> done);
+    // Null: it speaks plain.
+    tls::Session* session() const { return stream_.session(); }
 
     // `unacknowledged`: how long the other side's kernel may leave bytes unacknowledged.
     void start(Events events, std::chrono::milliseconds unacknowledged);
@@ -58,7 +67,8 @@ private:
     void written();
     void broken(const std::string& why);
 
-    boost::asio::ip::tcp::socket socket_;
+    tls::Stream<boost::asio::ip::tcp::socket> stream_;
+    boost::asio::ip::tcp::socket& socket_ = stream_.socket();
     boost::asio::steady_timer stall_timer_{socket_.get_executor()};
     std::chrono::milliseconds stalled_for_{};
     FrameDecoder decoder_;

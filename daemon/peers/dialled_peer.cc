@@ -86,6 +86,7 @@ void DialledPeer::on_dialled(net::DialResult dialled) {
         await(options_.handshake_timeout, &DialledPeer::give_up_attempt);
         return shake_hands(std::move(dialled->socket));
     }
+    falls_back_ = false;
     const auto [kind, why] = dialled.error();
     if (!retired_ && !why.empty()) handshake_.complain(who(), "cannot reach a member", why);
     retry();
@@ -95,6 +96,26 @@ void DialledPeer::on_dialled(net::DialResult dialled) {
 
 void DialledPeer::shake_hands(tcp::socket socket) {
     connection_ = std::make_shared<Connection>(std::move(socket), hello_payload_max);
+    const auto& keyring = options_.tls.keyring;
+    is_with_tls_ = !std::exchange(falls_back_, false) && keyring;
+    if (!is_with_tls_) return say_hello();
+    tls_tried_at_ = std::chrono::steady_clock::now();
+    tls_tried_with_ = keyring->credentials();
+    connection_->shake_hands(keyring, tls::Session::Side::dials,
+                             std::bind_front(&DialledPeer::on_shaken, shared_from_this()));
+}
+
+void DialledPeer::on_shaken(const std::string& trouble) {
+    if (trouble.empty()) return say_hello();
+    const bool has_hung_up = connection_->session()->trouble().empty();
+    if (!retired_) {
+        handshake_.complain(who(), "a handshake of TLS failed",
+                            has_hung_up ? "it has ended, or has no --peer-cert" : trouble);
+    }
+    on_broken(trouble, !has_hung_up);
+}
+
+void DialledPeer::say_hello() {
     // The connection outlives neither its operations nor this object's interest in it.
     const auto self = shared_from_this();
     connection_->start({.on_frame = [self](const Frame& frame) { self->on_frame(frame); },
@@ -129,13 +150,14 @@ void DialledPeer::on_frame(const Frame& frame) {
 void DialledPeer::on_hello(const Frame& frame) {
     const auto hello = proto::decode_hello(frame.payload);
     if (hello.has_error()) return refuse({"a malformed hello"});
-    if (const auto reason = handshake_.refuse(*hello)) return refuse(*reason);
+    if (const auto reason = handshake_.refuse(*hello, *connection_)) return refuse(*reason);
     if (hello->member != member_.number) {
         return refuse({"member " + std::to_string(hello->member) + " answers there"});
     }
     ++turn_;
     timer_.cancel();
-    handshake_.forget_complaints(who());
+    // What made TLS fail is no news when the next plain connection has to follow it.
+    if (is_with_tls_ || !options_.tls.keyring) handshake_.forget_complaints(who());
     doubts_.erase(at_);
     up_ = true;
     newest_level_ = proto::newest_level_in(hello->version);
@@ -148,7 +170,8 @@ void DialledPeer::on_hello(const Frame& frame) {
 void DialledPeer::on_farewell(const Frame& frame) {
     const auto farewell = proto::decode_farewell(frame.payload);
     if (farewell.has_error()) return refuse({"a malformed farewell"});
-    if (const auto reason = handshake_.refuse(farewell->hello)) return refuse(*reason);
+    if (const auto reason = handshake_.refuse(farewell->hello, *connection_))
+        return refuse(*reason);
     // Whoever has that address by now may know it as well.
     on_broken("dismissed", true);
     callbacks_.on_farewell(*farewell);
@@ -157,9 +180,19 @@ void DialledPeer::on_farewell(const Frame& frame) {
 void DialledPeer::on_broken(const std::string& why, bool was_refused) {
     const auto lived = std::chrono::steady_clock::now() - up_since_;
     const bool was_up = std::exchange(up_, false);
+    const tls::Session* session = connection_ ? connection_->session() : nullptr;
+    // In TLS 1.3 the other side judges the certificate after this one's handshake has ended.
+    if (session != nullptr && session->was_refused()) {
+        handshake_.complain(who(), "a handshake of TLS failed", why);
+        was_refused = true;
+    }
     if (connection_) std::exchange(connection_, nullptr)->close();
     queue_.clear();
     under_way_ = {};
+    if (!was_up && is_with_tls_ && options_.tls.allows_plain) {
+        falls_back_ = true;
+        return dial();
+    }
     if (!was_up) {
         doubt(was_refused ? options_.backoff_max : 2 * options_.redial);
         return retry();
@@ -186,6 +219,15 @@ void DialledPeer::refuse(const proto::Refusal& refusal) {
 
 void DialledPeer::demand(statemachine::FormatLevel level) {
     if (up_ && newest_level_ < level) on_broken("its program does not know the format level");
+}
+
+void DialledPeer::review(std::optional<std::chrono::steady_clock::time_point> secure_back) {
+    if (!up_) return;
+    if (const auto doubt = handshake_.doubt_certificate(member_, *connection_))
+        return refuse(*doubt);
+    const bool has_new_chance = tls_tried_with_.lock() != options_.tls.keyring->credentials() ||
+                                secure_back > tls_tried_at_;
+    if (speaks_plain() && has_new_chance) on_broken("TLS is tried again");
 }
 
 void DialledPeer::set_retired(bool retired) {

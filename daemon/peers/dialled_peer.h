@@ -33,6 +33,9 @@ public:
     void close();
     // Ends the connection if it leads to a program that does not know the level.
     void demand(statemachine::FormatLevel level);
+    // Ends the connection if its certificate counts no more, or if it is plain and TLS has a new
+    // chance: the files have changed, or the member has since `secure_back` dialled with TLS.
+    void review(std::optional<std::chrono::steady_clock::time_point> secure_back);
     // Whether it is left alone once its connection breaks.
     void set_retired(bool retired);
     void dial_once() {
@@ -47,6 +50,7 @@ public:
     void flush();
 
     bool connected() const { return up_; }
+    bool speaks_plain() const { return up_ && connection_->session() == nullptr; }
     statemachine::FormatLevel newest_level() const { return newest_level_; }
     std::chrono::steady_clock::time_point up_since() const { return up_since_; }
     const Address& reached_at() const { return at_; }
@@ -64,6 +68,8 @@ private:
     void doubt(std::chrono::milliseconds pause_max);
     void on_dialled(net::DialResult dialled);
     void shake_hands(boost::asio::ip::tcp::socket socket);
+    void on_shaken(const std::string& trouble);
+    void say_hello();
     void on_frame(const Frame& frame);
     void on_hello(const Frame& frame);
     void on_farewell(const Frame& frame);
@@ -95,6 +101,11 @@ private:
     bool up_ = false;
     statemachine::FormatLevel newest_level_{};  // That the program at the other end knows.
     std::optional<Address> broke_at_{};  // And nobody was told yet whether the process is dead.
+    // Of the last attempt with TLS. Only where plain is allowed does a plain one follow it.
+    std::chrono::steady_clock::time_point tls_tried_at_{};
+    std::weak_ptr<const tls::Credentials> tls_tried_with_{};
+    bool is_with_tls_ = false;  // The latest attempt.
+    bool falls_back_ = false;   // The next one is plain.
     bool retired_ = false;
     bool closed_ = false;
 };

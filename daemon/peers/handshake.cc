@@ -30,7 +30,21 @@ proto::Hello Handshake::self_for_any_program() const {
     return hello;
 }
 
-std::optional<proto::Refusal> Handshake::refuse(const proto::Hello& hello) const {
+std::optional<proto::Refusal> Handshake::doubt_certificate(paxos::MemberId member,
+                                                           Connection& from) const {
+    tls::Session* session = from.session();
+    if (session == nullptr) return std::nullopt;
+    if (!session->is_still_trusted()) return proto::Refusal{session->trouble()};
+    // This member may be the one that is behind. It looks again when its state knows more.
+    const auto [name, host] = recorded_(member);
+    const tls::Certificate& shown = *session->certificate();
+    if (name.empty() || shown.has_name(name) || shown.names_host(host)) return std::nullopt;
+    return proto::Refusal{"its certificate, of " + shown.called() + ", does not name the member " +
+                          name + (host.empty() ? "" : " or its recorded host " + host)};
+}
+
+std::optional<proto::Refusal> Handshake::refuse(const proto::Hello& hello, Connection& from) const {
+    if (auto doubt = doubt_certificate({hello.member}, from)) return doubt;
     // One that is merely behind is welcome.
     if (hello.format_level > statemachine::newest_level) {
         return proto::Refusal{"its format level is " + std::to_string(hello.format_level) +

@@ -17,12 +17,14 @@ namespace gavel::daemon {
 class Handshake {
 public:
     using Admit = std::function<std::optional<proto::Refusal>(const proto::Hello&)>;
+    using Recorded = std::function<RecordedNames(paxos::MemberId)>;
 
     Handshake(proto::Hello self, std::function<std::uint64_t()> writes, Admit admit,
-              std::string initial_cluster)
+              Recorded recorded, std::string initial_cluster)
         : self_(std::move(self)),
           writes_(std::move(writes)),
           admit_(std::move(admit)),
+          recorded_(std::move(recorded)),
           initial_cluster_(std::move(initial_cluster)) {}
 
     // As it is to be said now.
@@ -40,7 +42,9 @@ public:
     static constexpr std::string_view dialled_itself = "this member itself listens there";
 
     // Why the sender of this Hello is refused; nothing: it is welcome.
-    std::optional<proto::Refusal> refuse(const proto::Hello& hello) const;
+    std::optional<proto::Refusal> refuse(const proto::Hello& hello, Connection& from) const;
+    // Why the certificate of that connection does not pass for that member, now.
+    std::optional<proto::Refusal> doubt_certificate(paxos::MemberId member, Connection& from) const;
 
     // Another member's refusal, with what only this one can add to it.
     std::string explain(std::string_view refusal) const;
@@ -56,6 +60,7 @@ private:
     proto::Hello self_;
     std::function<std::uint64_t()> writes_;
     Admit admit_;
+    Recorded recorded_;
     std::string initial_cluster_;
     std::set<std::pair<std::string, std::string>> complaints_{};
 };

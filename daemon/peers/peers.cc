@@ -44,6 +44,8 @@ public:
     void call_on(paxos::MemberId member, const Address& address);
     Address reached_at(paxos::MemberId member) const { return dialled_.at(member)->reached_at(); }
     void complain_of_one_way_links();
+    void review_wires();
+    std::set<paxos::MemberId> plain_members() const;
     std::uint64_t dropped() const;
 
 private:
@@ -91,7 +93,8 @@ Peers::Impl::Impl(boost::asio::io_context& io, Options options, Callbacks callba
     : io_(io),
       options_(std::move(options)),
       callbacks_(std::move(callbacks)),
-      handshake_(options_.self, options_.writes, callbacks_.admit, options_.initial_cluster) {}
+      handshake_(options_.self, options_.writes, callbacks_.admit, options_.recorded,
+                 options_.initial_cluster) {}
 
 Result<std::uint16_t, ConfigError> Peers::Impl::listen(const std::vector<Address>& numeric) {
     auto bound = net::listen_on(io_, numeric);
@@ -251,6 +254,29 @@ void Peers::Impl::complain_of_one_way_links() {
     }
 }
 
+void Peers::Impl::review_wires() {
+    if (!options_.tls.keyring) return;
+    // Copies, for a connection that ends leaves its map.
+    for (const auto& peers : {accepted_, successors_}) {
+        for (const auto& [member, peer] : peers) peer->review();
+    }
+    for (const auto& [member, peer] : std::map(dialled_)) {
+        const auto back = accepted_.find(member);
+        peer->review(back == accepted_.end() ? std::nullopt : back->second->secure_since());
+    }
+}
+
+std::set<paxos::MemberId> Peers::Impl::plain_members() const {
+    std::set<paxos::MemberId> plain;
+    for (const auto& [member, peer] : dialled_) {
+        if (peer->speaks_plain()) plain.insert(member);
+    }
+    for (const auto& [member, peer] : accepted_) {
+        if (!peer->secure_since()) plain.insert(member);
+    }
+    return plain;
+}
+
 void Peers::Impl::stop() {
     *alive_ = nullptr;
     listeners_.clear();
@@ -333,6 +359,8 @@ void Peers::call_on(paxos::MemberId member, const Address& address) {
 }
 Address Peers::reached_at(paxos::MemberId member) const { return impl_->reached_at(member); }
 void Peers::complain_of_one_way_links() { impl_->complain_of_one_way_links(); }
+void Peers::review_wires() { impl_->review_wires(); }
+std::set<paxos::MemberId> Peers::plain_members() const { return impl_->plain_members(); }
 std::uint64_t Peers::dropped() const { return impl_->dropped(); }
 
 }  // namespace gavel::daemon

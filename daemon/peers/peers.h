@@ -6,12 +6,14 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "base/address.h"
 #include "base/result.h"
 #include "daemon/peers/out_queue.h"
+#include "daemon/peers/peer_tls.h"
 #include "paxos/types.h"
 #include "proto/peer_message.h"
 
@@ -40,6 +42,10 @@ public:
         // Where else a member may be; asked at each attempt.
         std::function<std::vector<Address>(paxos::MemberId)> candidates = [](paxos::MemberId) {
             return std::vector<Address>();
+        };
+        PeerTls tls{};
+        std::function<RecordedNames(paxos::MemberId)> recorded = [](paxos::MemberId) {
+            return RecordedNames{};
         };
         std::string initial_cluster{};  // Told to members of another cluster.
         OutQueue::Budget budget{};
@@ -118,6 +124,11 @@ public:
     Address reached_at(paxos::MemberId member) const;
     // Logs the members that have long been reached, and do not reach this one.
     void complain_of_one_way_links();
+    // Due a few times a second. Ends connections whose certificates count no more, and plain ones
+    // that TLS may replace.
+    void review_wires();
+    // Those with a plain connection, in either direction.
+    std::set<paxos::MemberId> plain_members() const;
     // Messages dropped for want of room in their queues.
     std::uint64_t dropped() const;
 

@@ -12,6 +12,7 @@
 #include "cli/json.h"
 #include "cli/saved_json.h"
 #include "tests/fuzz/target.h"
+#include "tls/saved_text.h"
 
 namespace gavel::fuzz {
 namespace {
@@ -53,7 +54,7 @@ void compare_readers(std::string_view text) {
 }
 
 void read_json(std::string_view input) {
-    const auto saved = cli::as_utf8("\xFF\xFE" + std::string(input));
+    const auto saved = tls::as_utf8("\xFF\xFE" + std::string(input));
     demand(!saved || valid_utf8(*saved), "what is read as UTF-16 is a text");
     const std::string_view from = take_until(input, zero);
     const std::string_view to = take_until(input, zero);

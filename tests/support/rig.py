@@ -5,6 +5,7 @@ import os
 import re
 import shutil
 import signal
+import ssl
 import subprocess
 import tempfile
 from collections.abc import Sequence
@@ -38,6 +39,7 @@ class Member:
         self.seam = Seam(programs / 'disk-seam.so', self.volume, folder / f'{name}.seam')
         self.environment: dict[str, str] = {}
         self.options: list[str] = []
+        self.context: ssl.SSLContext | None = None  # With one it is asked over TLS.
         self.process: subprocess.Popen[bytes] | None = None
 
     def start(self) -> None:
@@ -67,6 +69,8 @@ class Member:
         self.stop(signal.SIGKILL)
 
     def connect(self, seconds: float = 330 if SLOW else 30) -> http.client.HTTPConnection:
+        if self.context:
+            return http.client.HTTPSConnection('127.0.0.1', self.port, timeout=seconds, context=self.context)
         return http.client.HTTPConnection('127.0.0.1', self.port, timeout=seconds)
 
     def ask(self, method: str, target: str, body: bytes = b'',

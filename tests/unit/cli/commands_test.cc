@@ -92,7 +92,7 @@ TEST(Gavel, AnswersBadUsageWithOneLineAndExitCode2) {
              {"member", "promote", "n4", "n5"},
              {"member", "replace"},
              {"member", "replace", ""},
-             {"--endpoint", "https://a", "status"},
+             {"--endpoint", "ftp://a", "status"},
              {"-o", "xml", "status"}}) {
         const auto ran = run(arguments);
 

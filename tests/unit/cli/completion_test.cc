@@ -200,7 +200,7 @@ TEST(Completion, IsSilentWhenNobodyAnswersInTime) {
     EXPECT_EQ(ran.code, 0);
     EXPECT_EQ(ran.out + ran.err, "");
     EXPECT_LT(std::chrono::steady_clock::now() - begun, std::chrono::seconds(3));
-    EXPECT_EQ(run({"__complete", "fish", "--endpoint", "https://x", "get", ""}).err, "");
+    EXPECT_EQ(run({"__complete", "fish", "--endpoint", "ftp://x", "get", ""}).err, "");
 }
 
 // The script in a real bash, which is given a line and a cursor as readline gives them.

@@ -18,7 +18,7 @@ TEST(Endpoint, IsReadWithAndWithoutSchemeAndPort) {
 }
 
 TEST(Endpoint, RefusesOtherSchemesPathsAndBadPorts) {
-    for (const char* text : {"", "https://a:1", "http://", "a:b", "a:", "a:70000", "a/b", "[::1",
+    for (const char* text : {"", "ftp://a:1", "http://", "a:b", "a:", "a:70000", "a/b", "[::1",
                              "http://u@h:1", "a b", "[[0]:5"}) {
         EXPECT_FALSE(parse_endpoint(text)) << text;
     }
@@ -32,7 +32,7 @@ TEST(Endpoint, ComesFromFlagsBeforeTheEnvironmentBeforeTheDefault) {
     EXPECT_THAT(*choose_endpoints({}, " http://c:3, http://d:4\r"),
                 ElementsAre(Endpoint{"c", "3"}, Endpoint{"d", "4"}));
     EXPECT_THAT(*choose_endpoints({}, ""), ElementsAre(Endpoint{"127.0.0.1", "7400"}));
-    EXPECT_FALSE(choose_endpoints({}, "c:3,https://d"));
+    EXPECT_FALSE(choose_endpoints({}, "c:3,ftp://d"));
 }
 
 TEST(Endpoint, EncodesNamesSoThatTheyAreOnePathAgain) {

@@ -208,7 +208,7 @@ TEST(Options, RefuseInOneLineWhatIsNotRight) {
         {{"--log-map-size", "1MiB"}, "a size from 16MiB to 1024GiB"},
         {{"--log-map-size", "99999999999999999999GiB"}, "a size from"},
         {{"--peer-queue", "7MiB"}, "a size from 8MiB to 1GiB"},
-        {{"--advertise", "https://x:1"}, "http://HOST:PORT"},
+        {{"--advertise", "ftp://x:1"}, "http://HOST:PORT"},
         {{"--advertise", "http://x"}, "http://HOST:PORT"},
         {{"--initial-cluster", "n1"}, "'n1' is not NAME=HOST:PORT"},
         {{"--initial-cluster", "n1=http://127.0.0.1:7500"}, "leave out the scheme"},

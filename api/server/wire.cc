@@ -1,0 +1,73 @@
+#include "api/server/wire.h"
+
+#include <utility>
+
+namespace gavel::api {
+namespace {
+
+constexpr std::chrono::minutes caller_interval{1};
+
+// With a query a probe tells more than yes or no.
+bool is_probe(const Request& request) {
+    return (request.method == Method::get || request.method == Method::head) &&
+           (request.target == "/livez" || request.target == "/readyz");
+}
+
+}  // namespace
+
+Wire::Wire(Worker::Socket socket, const TlsOptions& options, Metrics& metrics)
+    : Stream(std::move(socket)), options_(options), metrics_(metrics) {}
+
+void Wire::shake_hands(std::function<void(bool)> done) {
+    auto note = [this, done = std::move(done), from = address()](error_code error, std::size_t) {
+        (error ? metrics_.handshakes_failed : metrics_.handshakes)
+            .fetch_add(1, std::memory_order_relaxed);
+        if (error) {
+            if (options_.on_failed_handshake) options_.on_failed_handshake(from, describe(error));
+            abandon_session();
+        }
+        done(!error);
+    };
+    async_shake_hands(options_.keyring, tls::Session::Side::accepts, {}, std::move(note));
+}
+
+bool Wire::is_of_a_stranger() const {
+    if (session() == nullptr) return options_.mode == TlsMode::require;
+    return options_.needs_certificate && session()->certificate() == nullptr;
+}
+
+Problem Wire::refusal() const {
+    if (session() == nullptr) return {ProblemCode::tls_required, "use https:// for this port"};
+    return {ProblemCode::certificate_required,
+            "this port serves only clients that show a certificate"};
+}
+
+std::optional<Problem> Wire::admit(const Request& request) {
+    if (options_.mode == TlsMode::off || is_probe(request)) return std::nullopt;
+    if (is_of_a_stranger()) return refusal();
+    if (!told_at_) tell_of_caller();
+    return std::nullopt;
+}
+
+void Wire::keep_caller_known(std::chrono::steady_clock::time_point now) {
+    if (told_at_ && now - *told_at_ >= caller_interval) tell_of_caller();
+}
+
+std::string Wire::address() {
+    error_code error;
+    const auto from = socket().remote_endpoint(error);
+    return error ? "unknown" : from.address().to_string();
+}
+
+void Wire::tell_of_caller() {
+    told_at_ = std::chrono::steady_clock::now();
+    if (!options_.on_caller) return;
+    if (session() == nullptr) {
+        options_.on_caller({.name = address()});
+    } else if (const tls::Certificate* shown = session()->certificate()) {
+        options_.on_caller(
+            {.authority = session()->authority()->sha256(), .name = shown->called()});
+    }
+}
+
+}  // namespace gavel::api

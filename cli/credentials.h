@@ -1,0 +1,52 @@
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+#include "cli/complaint.h"
+#include "cli/endpoint.h"
+
+namespace gavel::tls {
+class Keyring;
+}
+
+namespace gavel::cli {
+
+// The files with which the tool speaks TLS. An empty path was not given.
+struct TlsFiles {
+    std::string authorities{};
+    std::string certificate{};
+    std::string key{};
+
+    bool any() const { return !authorities.empty() || !certificate.empty() || !key.empty(); }
+};
+
+// Flags win over the environment. A key counts only beside its own certificate.
+TlsFiles choose_tls_files(const TlsFiles& flags, const TlsFiles& environment);
+
+// The files are read when the first connection needs them, and again for each later one. So a
+// command that runs for days survives a renewal. From any thread.
+class Credentials {
+public:
+    explicit Credentials(TlsFiles files);
+    ~Credentials();
+
+    Result<std::shared_ptr<const tls::Keyring>, Complaint> keyring();
+
+private:
+    struct Kept;
+    TlsFiles files_;
+    std::unique_ptr<Kept> kept_;
+};
+
+// Null: the endpoint is plain. One without credentials is checked by the system's CAs.
+Result<std::shared_ptr<const tls::Keyring>, Complaint> keyring_for(const Endpoint& endpoint);
+
+// As choose_endpoints(). With any file, an endpoint without a scheme is https.
+Result<std::vector<Endpoint>, Complaint> choose_endpoints(const std::vector<std::string>& flags,
+                                                          std::string_view environment,
+                                                          const TlsFiles& files);
+
+}  // namespace gavel::cli

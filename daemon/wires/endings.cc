@@ -1,0 +1,60 @@
+#include "daemon/wires/endings.h"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+
+#include "api/durations.h"
+
+namespace gavel::daemon {
+namespace {
+
+constexpr std::chrono::seconds notice = std::chrono::days(14);
+
+std::string text_of_date(tls::Date date) {
+    return api::format_time(std::chrono::milliseconds(date.time_since_epoch()).count());
+}
+
+std::optional<std::string> fault_of_dates(tls::Validity validity, tls::Date now) {
+    if (now > validity.ends) return "has expired on " + text_of_date(validity.ends);
+    if (now < validity.begins) return "is not valid before " + text_of_date(validity.begins);
+    if (is_near_its_end(validity, now)) return "ends on " + text_of_date(validity.ends);
+    return std::nullopt;
+}
+
+std::string place_of(const tls::File& file) { return file.path + " (" + file.option + ')'; }
+
+void add_file(const tls::File& file, std::vector<tls::Certificate> certificates, tls::Date now,
+              api::TlsStatus& status) {
+    std::ranges::stable_sort(certificates, {}, [](const auto& one) { return one.validity().ends; });
+    const tls::Certificate& first = certificates.front();
+    status.certificates.push_back({file.option, file.path, first.subject(), first.validity().ends});
+    for (const tls::Certificate& each : certificates) {
+        const auto fault = fault_of_dates(each.validity(), now);
+        if (!fault) continue;
+        status.alarms.push_back("the certificate " + each.subject() + " in " + place_of(file) +
+                                ' ' + *fault);
+        return;
+    }
+}
+
+}  // namespace
+
+bool is_near_its_end(tls::Validity validity, tls::Date now) {
+    return validity.ends - now <= std::min(notice, (validity.ends - validity.begins) / 4);
+}
+
+void add_endings(const tls::Credentials& credentials, tls::Date now, api::TlsStatus& status) {
+    const tls::Setup& setup = credentials.setup;
+    add_file(setup.certificate, credentials.proof->chain, now, status);
+    if (!credentials.trust) return;
+    add_file(setup.authorities, credentials.trust->authorities(), now, status);
+    const auto is_overdue = [now](const auto& list) { return list.due().value_or(now) < now; };
+    if (std::ranges::any_of(credentials.trust->lists(), is_overdue)) {
+        const auto& file = setup.revocations.path.empty() ? setup.authorities : setup.revocations;
+        status.alarms.push_back("a revocation list in " + place_of(file) +
+                                " is overdue; it stays in force");
+    }
+}
+
+}  // namespace gavel::daemon

@@ -1,0 +1,181 @@
+#include "daemon/wires/tls_settings.h"
+
+#include <utility>
+
+#include "api/durations.h"
+#include "daemon/settings.h"
+
+namespace gavel::daemon {
+namespace {
+
+using api::TlsMode;
+using Wrong = std::optional<std::string>;
+using Port = PortTls TlsSettings::*;
+
+constexpr std::chrono::hours grace_max{30 * 24};
+
+Setting mode_setting(std::string name, const std::string& of_whom, Port port) {
+    return {.name = std::move(name),
+            .type = "off|prefer|require",
+            .help = "TLS " + of_whom + "; prefer also serves plain (default: require, if there " +
+                    "is a certificate)",
+            .set = [port](Options& options, const std::string& text) -> Wrong {
+                for (const TlsMode mode : {TlsMode::off, TlsMode::prefer, TlsMode::require}) {
+                    if (text != to_string(mode)) continue;
+                    (options.tls.*port).given_mode = mode;
+                    return std::nullopt;
+                }
+                return "off, prefer or require";
+            },
+            .show =
+                [port](const Options& options) {
+                    const auto& given = (options.tls.*port).given_mode;
+                    return std::string(given ? to_string(*given) : "");
+                }};
+}
+
+// `field` gives the path in the settings.
+template <class Field>
+Setting file_setting(std::string name, std::string help, Field field) {
+    return {.name = std::move(name),
+            .type = "FILE",
+            .help = std::move(help),
+            .set = [field](Options& options, const std::string& text) -> Wrong {
+                // An empty path, as of a variable that is not set, would switch a check off.
+                if (text.empty() || text.find('\0') != std::string::npos) return "a path";
+                if (text.find("-----BEGIN") != std::string::npos) return "a file, not its content";
+                field(options.tls) = text;
+                return std::nullopt;
+            },
+            .show = [field](const Options& options) { return field(options.tls); }};
+}
+
+Setting port_file(std::string name, std::string help, Port port, std::string PortTls::*file) {
+    return file_setting(
+        std::move(name), std::move(help),
+        [ port, file ](auto& tls) -> auto& { return tls.*port.*file; });
+}
+
+Wrong set_tls_client(Options& options, const std::string& text) {
+    if (text != "optional" && text != "required") return "optional or required";
+    options.tls.given_needs_certificate = text == "required";
+    return std::nullopt;
+}
+
+std::string show_tls_client(const Options& options) {
+    const auto& given = options.tls.given_needs_certificate;
+    return !given ? "" : *given ? "required" : "optional";
+}
+
+Wrong set_peer_names(Options& options, const std::string& text) {
+    options.tls.peer_names = entries_of(text);
+    const auto& names = options.tls.peer_names;
+    if (names.empty() || std::ranges::find(names, "") != names.end()) {
+        return "names in certificates, with commas between";
+    }
+    return std::nullopt;
+}
+
+Wrong set_peer_grace(Options& options, const std::string& text) {
+    const auto grace = api::parse_duration(text);
+    if (!grace || *grace > grace_max) return "a duration from 0s to 720h, as 72h";
+    options.tls.peer_grace = *grace;
+    return std::nullopt;
+}
+
+struct Need {
+    bool is_unmet;
+    const char* words;
+};
+
+// An option that has no effect would let the operator believe in a check that is not made. Only an
+// explicit "off" says that this is meant.
+std::optional<ConfigError> unmet_need(const TlsSettings& tls, bool joins_by_tls) {
+    const auto lacks_certificate = [](const PortTls& port, bool has_more) {
+        const bool is_wanted = port.given_mode || has_more || !port.key.empty() ||
+                               !port.authorities.empty() || !port.revocations.empty();
+        return is_wanted && port.given_mode != TlsMode::off && port.certificate.empty();
+    };
+    const bool clients_on = tls.clients.mode() != TlsMode::off;
+    const bool has_client_rules = tls.given_needs_certificate || !tls.clients.revocations.empty();
+    const bool has_peer_rules = !tls.peer_names.empty() || tls.peer_grace.count() > 0;
+    for (const auto& [is_unmet, words] : {
+             Need{lacks_certificate(tls.clients, has_client_rules),
+                  "--tls-cert: needed for TLS with clients"},
+             Need{clients_on && has_client_rules && tls.clients.authorities.empty(),
+                  "--tls-client-ca: needed for --tls-client and --tls-client-crl"},
+             Need{lacks_certificate(tls.peers, has_peer_rules),
+                  "--peer-cert: needed for TLS between members"},
+             Need{tls.peers.mode() != TlsMode::off && tls.peers.authorities.empty(),
+                  "--peer-ca: needed, for members check each other's certificates"},
+             Need{!tls.join_authorities.empty() && !joins_by_tls,
+                  "--join-ca: only for --join https://…"},
+         }) {
+        if (is_unmet) return ConfigError{words};
+    }
+    return std::nullopt;
+}
+
+ConfigError open_to_all(const std::string& flag, const Address& address, const std::string& lack) {
+    return {flag + ": others can reach " + to_string(address) + " and " + lack +
+            ": add --insecure-listen if the network is trusted"};
+}
+
+}  // namespace
+
+std::vector<Setting> tls_settings() {
+    constexpr Port clients = &TlsSettings::clients;
+    constexpr Port peers = &TlsSettings::peers;
+    return {
+        mode_setting("tls", "with clients", clients),
+        port_file("tls-cert", "the certificate that clients are shown, with its chain", clients,
+                  &PortTls::certificate),
+        port_file("tls-key", "its key (default: in that file)", clients, &PortTls::key),
+        port_file("tls-client-ca", "the CAs of clients' certificates", clients,
+                  &PortTls::authorities),
+        port_file("tls-client-crl", "their revocation lists", clients, &PortTls::revocations),
+        {"tls-client", "optional|required",
+         "whether a client needs a certificate (default: required, with --tls-client-ca)",
+         set_tls_client, show_tls_client},
+        mode_setting("peer-tls", "between members", peers),
+        port_file("peer-cert", "the certificate that members are shown, with its chain", peers,
+                  &PortTls::certificate),
+        port_file("peer-key", "its key (default: in that file)", peers, &PortTls::key),
+        port_file("peer-ca", "the CAs of members' certificates", peers, &PortTls::authorities),
+        port_file("peer-crl", "their revocation lists", peers, &PortTls::revocations),
+        {"peer-names", "NAME,…", "the members' certificates, if --peer-ca signs others, too",
+         set_peer_names, [](const Options& o) { return joined(o.tls.peer_names); }},
+        {"peer-cert-grace", "D", "how long a member's expired certificate still counts",
+         set_peer_grace,
+         [](const Options& o) {
+             return o.tls.peer_grace.count() == 0 ? "" : api::format_duration(o.tls.peer_grace);
+         }},
+        file_setting(
+            "join-ca", "the CAs of --join https://… (default: --peer-ca, else the system's)",
+            [](auto& tls) -> auto& { return tls.join_authorities; }),
+    };
+}
+
+Result<void, ConfigError> check_tls(const Options& options) {
+    const TlsSettings& tls = options.tls;
+    if (auto unmet = unmet_need(tls, options.joins_by_tls)) return *std::move(unmet);
+    if (options.insecure_listen) return {};
+    const auto lack_of = [](const PortTls& port) {
+        return port.mode() == TlsMode::off ? "there is no TLS" : "it also serves plain";
+    };
+    if (!is_loopback(options.listen)) {
+        if (tls.clients.mode() != TlsMode::require) {
+            return open_to_all("--listen", options.listen, lack_of(tls.clients));
+        }
+        if (!tls.needs_certificate()) {
+            return open_to_all("--listen", options.listen,
+                               "clients need no certificate (--tls-client-ca)");
+        }
+    }
+    if (!is_loopback(options.peer_listen) && tls.peers.mode() != TlsMode::require) {
+        return open_to_all("--peer-listen", options.peer_listen, lack_of(tls.peers));
+    }
+    return {};
+}
+
+}  // namespace gavel::daemon

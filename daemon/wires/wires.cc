@@ -1,0 +1,250 @@
+#include "daemon/wires/wires.h"
+
+#include <openssl/x509_vfy.h>
+#include <sys/prctl.h>
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "daemon/log.h"
+#include "daemon/wires/endings.h"
+
+namespace gavel::daemon {
+namespace {
+
+constexpr std::size_t authorities_shown_max = 16;
+constexpr std::chrono::seconds look_interval{5};      // At the dates.
+constexpr std::chrono::seconds warning_interval{10};  // Anybody can make a handshake fail.
+constexpr auto undated = tls::Trust::Dates::are_ignored;
+
+tls::Setup setup_for_clients(const TlsSettings& settings) {
+    const PortTls& port = settings.clients;
+    return {.certificate = {"--tls-cert", port.certificate},
+            .key = {"--tls-key", port.key},
+            .authorities = {"--tls-client-ca", port.authorities},
+            .revocations = {"--tls-client-crl", port.revocations},
+            .rules = {.party = tls::Party::client}};
+}
+
+tls::Setup setup_for_peers(const TlsSettings& settings) {
+    const PortTls& port = settings.peers;
+    return {.certificate = {"--peer-cert", port.certificate},
+            .key = {"--peer-key", port.key},
+            .authorities = {"--peer-ca", port.authorities},
+            .revocations = {"--peer-crl", port.revocations},
+            .rules = {.party = tls::Party::member,
+                      .names = settings.peer_names,
+                      .grace = std::chrono::ceil<std::chrono::seconds>(settings.peer_grace)}};
+}
+
+// The others have the same CAs as a rule, and would refuse this member. A list that revokes its
+// certificate is taken all the same, because the key may be stolen.
+std::optional<ConfigError> passes_for_no_member(const tls::Credentials& peers) {
+    const auto verdict = peers.trust->judge(peers.proof->chain, undated);
+    if (verdict || verdict.error().code == X509_V_ERR_CERT_REVOKED) return std::nullopt;
+    const bool is_unlisted = verdict.error().code == X509_V_ERR_CERT_REJECTED;
+    return trouble_with(peers.setup.certificate, is_unlisted
+                                                     ? "has none of --peer-names"
+                                                     : verdict.error().what + " (--peer-ca " +
+                                                           peers.setup.authorities.path + ')');
+}
+
+std::optional<ConfigError> lets_clients_pass_for_members(const tls::Credentials& peers,
+                                                         const tls::Credentials& clients) {
+    if (!clients.trust || !peers.trust->rules().names.empty()) return std::nullopt;
+    const auto signs_members = [&](const tls::Certificate& authority) {
+        return peers.trust->judge({authority}, undated).has_value() ||
+               std::ranges::any_of(peers.trust->authorities(),
+                                   [&](const auto& other) { return other.has_key_of(authority); });
+    };
+    if (std::ranges::none_of(clients.trust->authorities(), signs_members)) return std::nullopt;
+    return ConfigError{
+        "--peer-ca trusts a CA of --tls-client-ca, so a client could pass for a member: list the "
+        "members' certificates in --peer-names, or give members a CA of their own"};
+}
+
+std::vector<api::TlsStatus::Authority> authorities_of(const tls::Credentials& credentials) {
+    std::vector<api::TlsStatus::Authority> shown;
+    if (!credentials.trust) return shown;
+    for (const tls::Certificate& each : credentials.trust->authorities()) {
+        const std::string sha256 = each.sha256();
+        if (std::ranges::count(shown, sha256, &api::TlsStatus::Authority::sha256) > 0) continue;
+        if (shown.size() < authorities_shown_max) shown.push_back({each.subject(), sha256});
+    }
+    return shown;
+}
+
+void add_own_authority(const tls::Credentials& peers, api::TlsStatus& status) {
+    const auto verdict = peers.trust->judge(peers.proof->chain, undated);
+    if (!verdict) {
+        status.alarms.push_back(trouble_with(peers.setup.certificate, verdict.error().what).what);
+        return;
+    }
+    for (auto& authority : status.peers.authorities) {
+        if (authority.sha256 == verdict->sha256()) {
+            authority.used_by = {peers.proof->chain.front().called()};
+        }
+    }
+}
+
+std::string alarm_of_plain(const std::string& option, const std::vector<std::string>& plain) {
+    std::string who;
+    for (const std::string& each : plain) who += (who.empty() ? "" : ", ") + each;
+    return option + " is prefer, so plain connections are served: " +
+           (who.empty() ? "nobody uses one" : "of " + who);
+}
+
+// What connections, and the address that the others are told, were made with.
+bool needs_a_restart(const TlsSettings& before, const TlsSettings& after) {
+    return before.clients.mode() != after.clients.mode() ||
+           before.peers.mode() != after.peers.mode() ||
+           before.needs_certificate() != after.needs_certificate() ||
+           before.clients.authorities.empty() != after.clients.authorities.empty();
+}
+
+}  // namespace
+
+Result<std::unique_ptr<Wires>, ConfigError> Wires::open(const TlsSettings& settings) {
+    std::unique_ptr<Wires> wires(new Wires(settings));
+    const Wires& made = *wires;
+    const bool has_clients = settings.clients.mode() != api::TlsMode::off;
+    const bool has_peers = settings.peers.mode() != api::TlsMode::off;
+    // A core dump would hold the keys.
+    if (has_clients || has_peers) ::prctl(PR_SET_DUMPABLE, 0, 0, 0, 0);
+    if (has_peers) {
+        const auto veto = [&made](const tls::Credentials& peers) {
+            auto against = passes_for_no_member(peers);
+            if (against || !made.clients_) return against;
+            return lets_clients_pass_for_members(peers, *made.clients_->credentials());
+        };
+        const auto keyring = tls::Keyring::open({.setup = setup_for_peers(settings), .veto = veto});
+        if (!keyring) return keyring.error();
+        wires->peers_ = *keyring;
+    }
+    if (has_clients) {
+        const auto veto = [&made](const tls::Credentials& clients) -> std::optional<ConfigError> {
+            if (!made.peers_) return std::nullopt;
+            return lets_clients_pass_for_members(*made.peers_->credentials(), clients);
+        };
+        // A newcomer asks to join with its certificate of a member.
+        const auto keyring = tls::Keyring::open(
+            {.setup = setup_for_clients(settings), .veto = veto, .also_trusts = wires->peers_});
+        if (!keyring) return keyring.error();
+        wires->clients_ = *keyring;
+    }
+    wires->look_at_files();
+    return wires;
+}
+
+api::TlsOptions Wires::for_clients() {
+    if (!has_tls()) return {};
+    return {.mode = settings_.clients.mode(),
+            .keyring = clients_,
+            .needs_certificate = settings_.needs_certificate(),
+            .on_caller =
+                [this](const api::Caller& caller) {
+                    const std::lock_guard lock(mutex_);
+                    callers_.note(caller, std::chrono::steady_clock::now());
+                },
+            .on_failed_handshake = std::bind_front(&Wires::on_failed_handshake, this),
+            .status = [this] { return status(); }};
+}
+
+void Wires::set_plain_members(std::vector<std::string> names) {
+    const std::lock_guard lock(mutex_);
+    plain_members_ = std::move(names);
+}
+
+void Wires::reload(const TlsSettings& settings) {
+    if (needs_a_restart(settings_, settings)) {
+        log::warning("the options of TLS are not taken over",
+                     {{"reason", "a change of --tls, --tls-client or --peer-tls needs a restart"}});
+    } else {
+        if (peers_) peers_->set_setup(setup_for_peers(settings));
+        if (clients_) clients_->set_setup(setup_for_clients(settings));
+    }
+    renew(tls::Keyring::When::at_once);
+}
+
+void Wires::renew(tls::Keyring::When when) {
+    bool is_due = std::chrono::steady_clock::now() - looked_at_ >= look_interval;
+    std::string troubles;
+    for (const auto& [port, keyring] : {std::pair("peers", peers_), {"clients", clients_}}) {
+        if (!keyring) continue;
+        if (keyring->renew(when)) {
+            log::info("certificates are renewed", {{"port", port}});
+            is_due = true;
+        }
+        troubles += keyring->trouble();
+    }
+    if (std::exchange(troubles_, troubles) != troubles || is_due) look_at_files();
+
+    std::set<std::string> alarms;
+    {
+        const std::lock_guard lock(mutex_);
+        alarms.insert(of_files_.alarms.begin(), of_files_.alarms.end());
+    }
+    for (const std::string& alarm : alarms) {
+        if (!logged_alarms_.contains(alarm))
+            log::warning("a file of TLS needs care", {{"alarm", alarm}});
+    }
+    logged_alarms_ = std::move(alarms);
+}
+
+void Wires::look_at_files() {
+    looked_at_ = std::chrono::steady_clock::now();
+    api::TlsStatus status{.clients = {.mode = settings_.clients.mode()},
+                          .peers = {.mode = settings_.peers.mode()}};
+    for (const auto& [port, keyring] :
+         {std::pair(&status.clients, clients_), {&status.peers, peers_}}) {
+        if (!keyring) continue;
+        const auto credentials = keyring->credentials();
+        port->authorities = authorities_of(*credentials);
+        add_endings(*credentials, tls::date_now(), status);
+        if (keyring == peers_) add_own_authority(*credentials, status);
+        if (const std::string trouble = keyring->trouble(); !trouble.empty()) {
+            status.alarms.push_back("a changed file of TLS is not in force: " + trouble);
+        }
+    }
+    const std::lock_guard lock(mutex_);
+    of_files_ = std::move(status);
+}
+
+api::TlsStatus Wires::status() {
+    const auto now = std::chrono::steady_clock::now();
+    const std::lock_guard lock(mutex_);
+    api::TlsStatus status = of_files_;
+    for (auto& each : status.clients.authorities) each.used_by = callers_.of(each.sha256, now);
+    if (status.clients.mode == api::TlsMode::prefer) {
+        status.clients.plain = callers_.of({}, now);
+        status.alarms.push_back(alarm_of_plain("--tls", status.clients.plain));
+    }
+    if (status.peers.mode == api::TlsMode::prefer) {
+        status.peers.plain = plain_members_;
+        status.alarms.push_back(alarm_of_plain("--peer-tls", status.peers.plain));
+    }
+    return status;
+}
+
+void Wires::on_failed_handshake(const std::string& address, const std::string& why) {
+    const auto now = std::chrono::steady_clock::now();
+    const std::lock_guard lock(mutex_);
+    const bool warns = now >= warns_from_;
+    if (warns) warns_from_ = now + warning_interval;
+    (warns ? log::warning : log::debug)("a client's handshake failed",
+                                        {{"address", address}, {"reason", why}});
+}
+
+Result<std::shared_ptr<tls::Keyring>, ConfigError> keyring_to_join(const TlsSettings& settings) {
+    tls::Setup setup =
+        settings.peers.mode() == api::TlsMode::off ? tls::Setup{} : setup_for_peers(settings);
+    if (!settings.join_authorities.empty()) {
+        setup.authorities = {"--join-ca", settings.join_authorities};
+        setup.revocations = {};
+    }
+    setup.rules = {.party = tls::Party::server};
+    return tls::Keyring::open({.setup = std::move(setup)});
+}
+
+}  // namespace gavel::daemon

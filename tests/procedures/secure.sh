@@ -1,0 +1,28 @@
+# shellcheck shell=bash
+# security.md: A first secure cluster, Under systemd.
+
+# usage: as_admin N SCRIPT
+as_admin() { on "$1" "$(from_page security.md 'export GAVEL_ENDPOINTS' | head -n 1); $2"; }
+
+boot 1 2 3
+on 1 "$(from_page security.md 'gavel cert ca')
+    gavel cert member n2 --host gavel2.example
+    gavel cert member n3 --host gavel3.example" >/dev/null
+for number in 2 3; do on 1 'tar -c --exclude=*-ca.key certs' | on $number 'tar -x'; done
+for number in 1 2; do
+    on $number "$(from_page security.md 'gaveld --name n1' | as_for $number |
+        sed "s|/n1\.|/n$number.|g; s|//gavel1|//gavel$number|") 2>gaveld.log &"
+done
+
+on 3 'mkdir -p /etc/gavel /etc/systemd/system/gaveld.service.d; cp certs/*-ca.crt certs/members/n3.* /etc/gavel'
+from_page security.md '[Service]' | sed 's|/n1\.|/n3.|' | on 3 'cat >/etc/systemd/system/gaveld.service.d/override.conf'
+from_page operating.md GAVELD_NAME= | as_for 3 | grep -v INSECURE | on 3 'cat >/etc/default/gaveld
+    echo GAVELD_ADVERTISE=https://gavel3.example:7400 >>/etc/default/gaveld'
+on 3 'systemctl daemon-reload; systemctl start gaveld'
+
+# A probe needs no certificate.
+await_ready 1 2 3
+eventually on 2 "$(from_page security.md 'export GAVEL_ENDPOINTS')" >/dev/null
+as_admin 2 'gavel put app/motd hello' >/dev/null
+expect hello "$(as_admin 2 'gavel get app/motd --endpoint gavel3.example')"
+expect 1 "$(on 2 'gavel get app/motd 2>&1 || true' | grep -c tls-required)"

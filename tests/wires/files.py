@@ -1,0 +1,151 @@
+"""Options, files and their dates."""
+import os
+import re
+import signal
+import ssl
+from typing import Any
+
+from asking import ask, await_that
+from authority import DAY, Authority, replace
+from parts import Run
+from secured import LOOPBACK, Secured, await_log, expect_refused_start, file_of, give, renew, set_option
+
+NOT_IN_FORCE = 'a changed file of TLS is not in force'
+
+
+def name_shown(cluster: Secured) -> str:
+    with cluster.dial(cluster.context(None)) as connection:
+        shown: Any = connection.getpeercert()
+        return str(shown['subject'][0][0][1])
+
+
+def test_a_start_names_what_is_wrong(run: Run) -> None:
+    with Secured(run, 1) as cluster:
+        cluster.secure()
+        member, other = cluster.members[0], Authority(cluster.folder / 'other')
+        sound, forged = member.options, Authority(cluster.folder / 'forged', 'member-ca')
+        os.mkfifo(pipe := cluster.folder / 'pipe')
+        (binary := cluster.folder / 'der').write_bytes(ssl.PEM_cert_to_DER_cert(other.file.read_text()))
+        for option, value, words, code in [
+            ('tls-cert', None, '--tls-cert: needed', 2),
+            ('peer-cert', None, '--peer-cert: needed', 2),
+            ('peer-ca', None, '--peer-ca: needed', 2),
+            ('tls-client-ca', '', 'is not right: a path', 2),
+            ('peer-cert-grace', '721h', 'from 0s to 720h', 2),
+            ('peer-key', cluster.tester.with_suffix('.key').read_text(), "'-----BEGIN…' is not right", 2),
+            ('tls-cert', '/nothing', '--tls-cert: /nothing cannot be read: No such file', 1),
+            ('tls-cert', pipe, 'is no regular file', 1),
+            ('tls-cert', other.file, 'holds no private key in PEM; see --tls-key', 1),
+            ('tls-cert', other.sign('weak', new_key='-newkey rsa:1024 -noenc'), 'key too small', 1),
+            ('tls-key', other.folder / 'ca.key', 'does not begin with a certificate of the key', 1),
+            ('peer-ca', binary, 'is DER', 1),
+            ('peer-ca', file_of(member, 'peer-cert'), "holds a certificate that is not a CA's", 1),
+            ('peer-ca', other.file, 'comes from no CA that is trusted here (--peer-ca', 1),
+            ('peer-crl', other.file, 'holds no revocation list', 1),
+            ('peer-crl', forged.revoke(), 'that its CA has not signed', 1),
+            ('peer-names', 'n2, n3', 'has none of --peer-names', 1),
+            ('tls-client-ca', cluster.member_ca.file, 'a client could pass for a member', 1),
+            ('tls-client-ca', Authority(cluster.folder / 'below', parent=cluster.member_ca).file,
+             'a client could pass for a member', 1),
+        ]:
+            member.options = sound
+            set_option(member, option, value)
+            expect_refused_start(member, words, code)
+
+
+def test_files_are_read_as_people_save_them(run: Run) -> None:
+    with Secured(run, 1) as cluster:
+        cluster.secure()
+        for option, encoding in ('tls-cert', 'utf-16'), ('peer-cert', 'utf-8-sig'), ('peer-ca', 'utf-16-be'):
+            file = file_of(cluster.members[0], option)
+            file.write_bytes(file.read_text().replace('\n', ' \r\n').encode(encoding))
+        cluster.start()
+        assert cluster.members[0].status()['alarms'] == []
+
+
+def test_a_renewal_leaves_connections_open(run: Run) -> None:
+    with Secured(run, 1) as cluster:
+        cluster.secure()
+        cluster.start()
+        member = cluster.members[0]
+        kept = member.connect()
+        assert ask(kept, 'GET', '/v1/status').ok
+        renew(member, 'tls-cert', cluster.member_ca.sign('renewed', LOOPBACK))
+        renew(member, 'tls-client-ca', cluster.client_ca.file, Authority(cluster.folder / 'next').file)
+        assert name_shown(cluster) == 'renewed'
+        assert ask(kept, 'GET', '/v1/status').ok
+
+
+def test_a_broken_file_leaves_the_old_one_in_force(run: Run) -> None:
+    with Secured(run, 1) as cluster:
+        cluster.secure()
+        member = cluster.members[0]
+        give(member, 'tls-client-crl', cluster.client_ca.revoke())
+        cluster.start()
+        file, stolen = file_of(member, 'tls-cert'), cluster.client_ca.sign('stolen')
+        for text, words in [(file.read_text()[:300], 'tls-cert.pem'),
+                            (cluster.member_ca.sign('old', LOOPBACK, ends=-60).read_text(), 'has expired'),
+                            ('', 'holds no certificate')]:
+            file.write_text(text)
+            await_that('it alarms', lambda: member.has_alarm(NOT_IN_FORCE) and member.has_alarm(words))
+            assert name_shown(cluster) == 'n1'
+        renew(member, 'tls-client-crl', cluster.client_ca.revoke(stolen))
+        assert not cluster.ask_with(cluster.context(stolen)).status
+        renew(member, 'tls-cert', cluster.member_ca.sign('mended', LOOPBACK))
+        await_that('the alarm ends', lambda: not member.status()['alarms'])
+        assert name_shown(cluster) == 'mended'
+
+
+def test_a_change_that_lets_clients_pass_for_members_is_not_taken(run: Run) -> None:
+    with Secured(run, 1) as cluster:
+        cluster.secure()
+        cluster.start()
+        member = cluster.members[0]
+        replace(file_of(member, 'peer-ca'), cluster.member_ca.file, cluster.client_ca.file)
+        await_that('it alarms', lambda: member.has_alarm('a client could pass for a member'))
+        assert len(member.status()['tls']['peers']['authorities']) == 1
+
+
+def test_a_reload_takes_other_files_but_no_other_mode(run: Run) -> None:
+    with Secured(run, 1) as cluster:
+        member, config = cluster.members[0], cluster.folder / 'config.toml'
+        config.write_text(f'tls-cert = "{cluster.member_ca.sign("first", LOOPBACK)}"')
+        set_option(member, 'config', config)
+        member.context = cluster.context(None)
+        cluster.start()
+        config.write_text(f'tls-cert = "{cluster.member_ca.sign("second", LOOPBACK)}"')
+        member.send(signal.SIGHUP)
+        await_log(member, 'reloaded')
+        assert name_shown(cluster) == 'second'
+        config.write_text('')
+        member.send(signal.SIGHUP)
+        await_log(member, 'needs a restart')
+        assert name_shown(cluster) == 'second' and cluster.ask_with(None).status == 400
+
+
+def test_an_alarm_comes_before_a_date(run: Run) -> None:
+    with Secured(run, 1) as cluster:
+        cluster.secure()
+        member = cluster.members[0]
+        give(member, 'peer-crl', cluster.member_ca.revoke())
+        cluster.start()
+        for begins, ends, alarms in (-300, 15, False), (-300, 13, True), (-5, 3, False), (-7, 1, True), (-1, 99, False):
+            renew(member, 'peer-cert', cluster.member_ca.sign('n1', begins=begins * DAY, ends=ends * DAY))
+
+            def is_told() -> bool:
+                left = re.findall(r'^gavel_certificate_expires_seconds\{option="--peer-cert"\} (\d+)',
+                                  member.ask('GET', '/metrics').body.decode(), re.M)
+                return ends * DAY - 600 < int(left[0]) <= ends * DAY
+
+            await_that('the metric tells the end', is_told)
+            assert [str(file_of(member, 'peer-cert')) in each['what'] and 'ends on' in each['what']
+                    for each in cluster.findings('alarm')] == [True] * alarms, (begins, ends)
+        renew(member, 'peer-crl', cluster.member_ca.revoke(due=-DAY))
+        await_that('it alarms', lambda: member.has_alarm('is overdue'))
+
+
+def test_a_plain_member_tells_nothing_of_tls(run: Run) -> None:
+    with Secured(run, 1) as cluster:
+        cluster.start()
+        assert 'tls' not in cluster.members[0].status()
+        assert b'gavel_tls' not in cluster.members[0].ask('GET', '/metrics').body

@@ -1,0 +1,155 @@
+"""From plain to TLS and from CA to CA, step by step as the doctor advises, while clients work."""
+import itertools
+import os
+import subprocess
+import threading
+from collections.abc import Iterator
+from contextlib import contextmanager
+
+from asking import await_that
+from authority import Authority
+from levels import Unavailable, gaveld_of
+from parts import Run
+from rig import Member
+from secured import LOOPBACK, Secured, await_log, give, renew, set_option
+
+
+@contextmanager
+def writers(cluster: Secured) -> Iterator[None]:
+    """One for each member. No key is written twice, so no write can hide the loss of another."""
+    done = threading.Event()
+
+    def write(member: Member) -> None:
+        for number in itertools.takewhile(lambda _: not done.wait(0.05), itertools.count()):
+            cluster.put(f'{member.name}/{number}', through=member)
+
+    threads = [threading.Thread(target=write, args=[each]) for each in cluster.members]
+    before = len(cluster.written)
+    for thread in threads:
+        thread.start()
+    try:
+        yield
+        await_that('they have written', lambda: len(cluster.written) > before + 30)
+    finally:
+        done.set()
+        for thread in threads:
+            thread.join()
+
+
+@contextmanager
+def held_lock(cluster: Secured, **variables: str) -> Iterator[None]:
+    holder = subprocess.Popen([cluster.run.programs / 'gavel', 'lock', 'held', '--', 'sh', '-c', 'echo; exec cat'],
+                              env={**os.environ, **cluster.environment(), **variables}, stdin=subprocess.PIPE,
+                              stdout=subprocess.PIPE)
+    try:
+        assert holder.stdout and holder.stdout.readline()
+        yield
+        holder.communicate(timeout=60)
+        assert holder.returncode == 0
+    finally:
+        holder.kill()
+        holder.wait()
+
+
+def restart(cluster: Secured, member: Member, option: str, value: str) -> None:
+    member.stop()
+    set_option(member, option, value)
+    cluster.start()
+
+
+def plain_members(member: Member) -> object:
+    return member.status()['tls']['peers']['plain']
+
+
+def test_a_plain_cluster_moves_to_tls(run: Run) -> None:
+    with Secured(run) as cluster:
+        cluster.start()
+        first, *others = cluster.members
+        with writers(cluster):
+            with held_lock(cluster):
+                cluster.secure_peers(first)
+                restart(cluster, first, 'peer-tls', 'prefer')
+                await_that('it alarms', lambda: first.has_alarm('plain connections are served: of n2, n3'))
+                cluster.await_advice('tls-next', '--peer-tls prefer', 'n2, n3')
+                for member in others:
+                    cluster.secure_peers(member)
+                    restart(cluster, member, 'peer-tls', 'prefer')
+                cluster.await_advice('tls-next', 'Restart one at a time with --peer-tls require')
+                for member in cluster.members:
+                    restart(cluster, member, 'peer-tls', 'require')
+                for member in cluster.members:
+                    cluster.secure_clients(member)
+                    member.context = None
+                    restart(cluster, member, 'tls', 'prefer')
+                cluster.await_advice('tls-next', '--tls require would cut off 127.0.0.1')
+            for member in cluster.members:
+                member.context = cluster.context(cluster.tester)
+            with held_lock(cluster):
+                for member in cluster.members:
+                    restart(cluster, member, 'tls', 'require')
+        cluster.expect_whole()
+        assert cluster.findings('tls-next') == cluster.findings('alarm') == []
+
+
+def test_a_cluster_moves_to_other_cas(run: Run) -> None:
+    with Secured(run) as cluster:
+        cluster.secure()
+        # Both have the name of the old one, and give the same serial numbers.
+        members = Authority(cluster.folder / 'new-members', 'member-ca')
+        clients = Authority(cluster.folder / 'new-clients', 'client-ca')
+        old_members, old_clients = cluster.member_ca, cluster.client_ca
+        cluster.start()
+        (both := cluster.folder / 'both').write_bytes(old_members.file.read_bytes() + members.file.read_bytes())
+        (mine := cluster.folder / 'mine').write_bytes(cluster.tester.read_bytes())
+        for member in cluster.members:
+            member.context = cluster.context(cluster.tester, old_members, members)
+        with writers(cluster), held_lock(cluster, GAVEL_CA=str(both), GAVEL_CERT=str(mine)):
+            for member in cluster.members:
+                renew(member, 'peer-ca', both)
+                renew(member, 'tls-client-ca', old_clients.file, clients.file)
+                if member.name == 'n1':
+                    cluster.await_advice('ca-next', 'its --peer-ca lacks the CA CN=member-ca', 'n2, n3')
+            cluster.await_advice('ca-next', 'out of --peer-ca would cut off n1, n2, n3')
+            cluster.await_advice('ca-next', 'out of --tls-client-ca would cut off tester')
+            cluster.tester = clients.sign('tester')
+            mine.write_bytes(cluster.tester.read_bytes())
+            for member in cluster.members:
+                member.context = cluster.context(cluster.tester, old_members, members)
+                renew(member, 'peer-cert', members.sign(member.name))
+                renew(member, 'tls-cert', members.sign(member.name, LOOPBACK))
+            cluster.member_ca = members
+            for member in cluster.members:
+                renew(member, 'peer-ca', members.file)
+                renew(member, 'tls-client-ca', clients.file)
+        cluster.expect_whole()
+        assert cluster.findings('ca-next') == cluster.findings('alarm') == []
+        assert not cluster.ask_with(cluster.context(old_clients.sign('late'))).status
+
+
+def test_prefer_outlasts_a_wrong_certificate_and_takes_up_tls_again(run: Run) -> None:
+    with Secured(run, options=['--peer-tls=prefer']) as cluster:
+        cluster.secure()
+        first, _, third = cluster.members
+        give(third, 'peer-cert', cluster.member_ca.sign('n3', ends=-60))
+        cluster.start()
+        cluster.await_advice('tls-next', '--peer-tls require would cut off n1, n2, n3')
+        assert plain_members(first) == ['n3']
+        await_log(first, 'its certificate has expired')
+        renew(third, 'peer-cert', cluster.member_ca.sign('n3'))
+        await_that('nobody speaks plain', lambda: not any(map(plain_members, cluster.members)))
+        cluster.expect_whole()
+
+
+def test_prefer_works_beside_the_released_program(run: Run) -> None:
+    with Secured(run) as cluster:
+        *newer, older = cluster.members
+        try:
+            older.gaveld = gaveld_of(1)
+        except Unavailable as why:
+            return print(f'skipped: {why}')
+        for member in newer:
+            cluster.secure_peers(member)
+            set_option(member, 'peer-tls', 'prefer')
+        cluster.start()
+        cluster.expect_whole()
+        await_that('only n3 speaks plain', lambda: [plain_members(each) for each in newer] == [['n3']] * 2)

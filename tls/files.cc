@@ -1,0 +1,158 @@
+#include "tls/files.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <system_error>
+#include <utility>
+
+#include "base/hash.h"
+#include "base/hex.h"
+#include "tls/pem.h"
+
+namespace gavel::tls {
+namespace {
+
+using Text = Result<std::string, ConfigError>;
+
+ConfigError cannot_be_read() {
+    return {"cannot be read: " + std::generic_category().message(errno)};
+}
+
+Text read_regular_file(int descriptor) {
+    struct stat status {};
+    if (::fstat(descriptor, &status) != 0) return cannot_be_read();
+    if (!S_ISREG(status.st_mode)) return ConfigError{"is no regular file"};
+    std::string bytes;
+    // UTF-16 takes twice the bytes, and read_pem() has the exact limit.
+    for (std::array<char, 16'384> piece{}; bytes.size() <= 2 * pem_bytes_max + 2;) {
+        const auto count = ::read(descriptor, piece.data(), piece.size());
+        if (count == 0) return pem_text_of(bytes);
+        if (count < 0 && errno != EINTR) return cannot_be_read();
+        if (count > 0) bytes.append(piece.data(), static_cast<std::size_t>(count));
+    }
+    return ConfigError{"is larger than 1 MiB"};
+}
+
+Text text_of_file(const File& file) {
+    if (file.path.empty()) return {};
+    // An error would print it, and it may be a key.
+    if (holds_pem(file.path)) {
+        return ConfigError{file.option + ": give the name of a file, not its content"};
+    }
+    // Opening a pipe would wait for its writer.
+    const int descriptor = ::open(file.path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    if (descriptor < 0) return trouble_with(file, cannot_be_read().what);
+    Text text = read_regular_file(descriptor);
+    ::close(descriptor);
+    if (!text) return trouble_with(file, text.error().what);
+    return text;
+}
+
+template <class T>
+Result<T, ConfigError> parse(const File& file, const Text& text,
+                             Result<T, ConfigError> (*read)(std::string_view)) {
+    if (!text) return text.error();
+    auto found = read(*text);
+    if (!found) return trouble_with(file, found.error().what);
+    return found;
+}
+
+std::string mark_of(const File& file, const Text& text) {
+    return hex(hash64(text ? *text : text.error().what, hash64(file.path)));
+}
+
+// A list with a damaged signature would revoke nothing, and nobody would know.
+bool is_forged(const RevocationList& list, const std::vector<Certificate>& authorities) {
+    bool is_claimed = false;
+    for (const Certificate& authority : authorities) {
+        if (!list.claims_to_be_of(authority)) continue;
+        if (list.is_signed_by(authority)) return false;
+        is_claimed = true;
+    }
+    return is_claimed;
+}
+
+}  // namespace
+
+ConfigError trouble_with(const File& file, const std::string& rest) {
+    return {file.option + ": " + file.path + ' ' + rest};
+}
+
+Reading::Reading(Setup setup)
+    : setup_(std::move(setup)),
+      certificate_(text_of_file(setup_.certificate)),
+      key_(text_of_file(setup_.key)),
+      authorities_(text_of_file(setup_.authorities)),
+      revocations_(text_of_file(setup_.revocations)) {}
+
+Result<std::shared_ptr<const Proof>, ConfigError> Reading::proof() const {
+    if (setup_.certificate.path.empty()) return {};
+    const auto chain = parse(setup_.certificate, certificate_, &Certificate::read_all);
+    if (!chain) return chain.error();
+    const bool is_apart = !setup_.key.path.empty();
+    const auto key = is_apart ? parse(setup_.key, key_, &Key::read)
+                              : parse(setup_.certificate, certificate_, &Key::read);
+    if (!key) return ConfigError{key.error().what + (is_apart ? "" : "; see " + setup_.key.option)};
+    if (!chain->front().belongs_to(*key)) {
+        const std::string its = is_apart ? "the key in " + setup_.key.path : "its key";
+        return trouble_with(setup_.certificate, "does not begin with a certificate of " + its);
+    }
+    return std::make_shared<const Proof>(Proof{*chain, *key});
+}
+
+Result<std::shared_ptr<const Trust>, ConfigError> Reading::trust() const {
+    const bool of_servers = setup_.rules.party == Party::server;
+    if (setup_.authorities.path.empty()) {
+        if (!of_servers) return {};
+        return std::make_shared<const Trust>(Trust({}, {}, setup_.rules));
+    }
+    const auto authorities = parse(setup_.authorities, authorities_, &Certificate::read_all);
+    if (!authorities) return authorities.error();
+    // A client may well trust one server's own certificate.
+    if (!of_servers && !std::ranges::all_of(*authorities, &Certificate::is_authority)) {
+        return trouble_with(setup_.authorities, "holds a certificate that is not a CA's");
+    }
+    const auto revoked = lists(*authorities);
+    if (!revoked) return revoked.error();
+    return std::make_shared<const Trust>(*authorities, *revoked, setup_.rules);
+}
+
+Result<std::vector<RevocationList>, ConfigError> Reading::lists(
+    const std::vector<Certificate>& authorities) const {
+    std::vector<RevocationList> all;
+    for (const auto& [file, text] : {std::pair(&setup_.authorities, &authorities_),
+                                     std::pair(&setup_.revocations, &revocations_)}) {
+        if (file->path.empty()) continue;
+        const auto found = parse(*file, *text, &RevocationList::read_all);
+        if (!found) return found.error();
+        if (found->empty() && file == &setup_.revocations) {
+            return trouble_with(*file, "holds no revocation list in PEM");
+        }
+        for (const RevocationList& list : *found) {
+            if (is_forged(list, authorities)) {
+                return trouble_with(*file, "holds a revocation list that its CA has not signed");
+            }
+            all.push_back(list);
+        }
+    }
+    return all;
+}
+
+std::string Reading::mark_of_proof() const {
+    return mark_of(setup_.certificate, certificate_) + mark_of(setup_.key, key_);
+}
+
+std::string Reading::mark_of_trust() const {
+    std::string mark = mark_of(setup_.authorities, authorities_) +
+                       mark_of(setup_.revocations, revocations_) +
+                       std::to_string(setup_.rules.grace.count());
+    for (const std::string& name : setup_.rules.names) mark += ',' + name;
+    return mark;
+}
+
+}  // namespace gavel::tls

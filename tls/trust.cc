@@ -1,0 +1,135 @@
+#include "tls/trust.h"
+
+#include <openssl/x509v3.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "tls/owned.h"
+
+namespace gavel::tls {
+namespace {
+
+void free_stack(STACK_OF(X509) * stack) { sk_X509_free(stack); }
+
+// Public CAs no longer allow a server's certificate to call, and a member does both.
+int purpose_of(Party party) {
+    if (party == Party::member) return X509_PURPOSE_ANY;
+    return party == Party::server ? X509_PURPOSE_SSL_SERVER : X509_PURPOSE_SSL_CLIENT;
+}
+
+// OpenSSL asks this about each fault that it finds, and goes on after a 1.
+int forgive_within_grace(int is_good, X509_STORE_CTX* context) {
+    if (is_good == 1 || X509_STORE_CTX_get_error(context) != X509_V_ERR_CERT_HAS_EXPIRED) {
+        return is_good;
+    }
+    const auto* since = static_cast<std::time_t*>(X509_STORE_CTX_get_app_data(context));
+    const ASN1_TIME* end = X509_get0_notAfter(X509_STORE_CTX_get_current_cert(context));
+    return ASN1_TIME_cmp_time_t(end, *since) == 1 ? 1 : 0;
+}
+
+Distrust distrust_of(int code, int depth) {
+    const std::string of_authority = depth > 0 ? "comes from a CA that " : "";
+    switch (code) {
+        case X509_V_ERR_CERT_HAS_EXPIRED:
+            return {code, of_authority + "has expired"};
+        case X509_V_ERR_CERT_NOT_YET_VALID:
+            return {code, of_authority + "is not valid yet"};
+        case X509_V_ERR_INVALID_PURPOSE:
+            return {code, of_authority + "is not made for this use"};
+        case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
+        case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
+        case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
+        case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
+        case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
+        case X509_V_ERR_CERT_SIGNATURE_FAILURE:
+            return {X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT, "comes from no CA that is trusted here"};
+        default:
+            return {code, std::string("is refused: ") + X509_verify_cert_error_string(code)};
+    }
+}
+
+}  // namespace
+
+Trust::Trust(std::vector<Certificate> authorities, std::vector<RevocationList> lists,
+             TrustRules rules)
+    : authorities_(std::move(authorities)), lists_(std::move(lists)), rules_(std::move(rules)) {
+    const auto store_at = [this](std::size_t at) {
+        if (at == stores_.size()) stores_.emplace_back(surely(X509_STORE_new()), X509_STORE_free);
+        return stores_[at].get();
+    };
+    if (authorities_.empty()) surely(X509_STORE_set_default_paths(store_at(0)));
+    std::map<unsigned long, std::size_t> namesakes;
+    std::set<std::string> seen;
+    for (const Certificate& authority : authorities_) {
+        if (!seen.insert(authority.sha256()).second) continue;
+        const std::size_t at = namesakes[X509_subject_name_hash(authority.native())]++;
+        surely(X509_STORE_add_cert(store_at(at), authority.native()));
+    }
+}
+
+Result<Certificate, Distrust> Trust::judge(const Chain& chain, Dates dates) const {
+    const auto path = path_of(chain, dates);
+    if (!path) return path.error();
+    const auto is_its = [&](const std::string& name) { return chain.front().has_name(name); };
+    if (!rules_.names.empty() && std::ranges::none_of(rules_.names, is_its)) {
+        return Distrust{X509_V_ERR_CERT_REJECTED, "has none of the names that are listed here"};
+    }
+    if (is_revoked(*path)) return Distrust{X509_V_ERR_CERT_REVOKED, "is revoked"};
+    return path->back();
+}
+
+Result<Chain, Distrust> Trust::path_of(const Chain& chain, Dates dates) const {
+    auto path = path_in(stores_.front().get(), chain, dates);
+    for (std::size_t at = 1; !path && at < stores_.size(); ++at) {
+        auto other = path_in(stores_[at].get(), chain, dates);
+        if (other || path.error().code == X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT) {
+            path = std::move(other);
+        }
+    }
+    return path;
+}
+
+Result<Chain, Distrust> Trust::path_in(X509_STORE* store, const Chain& chain, Dates dates) const {
+    const auto given = owned(surely(sk_X509_new_null()), free_stack);
+    for (const Certificate& each : chain) surely(sk_X509_push(given.get(), each.native()));
+    const auto context = owned(surely(X509_STORE_CTX_new()), X509_STORE_CTX_free);
+    surely(X509_STORE_CTX_init(context.get(), store, chain.front().native(), given.get()));
+    X509_VERIFY_PARAM* parameters = X509_STORE_CTX_get0_param(context.get());
+    surely(X509_VERIFY_PARAM_set_purpose(parameters, purpose_of(rules_.party)));
+    X509_VERIFY_PARAM_set_auth_level(parameters, security_level);
+    // An intermediate CA can be trusted without its root, which signs for others, too.
+    X509_STORE_CTX_set_flags(context.get(), X509_V_FLAG_PARTIAL_CHAIN);
+    if (dates == Dates::are_ignored) {
+        X509_STORE_CTX_set_flags(context.get(), X509_V_FLAG_NO_CHECK_TIME);
+    }
+    std::time_t since = (date_now() - rules_.grace).time_since_epoch().count();
+    surely(X509_STORE_CTX_set_app_data(context.get(), &since));
+    X509_STORE_CTX_set_verify_cb(context.get(), forgive_within_grace);
+    if (X509_verify_cert(context.get()) != 1) {
+        return distrust_of(X509_STORE_CTX_get_error(context.get()),
+                           X509_STORE_CTX_get_error_depth(context.get()));
+    }
+    const auto* found = X509_STORE_CTX_get0_chain(context.get());
+    Chain path;
+    for (int at = 0; at < sk_X509_num(found); ++at) {
+        path.push_back(Certificate::share(sk_X509_value(found, at)));
+    }
+    return path;
+}
+
+// OpenSSL's own check refuses everybody once a list is overdue, or when a CA has none.
+bool Trust::is_revoked(const Chain& path) const {
+    for (std::size_t at = 0; at < path.size(); ++at) {
+        const auto revokes = [&](const RevocationList& list) {
+            return list.holds(path[at]) &&
+                   (at + 1 == path.size() || list.is_signed_by(path[at + 1]));
+        };
+        if (std::ranges::any_of(lists_, revokes)) return true;
+    }
+    return false;
+}
+
+}  // namespace gavel::tls
