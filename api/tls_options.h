@@ -26,12 +26,14 @@ struct TlsStatus {
     struct Authority {
         std::string subject{};
         std::string sha256{};
-        std::vector<std::string> used_by{};  // Recent clients, or this member.
+        std::chrono::sys_seconds begins{};
+        std::vector<std::string> used_by{};  // Recent clients, and this member.
     };
     struct Port {
         TlsMode mode{};
         std::vector<std::string> plain{};  // Clients by their addresses, members by their names.
         std::vector<Authority> authorities{};
+        bool needs_certificate{};
     };
     // Of the certificates in one file, the one that ends first.
     struct Ending {
@@ -43,6 +45,7 @@ struct TlsStatus {
 
     Port clients{};
     Port peers{};
+    std::chrono::seconds watched{};  // How far back it knows of clients.
     std::vector<Ending> certificates{};
     std::vector<std::string> alarms{};
 };

@@ -14,6 +14,7 @@
 #include "cli/manual.h"
 #include "cli/options.h"
 #include "cli/text.h"
+#include "tls/pem.h"
 
 namespace gavel::cli {
 
@@ -188,7 +189,10 @@ int run_gavel(const std::vector<std::string>& arguments, const Surroundings& sur
         surroundings.err << "gavel: cannot write to standard output" << std::endl;
         return exit_error;
     } catch (const CLI::ParseError& error) {
-        return usage_error(surroundings, error.what());
+        // It would print a key.
+        return usage_error(surroundings, tls::holds_pem(error.what())
+                                             ? "an argument holds PEM: give the name of a file"
+                                             : error.what());
     }
     if (split.empty_command) return usage_error(surroundings, "a command is needed at the end");
 

@@ -35,10 +35,6 @@ struct CertOptions {
     bool renew{};
 };
 
-tls::Date date_now() {
-    return std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
-}
-
 // add_number() refuses what is no number.
 std::string check_cert_days(const std::string& typed) {
     return std::strtoull(typed.c_str(), nullptr, 10) > cert_days_max ? "is at most 36500" : "";
@@ -95,7 +91,7 @@ int print_made(const Context& context, const std::vector<MadeCert>& made, tls::D
 }
 
 int run_cert_ca(const Context& context, const CertOptions& options) {
-    const tls::Date now = date_now();
+    const tls::Date now = tls::date_now();
     const auto made = make_authorities(options.folder, validity_from(now, options));
     return made ? print_made(context, *made, now) : context.fail(made.error().text);
 }
@@ -125,7 +121,7 @@ int run_cert_signing(const Context& context, CertRole role, const CertOptions& o
         context.say(subject.error().text, Tone::bad);
         return exit_usage;
     }
-    const tls::Date now = date_now();
+    const tls::Date now = tls::date_now();
     const tls::Validity wanted = validity_from(now, options);
     const auto made =
         make_certificate(options.folder, {role, *subject, wanted, options.renew}, now);
@@ -139,7 +135,7 @@ int run_cert_signing(const Context& context, CertRole role, const CertOptions& o
 int run_cert_show(const Context& context, const std::string& file) {
     const auto certificates = read_certificates(file);
     if (!certificates) return context.fail(certificates.error().text);
-    const tls::Date now = date_now();
+    const tls::Date now = tls::date_now();
     auto items = nlohmann::json::array();
     for (const auto& each : *certificates) items.push_back(describe_certificate(each, now));
     const auto is_ca = [](const nlohmann::json& item) { return item.at("is_ca") ? "yes" : "no"; };

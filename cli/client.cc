@@ -36,16 +36,27 @@ HttpRequest request_of(const Call& call, const std::string& request_id) {
 const char* code_of(HttpFailure::Kind kind) {
     switch (kind) {
         case HttpFailure::Kind::refused:
+        case HttpFailure::Kind::no_tls:
+        case HttpFailure::Kind::distrusted:
             return "refused";
+        case HttpFailure::Kind::bad_file:
+            return "bad-file";
         case HttpFailure::Kind::timed_out:
         case HttpFailure::Kind::lookup_late:
             return "timed-out";
         case HttpFailure::Kind::interrupted:
             return "interrupted";
+        case HttpFailure::Kind::unshaken:
         case HttpFailure::Kind::broken:
             break;
     }
     return "unreachable";
+}
+
+Failure::Mismatch mismatch_of(HttpFailure::Kind kind) {
+    if (kind == HttpFailure::Kind::no_tls) return Failure::Mismatch::no_tls;
+    return kind == HttpFailure::Kind::distrusted ? Failure::Mismatch::other
+                                                 : Failure::Mismatch::none;
 }
 
 Call with_key(const Call& call) {
@@ -71,7 +82,9 @@ Result<HttpResponse, Failure> Client::call(const Call& call) {
     Failure failure = answer.error();
     failure.was_in_doubt = true;
     // A member knows the key, so its last word holds for all attempts.
-    if (!call.needs_key || (!failure.retryable && !failure.is_foreign)) return failure;
+    const bool is_last_word =
+        !failure.retryable && !failure.is_foreign && failure.code != "bad-file";
+    if (!call.needs_key || is_last_word) return failure;
     // What the last attempt says of itself must not pass for the fate of the write.
     if (failure.code != "outcome-unknown") {
         failure.detail = "the write may have been done" +
@@ -92,11 +105,14 @@ Result<HttpResponse, Failure> Client::repeat(const Call& call, bool& may_be_done
         may_be_done = may_be_done || answer.error().may_be_done;
         if (!answer.error().retryable) return answer;
 
-        if (answer.error().is_foreign) foreign = answer.error();
+        if (answer.error().is_foreign || answer.error().mismatch != Failure::Mismatch::none) {
+            foreign = answer.error();
+        }
         refused_in_a_row = answer.error().met_no_member() ? refused_in_a_row + 1 : 0;
         if (refused_in_a_row == endpoints_.size()) {
             Failure failure = answer.error();
             failure.code = "unreachable";
+            if (foreign && foreign->code == "refused") foreign->code = failure.code;
             return foreign.value_or(failure);
         }
         // The other endpoints are asked at once; a pause comes after each round of all of them.
@@ -168,13 +184,16 @@ bool Client::pause(milliseconds duration) const {
 Result<HttpResponse, Failure> Client::judge(Result<HttpResponse, HttpFailure> answer,
                                             const std::string& request_id) {
     foreign_.erase(present_);
-    if (answer && !answer->header("gavel-revision").empty()) foreign_.clear();
-    if (answer && answer->status < 300) return *std::move(answer);
     if (answer) {
-        Failure failure = failure_of(*answer);
+        Failure failure = answer->status < 300 ? Failure{} : failure_of(*answer);
+        // A member that turns this client away at its door speaks for itself alone.
+        const bool is_of_the_cluster = !answer->header("gavel-revision").empty() &&
+                                       failure.mismatch == Failure::Mismatch::none;
+        if (is_of_the_cluster) foreign_.clear();
+        if (answer->status < 300) return *std::move(answer);
         if (failure.request_id.empty()) failure.request_id = request_id;
         failure.may_be_done = failure.status != 503 && (failure.retryable || failure.status >= 500);
-        if (!failure.retryable && answer->header("gavel-revision").empty()) {
+        if (!failure.retryable && !is_of_the_cluster) {
             // Only when all endpoints say so is it the answer: that of proxies before the members.
             foreign_.insert(present_);
             failure.is_foreign = true;
@@ -187,12 +206,19 @@ Result<HttpResponse, Failure> Client::judge(Result<HttpResponse, HttpFailure> an
     const auto& [kind, message, was_answered] = answer.error();
     const std::string url = endpoints_[present_].url();
     if (kind == HttpFailure::Kind::interrupted) return Failure{.code = code_of(kind)};
+    if (kind == HttpFailure::Kind::bad_file)
+        return Failure{.code = code_of(kind), .detail = message};
     use_next_endpoint();
+    const Failure::Mismatch mismatch = mismatch_of(kind);
+    const bool was_not_taken = kind == HttpFailure::Kind::refused ||
+                               kind == HttpFailure::Kind::unshaken ||
+                               mismatch != Failure::Mismatch::none;
     return Failure{.code = code_of(kind),
                    .detail = url + ": " + message,
                    .request_id = request_id,
                    .retryable = true,
-                   .may_be_done = kind != HttpFailure::Kind::refused || was_answered};
+                   .may_be_done = !was_not_taken || was_answered,
+                   .mismatch = mismatch};
 }
 
 }  // namespace gavel::cli

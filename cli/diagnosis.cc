@@ -155,7 +155,14 @@ private:
         for (const auto& asked : survey_.asked) {
             if (asked.answered()) continue;
             const auto* member = whose(asked.url);
-            if (member != nullptr && survey_.find(member->id) != nullptr) {
+            const bool answers = member != nullptr && survey_.find(member->id) != nullptr;
+            if (is_mismatched(asked)) {
+                add(answers ? Level::warning : Level::problem, "tls-mismatch",
+                    member != nullptr ? called(*member) : asked.url, asked.error,
+                    advice_on_mismatch);
+                continue;
+            }
+            if (answers) {
                 add(Level::warning, "address-unreachable", called(*member),
                     "it answers, but not at the address that it tells others: " + asked.error,
                     "Set its --advertise to an address that clients reach.");
@@ -369,7 +376,7 @@ private:
             });
             if (!is_given) missing += (missing.empty() ? "" : ", ") + called(member);
         }
-        if (missing.empty()) return;
+        if (missing.empty() || std::ranges::any_of(survey_.asked, is_mismatched)) return;
         add(Level::note, "endpoints-incomplete", missing,
             "not among your endpoints: when those that are fail, you have none",
             "export GAVEL_ENDPOINTS=" + all);

@@ -8,6 +8,7 @@
 #include "cli/exit_code.h"
 #include "cli/render.h"
 #include "cli/text.h"
+#include "cli/wire_diagnosis.h"
 
 namespace gavel::cli {
 
@@ -106,6 +107,8 @@ int doctor(const Context& context) {
             return context.fail(
                 "only a newcomer answers; give the endpoint of another member, too");
         }
+        if (std::ranges::any_of(survey.asked, is_mismatched))
+            return context.fail(advice_on_mismatch);
         return context.fail("no member answers; is one running there? (gaveld, gavel playground)");
     }
     auto findings = diagnose(survey);

@@ -37,6 +37,9 @@ Failure failure_of(const HttpResponse& response) {
         if (failure.detail.empty()) failure.detail = text_member(problem, "title");
         failure.request_id = text_member(problem, "request_id");
     }
+    if (failure.code == "tls-required" || failure.code == "certificate-required") {
+        failure.mismatch = Failure::Mismatch::other;
+    }
     failure.retryable = may_pass(failure, problem);
     if (failure.code.empty()) failure.code = "http-" + std::to_string(response.status);
     if (failure.request_id.empty()) failure.request_id = response.header("x-request-id");

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <string>
 
 #include "cli/http_client.h"
@@ -9,6 +10,9 @@ namespace gavel::cli {
 // Why a call to the cluster did not do what was asked, in the server's words where it gave any
 // (RFC 9457 problem+json), else in ours.
 struct Failure {
+    // The server is there, and its TLS does not fit ours.
+    enum class Mismatch : std::uint8_t { none, no_tls, other };
+
     int status = 0;  // Of HTTP; 0 when no server answered.
     std::string
         code{};  // The server's slug, or "refused", "unreachable", "timed-out", "interrupted".
@@ -20,6 +24,7 @@ struct Failure {
     bool is_foreign = false;       // Another server refused the call, at an endpoint's address.
     bool out_of_patience = false;  // A later attempt might have succeeded, but time was up.
     std::string body{};            // The whole problem, for the members that only some codes have.
+    Mismatch mismatch{};
 
     bool met_no_member() const { return is_foreign || code == "refused"; }
 };

@@ -183,7 +183,7 @@ private:
                                        Clock::time_point deadline) {
         close();
         const auto keyring = keyring_for(endpoint);
-        if (!keyring) return HttpFailure{HttpFailure::Kind::refused, keyring.error().text};
+        if (!keyring) return HttpFailure{HttpFailure::Kind::bad_file, keyring.error().text};
         stream_.emplace(asio::ip::tcp::socket(io_));
         net::DialOptions options{.addresses = {endpoint.address()},
                                  .lookup_limit = request.lookup_limit.value_or(request.time_limit),
@@ -302,17 +302,17 @@ private:
 
     HttpFailure fail(error_code error, const std::string& what) {
         const tls::Session* session = stream_->session();
-        const bool is_refused =
-            session != nullptr &&
-            (session->was_refused() || (!connected_to_ && !session->trouble().empty()));
-        const std::string why = stream_->describe(error);
+        const bool in_handshake = !connected_to_;
+        const bool is_refused = session != nullptr && (in_handshake ? !session->trouble().empty()
+                                                                    : session->was_refused());
+        const std::string why =
+            error == beast::error::timeout ? "timed out" : stream_->describe(error);
         close();
-        if (interrupted_) return {HttpFailure::Kind::interrupted, "interrupted"};
-        if (is_refused) return {HttpFailure::Kind::refused, why};
-        if (error == beast::error::timeout) {
-            return {HttpFailure::Kind::timed_out, what + ": timed out"};
-        }
-        return {HttpFailure::Kind::broken, what + ": " + why};
+        using Kind = HttpFailure::Kind;
+        if (interrupted_) return {Kind::interrupted, "interrupted"};
+        if (is_refused) return {why == tls::speaks_no_tls ? Kind::no_tls : Kind::distrusted, why};
+        if (in_handshake) return {Kind::unshaken, what + ": " + why};
+        return {error == beast::error::timeout ? Kind::timed_out : Kind::broken, what + ": " + why};
     }
 
     HttpFailure fail_as_foreign() {

@@ -42,6 +42,10 @@ struct HttpFailure {
         broken,     // The connection failed or ended early: the request may have been carried out.
         timed_out,  // No answer within the time limit: the same.
         lookup_late,  // Nothing was sent. The lookup goes on, so a later attempt may do better.
+        unshaken,     // The handshake of TLS broke or timed out. Nothing was sent.
+        no_tls,       // The server answered the handshake in plain.
+        distrusted,   // One side has refused the other's certificate.
+        bad_file,     // Of TLS, here.
         interrupted,  // The interrupt descriptor became readable.
     };
     Kind kind = Kind::broken;

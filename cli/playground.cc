@@ -140,7 +140,9 @@ private:
         // These are meant for a real member of this machine. An empty variable counts as none.
         std::map<std::string, std::string> unset;
         for (const char* option :
-             {"JOIN", "CONFIG", "ADVERTISE", "PEER_ADVERTISE", "PEER_ADDRESSES"})
+             {"JOIN", "CONFIG", "ADVERTISE", "PEER_ADVERTISE", "PEER_ADDRESSES", "TLS", "TLS_CERT",
+              "TLS_KEY", "TLS_CLIENT", "TLS_CLIENT_CA", "TLS_CLIENT_CRL", "PEER_TLS", "PEER_CERT",
+              "PEER_KEY", "PEER_CA", "PEER_CRL", "PEER_NAMES", "PEER_CERT_GRACE", "JOIN_CA"})
             unset[std::string("GAVELD_") + option] = "";
         const auto child = Child::start(
             {.command = {gaveld_.string(), "--name", member.name, "--data-dir",

@@ -54,9 +54,12 @@ PortStatus port_from(const json& document, const char* name) {
     if (told.empty()) return {};
     PortStatus port{.mode = text(told, "mode"), .plain = texts(told, "plain")};
     for (const auto& each : part(told, "authorities", json::array())) {
-        port.authorities.push_back(
-            {text(each, "subject"), text(each, "sha256"), texts(each, "used_by")});
+        port.authorities.push_back({text(each, "subject"), text(each, "sha256"),
+                                    text(each, "begins"), texts(each, "used_by")});
     }
+    port.needs_certificate = flag(told, "needs_certificate", false);
+    if (const auto watched = parse_duration(text(document["tls"], "watched")))
+        port.watched = *watched;
     return port;
 }
 
@@ -131,6 +134,7 @@ Asked ask_member(const Endpoint& endpoint, bool given, milliseconds patience, in
     const auto received = system_clock::now();
     if (!status || !status->is_object() || number(*status, "member_id") == 0) {
         asked.error = status ? "it is no member of a Gavel cluster" : describe(status.error());
+        if (!status) asked.mismatch = status.error().mismatch;
         return asked;
     }
     asked.status = status_from(*status);
@@ -156,10 +160,8 @@ Asked ask_member(const Endpoint& endpoint, bool given, milliseconds patience, in
 Asked ask_securely(const Endpoint& endpoint, milliseconds patience, int interrupt_fd) {
     Endpoint secure = endpoint;
     secure.is_secure = true;
-    const auto began = std::chrono::steady_clock::now();
     Asked asked = ask_member(secure, false, patience, interrupt_fd);
-    const bool is_silent = std::chrono::steady_clock::now() - began >= patience / 2;
-    if (asked.answered() || endpoint.is_secure || is_silent) return asked;
+    if (endpoint.is_secure || asked.mismatch != Failure::Mismatch::no_tls) return asked;
     return ask_member(endpoint, false, patience, interrupt_fd);
 }
 

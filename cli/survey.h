@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "cli/endpoint.h"
+#include "cli/failure.h"
 
 namespace gavel::cli {
 
@@ -15,11 +16,14 @@ struct PortStatus {
     struct Authority {
         std::string subject{};
         std::string sha256{};
+        std::string begins{};
         std::vector<std::string> used_by{};
     };
     std::string mode = "off";
     std::vector<std::string> plain{};
     std::vector<Authority> authorities{};
+    bool needs_certificate = false;
+    std::chrono::milliseconds watched{};  // How far back it knows of clients.
 };
 
 // What a member says of itself (GET /v1/status). A number that it does not tell is 0.
@@ -82,6 +86,7 @@ struct Asked {
     std::optional<std::chrono::milliseconds> clock_ahead{};
     std::chrono::milliseconds clock_error{};
     bool lacks_state = false;
+    Failure::Mismatch mismatch{};
 
     bool answered() const { return error.empty(); }
 };

@@ -84,6 +84,7 @@ public:
                 if (!failure.retryable) return fail(failure);
                 if (failure.is_foreign) foreign = failure;
                 refused = failure.met_no_member() ? refused + 1 : 0;
+                if (was_open) tell_of_mismatch(failure);
                 // Once it has worked it goes on trying for ever: the cluster will be back.
                 if (!was_open && refused >= context_.endpoints.size()) {
                     return fail(foreign.value_or(failure));
@@ -99,6 +100,13 @@ public:
     }
 
 private:
+    // Unlike an outage, this does not pass by itself.
+    void tell_of_mismatch(const Failure& failure) {
+        if (failure.mismatch == Failure::Mismatch::none || !told_.insert(failure.detail).second)
+            return;
+        context_.say(failure.detail + "; the watch goes on trying");
+    }
+
     Result<HttpResponse, Failure> open_stream() {
         const bool may_wait = options_.snapshot || position_.complete();
         Call call{.target = target(),
@@ -398,6 +406,7 @@ private:
     const WatchOptions& options_;
     SignalQueue signals_{SIGINT, SIGTERM, SIGHUP, SIGQUIT};
     Client client_;
+    std::set<std::string> told_{};
     WatchPosition position_;
     struct There {
         std::uint64_t revision = 0;

@@ -156,6 +156,8 @@ Result<Newcomer, ConfigError> join_cluster(const Options& options) {
         .name = options.name.value_or("m-" + hex(*incarnation).substr(0, 8)),
         .incarnation = *incarnation,
         .peer_address = to_string(*peer_address)};
+    const RecordedNames own{identity.name, {peer_address->host}};
+    if (auto lack = check_own_certificate(options.tls, own)) return *std::move(lack);
     const json wish{{"name", identity.name},
                     {"peer_address", identity.peer_address},
                     {"role", options.join_as},

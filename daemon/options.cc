@@ -13,6 +13,7 @@
 #include "daemon/version.h"
 #include "statemachine/levels.h"
 #include "statemachine/limits.h"
+#include "tls/pem.h"
 #include "toml++/toml.h"
 
 namespace gavel::daemon {
@@ -77,6 +78,9 @@ Result<CommandLine, ConfigError> parse_arguments(std::span<const std::string> ar
     } catch (const CLI::CallForVersion&) {
         line.print = app.version() + '\n';
     } catch (const CLI::ParseError& error) {
+        if (std::ranges::any_of(arguments, tls::holds_pem)) {
+            return ConfigError{"give the name of a file, not its content"};
+        }
         return ConfigError{std::string(error.what()) + " (see gaveld --help)"};
     }
     for (const auto& setting : settings()) {
@@ -224,7 +228,7 @@ Result<void, ConfigError> set_all(const GivenTexts& given, Options& options) {
         if (found == given.end()) continue;
         const auto& [text, where] = found->second;
         if (const auto wrong = setting.set(options, text)) {
-            const bool may_be_a_key = text.find("-----BEGIN") != std::string::npos;
+            const bool may_be_a_key = tls::holds_pem(text);
             return ConfigError{where + ": '" + (may_be_a_key ? "-----BEGIN…" : text) +
                                "' is not right: " + *wrong};
         }

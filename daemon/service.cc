@@ -229,7 +229,7 @@ NodeResult open_node(const Options& options, const std::vector<Address>& peer_li
     of_node.peer_listen = peer_listen;
     of_node.peer_tls = {.keyring = wires.for_peers(),
                         .allows_plain = options.tls.peers.mode() != api::TlsMode::require};
-    of_node.on_plain_members = std::bind_front(&Wires::set_plain_members, &wires);
+    of_node.on_wires = std::bind_front(&Wires::on_news_of_members, &wires);
     // Its threads would inherit that they take the signals.
     of_node.on_recovered = [&stop] { stop.reset(); };
     return Node::open(std::move(of_node), std::move(*log), std::move(*state));

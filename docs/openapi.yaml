@@ -2695,8 +2695,9 @@ components:
         tls:
           description: Only of a member that speaks TLS on one of its ports.
           type: object
-          required: [clients, peers, certificates]
+          required: [watched, clients, peers, certificates]
           properties:
+            watched: {description: 'How far back it knows of clients: since its start, ten minutes at most.', type: string, examples: [600s]}
             clients: {$ref: '#/components/schemas/PortTls'}
             peers: {$ref: '#/components/schemas/PortTls'}
             certificates:
@@ -2713,20 +2714,22 @@ components:
         alarms: {type: array, items: {type: string}}
     PortTls:
       type: object
-      required: [mode, plain, authorities]
+      required: [mode, needs_certificate, plain, authorities]
       properties:
         mode: {enum: ['off', prefer, require]}
+        needs_certificate: {description: Of whoever speaks TLS there., type: boolean}
         plain: {description: 'With `prefer`: the members that speak plain now, or the addresses of up to 16 clients that did within ten minutes.', type: array, items: {type: string}}
         authorities:
           description: The first 16 CAs that the port trusts.
           type: array
           items:
             type: object
-            required: [subject, sha256, used_by]
+            required: [subject, sha256, begins, used_by]
             properties:
               subject: {type: string}
               sha256: {type: string}
-              used_by: {description: 'This member, if its certificate comes from that CA; or up to 16 clients that showed one within ten minutes.', type: array, items: {type: string}}
+              begins: {type: string, format: date-time}
+              used_by: {description: 'This member, if its certificate comes from that CA; and up to 16 clients that showed one within ten minutes.', type: array, items: {type: string}}
     Problem:
       type: object
       description: RFC 9457.

@@ -163,6 +163,20 @@ Validity Certificate::validity() const {
 
 bool Certificate::is_authority() const { return X509_check_ca(native()) != 0; }
 
+bool Certificate::may_serve() const {
+    return X509_check_purpose(native(), X509_PURPOSE_SSL_SERVER, 0) == 1;
+}
+
+bool Certificate::has_weak_key() const {
+    constexpr int bits_min = 112;  // What `security_level` asks for.
+    return EVP_PKEY_get_security_bits(X509_get0_pubkey(native())) < bits_min;
+}
+
+bool Certificate::is_signed_by(const Certificate& authority) const {
+    return X509_check_issued(authority.native(), native()) == X509_V_OK &&
+           X509_verify(native(), X509_get0_pubkey(authority.native())) == 1;
+}
+
 bool Certificate::belongs_to(const Key& key) const {
     return X509_check_private_key(native(), key.native()) == 1;
 }

@@ -62,6 +62,9 @@ public:
     std::string issuer() const;
     Validity validity() const;
     bool is_authority() const;
+    bool may_serve() const;  // By its key usage.
+    bool has_weak_key() const;
+    bool is_signed_by(const Certificate& authority) const;
     bool belongs_to(const Key& key) const;
     bool has_key_of(const Certificate& other) const;
     // Both in hexadecimal, with capitals, as openssl(1) prints them.

@@ -79,6 +79,8 @@ bool is_forged(const RevocationList& list, const std::vector<Certificate>& autho
 
 }  // namespace
 
+std::string place_of(const File& file) { return file.path + " (" + file.option + ')'; }
+
 ConfigError trouble_with(const File& file, const std::string& rest) {
     return {file.option + ": " + file.path + ' ' + rest};
 }
@@ -102,6 +104,13 @@ Result<std::shared_ptr<const Proof>, ConfigError> Reading::proof() const {
         const std::string its = is_apart ? "the key in " + setup_.key.path : "its key";
         return trouble_with(setup_.certificate, "does not begin with a certificate of " + its);
     }
+    if (!key->suits_tls()) {
+        return trouble_with(setup_.certificate,
+                            "has a key that is none of RSA, P-256, P-384, P-521 and EdDSA");
+    }
+    if (setup_.rules.party == Party::client && !chain->front().may_serve()) {
+        return trouble_with(setup_.certificate, "has a key usage that does not allow a server");
+    }
     return std::make_shared<const Proof>(Proof{*chain, *key});
 }
 
@@ -116,6 +125,9 @@ Result<std::shared_ptr<const Trust>, ConfigError> Reading::trust() const {
     // A client may well trust one server's own certificate.
     if (!of_servers && !std::ranges::all_of(*authorities, &Certificate::is_authority)) {
         return trouble_with(setup_.authorities, "holds a certificate that is not a CA's");
+    }
+    if (!of_servers && std::ranges::any_of(*authorities, &Certificate::has_weak_key)) {
+        return trouble_with(setup_.authorities, "holds a CA whose key is too small");
     }
     const auto revoked = lists(*authorities);
     if (!revoked) return revoked.error();
@@ -138,6 +150,7 @@ Result<std::vector<RevocationList>, ConfigError> Reading::lists(
                 return trouble_with(*file, "holds a revocation list that its CA has not signed");
             }
             all.push_back(list);
+            all.back().origin = place_of(*file);
         }
     }
     return all;

@@ -58,6 +58,8 @@ private:
     Text revocations_;
 };
 
+// "certs/n1.crt (--peer-cert)"
+std::string place_of(const File& file);
 // `rest` follows the file's name in a sentence.
 ConfigError trouble_with(const File& file, const std::string& rest);
 

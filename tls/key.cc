@@ -4,6 +4,7 @@
 #include <openssl/x509.h>
 
 #include <algorithm>
+#include <array>
 
 #include "tls/der.h"
 #include "tls/owned.h"
@@ -40,6 +41,16 @@ Result<Key, ConfigError> Key::read(std::string_view pem) {
                            " that is damaged, or not made for TLS"};
     }
     return key;
+}
+
+bool Key::suits_tls() const {
+    const auto is_of_kind = [this](const char* kind) { return EVP_PKEY_is_a(native(), kind) == 1; };
+    if (std::ranges::any_of(std::array{"RSA", "RSA-PSS", "ED25519", "ED448"}, is_of_kind))
+        return true;
+    std::array<char, 64> name{};
+    if (EVP_PKEY_get_group_name(native(), name.data(), name.size(), nullptr) != 1) return false;
+    const std::string_view curve(name.data());
+    return curve == "prime256v1" || curve == "secp384r1" || curve == "secp521r1";
 }
 
 std::string Key::pem() const {

@@ -20,6 +20,8 @@ public:
     // The one key of a PEM text, which may hold certificates, too. Errors as of read_pem().
     static Result<Key, ConfigError> read(std::string_view pem);
 
+    // TLS 1.3 signs with RSA, EdDSA and three curves only.
+    bool suits_tls() const;
     std::string pem() const;
     EVP_PKEY* native() const { return key_.get(); }
 

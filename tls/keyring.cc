@@ -10,19 +10,47 @@
 namespace gavel::tls {
 namespace {
 
-bool is_current(const Proof* proof) {
-    const auto covers_now = [now = date_now()](const Certificate& each) {
+// An old chain may carry an expired certificate that nobody needs.
+bool is_worse_by_date(const Proof& next, const Proof& old) {
+    const auto is_current = [now = date_now()](const Certificate& each) {
         return each.validity().covers(now);
     };
-    return proof != nullptr && std::ranges::all_of(proof->chain, covers_now);
+    return (is_current(old.chain.front()) && !is_current(next.chain.front())) ||
+           (std::ranges::all_of(old.chain, is_current) &&
+            !std::ranges::all_of(next.chain, is_current));
+}
+
+bool leads_through(const Chain& path, const std::vector<Certificate>& authorities) {
+    return std::ranges::find_first_of(path, authorities, &Certificate::has_key_of) != path.end();
+}
+
+Result<Chain, Distrust> judge_at_one_of_two_ports(const Trust& here, const Trust& there,
+                                                  const Chain& chain, Trust::Dates dates) {
+    auto path = here.judge(chain, dates);
+    const bool of_members = here.rules().party == Party::member;
+    if (!path && !of_members && path.error().code != X509_V_ERR_CERT_REVOKED) {
+        auto as_member = there.judge(chain, dates);
+        if (as_member || path.error().code == X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT) {
+            path = std::move(as_member);
+        }
+    }
+    if (!path) return path;
+    if (here.revokes(*path) || there.revokes(*path)) return revoked();
+    if (of_members && here.rules().names.empty() && leads_through(*path, there.authorities())) {
+        return Distrust{X509_V_ERR_CERT_REJECTED, "comes from a CA of clients"};
+    }
+    return path;
 }
 
 }  // namespace
 
 Keyring::Keyring(Options options)
-    : veto_(std::move(options.veto)),
-      also_trusts_(std::move(options.also_trusts)),
-      setup_(std::move(options.setup)) {}
+    : veto_(std::move(options.veto)), setup_(std::move(options.setup)) {}
+
+void Keyring::pair(const std::shared_ptr<Keyring>& clients, const std::shared_ptr<Keyring>& peers) {
+    clients->other_port_ = peers;
+    peers->other_port_ = clients;
+}
 
 Result<std::shared_ptr<Keyring>, ConfigError> Keyring::open(Options options) {
     const std::shared_ptr<Keyring> keyring(new Keyring(std::move(options)));
@@ -43,15 +71,17 @@ std::shared_ptr<const Credentials> Keyring::credentials() const {
 Result<Certificate, Distrust> Keyring::judge(const Chain& chain, Trust::Dates dates) const {
     const auto trust = credentials()->trust;
     if (!trust) return Distrust{X509_V_ERR_CERT_REJECTED, "is not asked for any more"};
-    auto verdict = trust->judge(chain, dates);
-    if (verdict || !also_trusts_ || verdict.error().code == X509_V_ERR_CERT_REVOKED) return verdict;
-    auto other = also_trusts_->credentials()->trust->judge(chain, dates);
-    const bool is_unknown_here = verdict.error().code == X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT;
-    return other || is_unknown_here ? other : verdict;
+    const auto other = other_port_.lock();
+    const auto there = other ? other->credentials()->trust : nullptr;
+    const auto path = there ? judge_at_one_of_two_ports(*trust, *there, chain, dates)
+                            : trust->judge(chain, dates);
+    if (!path) return path.error();
+    return path->back();
 }
 
 std::uint64_t Keyring::trust_changes() const {
-    return trust_changes_ + (also_trusts_ ? also_trusts_->trust_changes_.load() : 0);
+    const auto other = other_port_.lock();
+    return trust_changes_ + (other ? other->trust_changes_.load() : 0);
 }
 
 bool Keyring::renew(When when) {
@@ -68,7 +98,9 @@ bool Keyring::renew(When when) {
     std::string trouble;
     const auto take = [&](bool proof, bool trust) {
         const auto combined = combine(reading, proof, trust);
-        if (!combined && trouble.empty()) trouble = combined.error().what;
+        if (!combined && trouble.find(combined.error().what) == std::string::npos) {
+            trouble += (trouble.empty() ? "" : "; ") + combined.error().what;
+        }
         if (!combined) return false;
         if (proof) proof_.in_force = proof_.last_read;
         if (trust) trust_.in_force = trust_.last_read;
@@ -90,7 +122,7 @@ Result<std::shared_ptr<const Credentials>, ConfigError> Keyring::combine(const R
     if (new_proof) {
         const auto proof = reading.proof();
         if (!proof) return proof.error();
-        if (*proof && is_current(next.proof.get()) && !is_current(proof->get())) {
+        if (*proof && next.proof && is_worse_by_date(**proof, *next.proof)) {
             return trouble_with(wanted.certificate, "has expired, or is not valid yet");
         }
         next.proof = *proof;

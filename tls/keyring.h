@@ -33,11 +33,16 @@ public:
     struct Options {
         Setup setup{};
         Veto veto{};
-        std::shared_ptr<const Keyring> also_trusts{};  // Whoever passes there passes here.
     };
     static Result<std::shared_ptr<Keyring>, ConfigError> open(Options options);
+    // The two ports of a member, before any connection. A member's certificate passes at the
+    // clients' port, a client's CA vouches for no member, and what either port revokes is revoked
+    // at both.
+    static void pair(const std::shared_ptr<Keyring>& clients,
+                     const std::shared_ptr<Keyring>& peers);
 
     std::shared_ptr<const Credentials> credentials() const;
+    // Gives the CA that vouches for the chain.
     Result<Certificate, Distrust> judge(const Chain& chain, Trust::Dates dates) const;
     // It grows when judge() may give another verdict than before.
     std::uint64_t trust_changes() const;
@@ -67,7 +72,7 @@ private:
     void set_trouble(std::string trouble);
 
     const Veto veto_;
-    const std::shared_ptr<const Keyring> also_trusts_;
+    std::weak_ptr<const Keyring> other_port_{};
     std::atomic<std::uint64_t> trust_changes_{};
 
     std::mutex renewal_mutex_;  // Guards the next three. Handshakes do not wait for a disk.

@@ -4,6 +4,7 @@
 
 #include <memory>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -11,8 +12,7 @@
 
 namespace gavel::tls {
 
-// The certificates that a CA has taken back (RFC 5280, section 5). It never changes, so copies
-// share it.
+// The certificates that a CA has taken back (RFC 5280, section 5). Copies share it.
 class RevocationList {
 public:
     // All lists of a PEM text, which may be none. Errors as of read_pem().
@@ -24,6 +24,8 @@ public:
     bool is_signed_by(const Certificate& authority) const;
     // When the CA has promised the next one.
     std::optional<Date> due() const;
+
+    std::string origin{};  // Where it was read, for messages.
 
 private:
     explicit RevocationList(X509_CRL* adopted);

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <boost/asio/error.hpp>
+#include <cerrno>
 #include <utility>
 
 #include "tls/owned.h"
@@ -14,6 +15,10 @@ namespace {
 
 using boost::system::error_code;
 using Needs = Session::Step::Needs;
+
+constexpr unsigned reads_max = 4;  // Of the socket, in one call.
+// After the handshake they only change keys or hand out tickets, and each costs a derivation.
+constexpr unsigned late_messages_max = 32;  // In a second.
 
 error_code fault_of_tls() { return make_error_code(boost::system::errc::protocol_error); }
 
@@ -46,7 +51,7 @@ const char* words_for_refusal(int reason) {
 std::string words_for_failure(unsigned long error) {
     const int reason = ERR_GET_REASON(error);
     if (const char* refusal = words_for_refusal(reason)) return refusal;
-    if (reason == SSL_R_WRONG_VERSION_NUMBER) return "it speaks no TLS";
+    if (reason == SSL_R_WRONG_VERSION_NUMBER) return speaks_no_tls;
     if (reason == SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE) return "it shows no certificate";
     return "TLS fails: " + reason_of(error);
 }
@@ -76,8 +81,10 @@ Session::Session(std::shared_ptr<const Keyring> keyring, Side side, int descript
 
 Session::Step Session::shake_hands() {
     forget_errors();
+    socket_.reads_left = reads_max;
     const int result = SSL_do_handshake(ssl_.get());
     if (result != 1) return step_after(result);
+    SSL_set_msg_callback(ssl_.get(), &Session::count_message);
     socket_.was_drained = false;  // So the first read comes at once, and frees OpenSSL's buffer.
     return {};
 }
@@ -86,6 +93,7 @@ Session::Step Session::read(std::span<char> into) {
     if (failure_) return {.error = failure_};
     if (has_ended_) return {.error = boost::asio::error::eof};
     std::size_t filled = 0;
+    socket_.reads_left = reads_max;
     forget_errors();
     // A drained socket is not asked again before it has been waited for.
     while (filled < into.size() && (!socket_.was_drained || SSL_has_pending(ssl_.get()) == 1)) {
@@ -137,6 +145,17 @@ Session::Step Session::step_after(int result) {
         return {.error = boost::asio::error::eof};
     }
     return {.error = failure_};
+}
+
+void Session::count_message(int is_sent, int, int kind, const void*, std::size_t, SSL* ssl, void*) {
+    if (is_sent != 0 || kind != SSL3_RT_HANDSHAKE) return;
+    Session& session = *static_cast<Session*>(SSL_get_app_data(ssl));
+    const auto now = std::chrono::steady_clock::now();
+    if (now - session.counts_since_ >= std::chrono::seconds(1)) {
+        session.counts_since_ = now;
+        session.late_messages_ = 0;
+    }
+    if (++session.late_messages_ > late_messages_max) session.socket_.error = EPROTO;
 }
 
 int Session::verify(X509_STORE_CTX* context, void*) {

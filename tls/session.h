@@ -3,6 +3,7 @@
 #include <openssl/types.h>
 
 #include <boost/system/error_code.hpp>
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -17,6 +18,7 @@
 namespace gavel::tls {
 
 inline constexpr std::size_t record_bytes_max = 16 << 10;
+inline constexpr const char* speaks_no_tls = "it speaks no TLS";  // One of Session::trouble().
 
 // TLS on one connected socket. No call waits: it tells what the socket has to be ready for.
 // Used by one thread.
@@ -59,6 +61,8 @@ public:
     static int verify(X509_STORE_CTX* context, void* unused);
 
 private:
+    static void count_message(int is_sent, int version, int kind, const void* bytes,
+                              std::size_t size, SSL* ssl, void* unused);
     std::optional<Distrust> judge(Trust::Dates dates);
     Step step_after(int result);
 
@@ -71,6 +75,8 @@ private:
     std::uint64_t judged_at_{};  // Keyring::trust_changes()
     boost::system::error_code failure_{};
     std::string trouble_{};
+    std::chrono::steady_clock::time_point counts_since_{};
+    unsigned late_messages_{};
     bool has_ended_{};
     bool was_refused_{};
 };

@@ -25,6 +25,11 @@ int outcome_of(BIO* bio, ssize_t count, int direction) {
 
 int read_socket(BIO* bio, char* into, int room) {
     SocketBio& socket = socket_of(bio);
+    if (socket.reads_left == 0 || socket.error != 0) {
+        errno = socket.error != 0 ? socket.error : EAGAIN;
+        return outcome_of(bio, -1, BIO_FLAGS_READ);
+    }
+    --socket.reads_left;
     const auto count = ::recv(socket.descriptor, into, static_cast<size_t>(room), MSG_DONTWAIT);
     socket.has_ended = count == 0;
     socket.was_drained = count < room;

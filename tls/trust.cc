@@ -12,6 +12,8 @@
 namespace gavel::tls {
 namespace {
 
+constexpr std::size_t path_length_max = 16;
+
 void free_stack(STACK_OF(X509) * stack) { sk_X509_free(stack); }
 
 // Public CAs no longer allow a server's certificate to call, and a member does both.
@@ -53,6 +55,8 @@ Distrust distrust_of(int code, int depth) {
 
 }  // namespace
 
+Distrust revoked() { return {X509_V_ERR_CERT_REVOKED, "is revoked"}; }
+
 Trust::Trust(std::vector<Certificate> authorities, std::vector<RevocationList> lists,
              TrustRules rules)
     : authorities_(std::move(authorities)), lists_(std::move(lists)), rules_(std::move(rules)) {
@@ -70,15 +74,15 @@ Trust::Trust(std::vector<Certificate> authorities, std::vector<RevocationList> l
     }
 }
 
-Result<Certificate, Distrust> Trust::judge(const Chain& chain, Dates dates) const {
-    const auto path = path_of(chain, dates);
+Result<Chain, Distrust> Trust::judge(const Chain& chain, Dates dates) const {
+    auto path = path_of(chain, dates);
     if (!path) return path.error();
     const auto is_its = [&](const std::string& name) { return chain.front().has_name(name); };
     if (!rules_.names.empty() && std::ranges::none_of(rules_.names, is_its)) {
         return Distrust{X509_V_ERR_CERT_REJECTED, "has none of the names that are listed here"};
     }
-    if (is_revoked(*path)) return Distrust{X509_V_ERR_CERT_REVOKED, "is revoked"};
-    return path->back();
+    if (revokes(*path)) return revoked();
+    return path;
 }
 
 Result<Chain, Distrust> Trust::path_of(const Chain& chain, Dates dates) const {
@@ -121,13 +125,23 @@ Result<Chain, Distrust> Trust::path_in(X509_STORE* store, const Chain& chain, Da
 }
 
 // OpenSSL's own check refuses everybody once a list is overdue, or when a CA has none.
-bool Trust::is_revoked(const Chain& path) const {
+bool Trust::revokes(Chain path) const {
+    if (lists_.empty()) return false;
+    // The path ends at the first CA that is trusted, and the file may hold those above it, too.
     for (std::size_t at = 0; at < path.size(); ++at) {
-        const auto revokes = [&](const RevocationList& list) {
-            return list.holds(path[at]) &&
-                   (at + 1 == path.size() || list.is_signed_by(path[at + 1]));
+        const Certificate each = path[at];
+        if (at + 1 == path.size()) {
+            if (X509_self_signed(each.native(), 0) == 1) return false;
+            const auto above = std::ranges::find_if(
+                authorities_, [&](const Certificate& other) { return each.is_signed_by(other); });
+            // CAs may sign each other in a ring.
+            if (above != authorities_.end() && path.size() < path_length_max)
+                path.push_back(*above);
+        }
+        const auto takes_it_back = [&](const RevocationList& list) {
+            return list.holds(each) && (at + 1 == path.size() || list.is_signed_by(path[at + 1]));
         };
-        if (std::ranges::any_of(lists_, revokes)) return true;
+        if (std::ranges::any_of(lists_, takes_it_back)) return true;
     }
     return false;
 }

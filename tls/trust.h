@@ -32,6 +32,8 @@ struct Distrust {
     std::string what{};  // The rest of a sentence that begins with "its certificate".
 };
 
+Distrust revoked();
+
 // Decides whose certificates count. It never changes; from any thread.
 class Trust {
 public:
@@ -41,8 +43,10 @@ public:
     Trust(std::vector<Certificate> authorities, std::vector<RevocationList> lists,
           TrustRules rules);
 
-    // Gives the CA that vouches for the chain.
-    Result<Certificate, Distrust> judge(const Chain& chain, Dates dates) const;
+    // Gives the path from the chain's first certificate to the CA that vouches for it.
+    Result<Chain, Distrust> judge(const Chain& chain, Dates dates) const;
+    // Whether a list takes back a certificate of that path, or a CA above it.
+    bool revokes(Chain path) const;
 
     const std::vector<Certificate>& authorities() const { return authorities_; }
     const std::vector<RevocationList>& lists() const { return lists_; }
@@ -51,7 +55,6 @@ public:
 private:
     Result<Chain, Distrust> path_of(const Chain& chain, Dates dates) const;
     Result<Chain, Distrust> path_in(X509_STORE* store, const Chain& chain, Dates dates) const;
-    bool is_revoked(const Chain& path) const;
 
     std::vector<Certificate> authorities_;
     std::vector<RevocationList> lists_;

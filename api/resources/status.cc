@@ -15,10 +15,12 @@ void write_texts(JsonWriter& json, std::string_view name, const std::vector<std:
 
 void write_port(JsonWriter& json, std::string_view name, const TlsStatus::Port& port) {
     json.key(name).open('{').text("mode", to_string(port.mode));
+    json.flag("needs_certificate", port.needs_certificate);
     write_texts(json, "plain", port.plain);
     json.key("authorities").open('[');
     for (const auto& authority : port.authorities) {
         json.open('{').text("subject", authority.subject).text("sha256", authority.sha256);
+        json.text("begins", format_time(authority.begins.time_since_epoch().count() * 1'000));
         write_texts(json, "used_by", authority.used_by);
         json.close('}');
     }
@@ -26,7 +28,7 @@ void write_port(JsonWriter& json, std::string_view name, const TlsStatus::Port& 
 }
 
 void write_tls_status(JsonWriter& json, const TlsStatus& tls) {
-    json.key("tls").open('{');
+    json.key("tls").open('{').text("watched", format_duration(tls.watched));
     write_port(json, "clients", tls.clients);
     write_port(json, "peers", tls.peers);
     json.key("certificates").open('[');

@@ -83,7 +83,9 @@ public:
     }
 
     void close() override {
-        if (std::exchange(phase_, Phase::closed) == Phase::closed) return;
+        const Phase was = std::exchange(phase_, Phase::closed);
+        if (was == Phase::closed) return;
+        if (was == Phase::reading && stream_.session() != nullptr) stream_.session()->say_goodbye();
         close_now(stream_.socket());
         if (streaming_ != nullptr) {
             auto gone = std::move(streaming_->events.on_gone);
@@ -181,6 +183,7 @@ private:
     // It holds bytes that others are refused for, and does not get on.
     bool is_in_the_way(steady_clock::time_point now) const {
         if (now - progressed_at_ < services.options.pressed_time) return false;
+        if (shaking_ != nullptr) return worker_->handshakes().is_crowded();
         if (phase_ == Phase::reading) return body_share_ && worker_->shared().bodies.is_spent();
         if (!is_sending() || has_own_limit() || !services.answers.is_spent()) return false;
         return streaming_ ? streaming_->output.bytes() > Budget::small_bytes
@@ -197,8 +200,14 @@ private:
 
     void shake_hands() {
         if (place_ != nullptr) set_deadline(services.options.header_time);
-        stream_.shake_hands([me = self()](bool is_shaken) {
-            if (me->phase_ != Phase::closed) is_shaken ? me->serve() : me->linger();
+        worker_->handshakes().enter([me = self()](HandshakeLine::Place place) {
+            if (me->phase_ == Phase::closed) return;
+            me->shaking_ = std::move(place);
+            me->progressed_at_ = steady_clock::now();
+            me->stream_.shake_hands([me](bool is_shaken) {
+                me->shaking_.reset();
+                if (me->phase_ != Phase::closed) is_shaken ? me->serve() : me->linger();
+            });
         });
     }
 
@@ -582,6 +591,7 @@ private:
     unsigned probes_due_{};     // Ever fewer of them are sent.
     Phase phase_{Phase::reading};
     std::shared_ptr<void> place_;  // Among the bounded number of connections.
+    HandshakeLine::Place shaking_{};
     std::unique_ptr<RequestParser> parser_{};
     std::string input_{};  // Its first `filled_` bytes are not parsed yet.
     std::size_t filled_{};

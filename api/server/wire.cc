@@ -23,7 +23,9 @@ void Wire::shake_hands(std::function<void(bool)> done) {
         (error ? metrics_.handshakes_failed : metrics_.handshakes)
             .fetch_add(1, std::memory_order_relaxed);
         if (error) {
-            if (options_.on_failed_handshake) options_.on_failed_handshake(from, describe(error));
+            const bool is_cut = error == boost::asio::error::operation_aborted;
+            const std::string why = is_cut ? "it did not end in time" : describe(error);
+            if (options_.on_failed_handshake) options_.on_failed_handshake(from, why);
             abandon_session();
         }
         done(!error);

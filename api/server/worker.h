@@ -18,6 +18,7 @@
 #include "api/json/schema_book.h"
 #include "api/metrics.h"
 #include "api/server/chores.h"
+#include "api/server/handshake_line.h"
 #include "api/server/timers.h"
 #include "api/watch/watch_hub.h"
 
@@ -86,6 +87,7 @@ public:
 
     // For connections, on the worker's thread.
     void remove(Connection* connection);
+    HandshakeLine& handshakes() { return handshakes_; }
     bool draining() const { return draining_; }
     // Where many watchers are told in one go, all but the first write in their turn.
     bool may_write_at_once() { return !tells_watchers_ || ++watchers_told_ <= 64; }
@@ -115,6 +117,7 @@ private:
     boost::asio::io_context context_;
     boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_;
     Chores chores_{context_};
+    HandshakeLine handshakes_{shared_->options.handshakes_max};
     bool tells_watchers_{};
     std::size_t watchers_told_{};
     WatchHub hub_{};

@@ -49,8 +49,9 @@ public:
         std::function<void()> on_removed{};
         // Called on the core thread, a few times per second for as long as the loop turns.
         std::function<void(const api::Status&)> alive{};
-        // Likewise, if this member has TLS: the names of those with which it speaks plain.
-        std::function<void(std::vector<std::string>)> on_plain_members{};
+        // Likewise, if this member has TLS: the names of those with which it speaks plain, and
+        // what its own certificate has to name.
+        std::function<void(std::vector<std::string> plain, RecordedNames own)> on_wires{};
     };
 
     // Recovers, verifying what it reads; listens for peers. The error is one line for an operator.

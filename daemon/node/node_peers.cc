@@ -182,13 +182,28 @@ void Node::Impl::follow_members() {
 }
 
 RecordedNames Node::Impl::recorded_names(paxos::MemberId member) const {
-    const auto names_of = [](const auto& known) {
+    RecordedNames names;
+    const auto add_recorded = [&](const auto& known) {
+        // At level 1 a removal leaves no address. That member still has to be told of it.
         const auto address = parse_address(known.peer_address);
-        return RecordedNames{known.name, address ? address->host : ""};
+        if (address) names = {known.name, {address->host}};
     };
-    if (const auto* known = core::find_member(globals(), member.number)) return names_of(*known);
-    const auto* removed = core::find_removed(globals(), member.number);
-    return removed != nullptr ? names_of(*removed) : RecordedNames{};
+    if (const auto* known = core::find_member(globals(), member.number)) {
+        add_recorded(*known);
+    } else if (const auto* removed = core::find_removed(globals(), member.number)) {
+        add_recorded(*removed);
+    }
+    const auto add_from = [&](const auto& addresses, const auto& key) {
+        const auto found = addresses.find(key);
+        if (found != addresses.end()) names.hosts.push_back(found->second.host);
+    };
+    // The state may be older than a move.
+    add_from(options_.given.by_name, names.name);
+    if (lacks_state()) {
+        if (const auto contacts = core::parse_contacts(identity_.contacts))
+            add_from(*contacts, member);
+    }
+    return names;
 }
 
 void Node::Impl::tend_wires() {
@@ -199,7 +214,7 @@ void Node::Impl::tend_wires() {
         const std::string name = recorded_names(member).name;
         plain.push_back(name.empty() ? "member " + std::to_string(member.number) : name);
     }
-    options_.on_plain_members(std::move(plain));
+    options_.on_wires(std::move(plain), recorded_names({identity_.member}));
 }
 
 void Node::Impl::note_others() {

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "daemon/peers/frame.h"
+#include "paxos/types.h"
 #include "tls/stream.h"
 
 namespace gavel::daemon {
@@ -35,6 +36,7 @@ public:
                      std::function<void(const std::string& trouble)> done);
     // Null: it speaks plain.
     tls::Session* session() const { return stream_.session(); }
+    std::optional<paxos::MemberId> named_member{};  // Its certificate was found to name that one.
 
     // `unacknowledged`: how long the other side's kernel may leave bytes unacknowledged.
     void start(Events events, std::chrono::milliseconds unacknowledged);

@@ -100,6 +100,7 @@ void DialledPeer::shake_hands(tcp::socket socket) {
     is_with_tls_ = !std::exchange(falls_back_, false) && keyring;
     if (!is_with_tls_) return say_hello();
     tls_tried_at_ = std::chrono::steady_clock::now();
+    tls_due_at_ = tls_tried_at_ + tls_pause_;
     tls_tried_with_ = keyring->credentials();
     connection_->shake_hands(keyring, tls::Session::Side::dials,
                              std::bind_front(&DialledPeer::on_shaken, shared_from_this()));
@@ -108,6 +109,7 @@ void DialledPeer::shake_hands(tcp::socket socket) {
 void DialledPeer::on_shaken(const std::string& trouble) {
     if (trouble.empty()) return say_hello();
     const bool has_hung_up = connection_->session()->trouble().empty();
+    if (has_hung_up) tls_due_at_ = std::chrono::steady_clock::time_point::max();
     if (!retired_) {
         handshake_.complain(who(), "a handshake of TLS failed",
                             has_hung_up ? "it has ended, or has no --peer-cert" : trouble);
@@ -225,9 +227,11 @@ void DialledPeer::review(std::optional<std::chrono::steady_clock::time_point> se
     if (!up_) return;
     if (const auto doubt = handshake_.doubt_certificate(member_, *connection_))
         return refuse(*doubt);
-    const bool has_new_chance = tls_tried_with_.lock() != options_.tls.keyring->credentials() ||
-                                secure_back > tls_tried_at_;
-    if (speaks_plain() && has_new_chance) on_broken("TLS is tried again");
+    if (!speaks_plain()) return;
+    const bool is_due = std::chrono::steady_clock::now() >= tls_due_at_;
+    const bool has_new_files = tls_tried_with_.lock() != options_.tls.keyring->credentials();
+    if (is_due) tls_pause_ = std::min(2 * tls_pause_, tls_pause_max);
+    if (is_due || has_new_files || secure_back > tls_tried_at_) on_broken("TLS is tried again");
 }
 
 void DialledPeer::set_retired(bool retired) {

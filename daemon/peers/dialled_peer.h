@@ -34,7 +34,8 @@ public:
     // Ends the connection if it leads to a program that does not know the level.
     void demand(statemachine::FormatLevel level);
     // Ends the connection if its certificate counts no more, or if it is plain and TLS has a new
-    // chance: the files have changed, or the member has since `secure_back` dialled with TLS.
+    // chance: time has passed, the files have changed, or the member has since `secure_back`
+    // dialled with TLS.
     void review(std::optional<std::chrono::steady_clock::time_point> secure_back);
     // Whether it is left alone once its connection breaks.
     void set_retired(bool retired);
@@ -104,6 +105,10 @@ private:
     // Of the last attempt with TLS. Only where plain is allowed does a plain one follow it.
     std::chrono::steady_clock::time_point tls_tried_at_{};
     std::weak_ptr<const tls::Credentials> tls_tried_with_{};
+    // A wrong clock or a stall passes by itself. One that speaks no TLS calls when it does.
+    std::chrono::steady_clock::time_point tls_due_at_{};
+    std::chrono::seconds tls_pause_{5};
+    static constexpr std::chrono::seconds tls_pause_max{300};
     bool is_with_tls_ = false;  // The latest attempt.
     bool falls_back_ = false;   // The next one is plain.
     bool retired_ = false;

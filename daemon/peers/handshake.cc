@@ -35,12 +35,16 @@ std::optional<proto::Refusal> Handshake::doubt_certificate(paxos::MemberId membe
     tls::Session* session = from.session();
     if (session == nullptr) return std::nullopt;
     if (!session->is_still_trusted()) return proto::Refusal{session->trouble()};
+    // A change of the recorded address must not cut a member off: undoing it needs a majority.
+    if (from.named_member == member) return std::nullopt;
     // This member may be the one that is behind. It looks again when its state knows more.
-    const auto [name, host] = recorded_(member);
+    const RecordedNames recorded = recorded_(member);
     const tls::Certificate& shown = *session->certificate();
-    if (name.empty() || shown.has_name(name) || shown.names_host(host)) return std::nullopt;
-    return proto::Refusal{"its certificate, of " + shown.called() + ", does not name the member " +
-                          name + (host.empty() ? "" : " or its recorded host " + host)};
+    if (const std::string lack = recorded.lack_of(shown); !lack.empty()) {
+        return proto::Refusal{"its certificate, of " + shown.called() + ", " + lack};
+    }
+    if (!recorded.name.empty()) from.named_member = member;
+    return std::nullopt;
 }
 
 std::optional<proto::Refusal> Handshake::refuse(const proto::Hello& hello, Connection& from) const {

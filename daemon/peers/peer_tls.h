@@ -2,10 +2,12 @@
 
 #include <memory>
 #include <string>
+#include <vector>
 
 namespace gavel::tls {
+class Certificate;
 class Keyring;
-}
+}  // namespace gavel::tls
 
 namespace gavel::daemon {
 
@@ -14,10 +16,14 @@ struct PeerTls {
     bool allows_plain = true;
 };
 
-// What the state says of a member. Its certificate has to name one of these.
+// What a member's certificate has to name, one of them at least.
 struct RecordedNames {
     std::string name{};  // Empty: the state does not know that member.
-    std::string host{};
+    // The recorded one first, then where this member's operator says that it is.
+    std::vector<std::string> hosts{};
+
+    // What the certificate lacks, as the rest of a sentence about it. Empty: nothing.
+    std::string lack_of(const tls::Certificate& certificate) const;
 };
 
 }  // namespace gavel::daemon

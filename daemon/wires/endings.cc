@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "api/durations.h"
@@ -21,8 +22,6 @@ std::optional<std::string> fault_of_dates(tls::Validity validity, tls::Date now)
     if (is_near_its_end(validity, now)) return "ends on " + text_of_date(validity.ends);
     return std::nullopt;
 }
-
-std::string place_of(const tls::File& file) { return file.path + " (" + file.option + ')'; }
 
 void add_file(const tls::File& file, std::vector<tls::Certificate> certificates, tls::Date now,
               api::TlsStatus& status) {
@@ -49,11 +48,12 @@ void add_endings(const tls::Credentials& credentials, tls::Date now, api::TlsSta
     add_file(setup.certificate, credentials.proof->chain, now, status);
     if (!credentials.trust) return;
     add_file(setup.authorities, credentials.trust->authorities(), now, status);
-    const auto is_overdue = [now](const auto& list) { return list.due().value_or(now) < now; };
-    if (std::ranges::any_of(credentials.trust->lists(), is_overdue)) {
-        const auto& file = setup.revocations.path.empty() ? setup.authorities : setup.revocations;
-        status.alarms.push_back("a revocation list in " + place_of(file) +
-                                " is overdue; it stays in force");
+    std::set<std::string> overdue;
+    for (const tls::RevocationList& list : credentials.trust->lists()) {
+        if (list.due().value_or(now) < now) overdue.insert(list.origin);
+    }
+    for (const std::string& file : overdue) {
+        status.alarms.push_back("a revocation list in " + file + " is overdue; it stays in force");
     }
 }
 

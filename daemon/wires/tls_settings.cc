@@ -3,7 +3,9 @@
 #include <utility>
 
 #include "api/durations.h"
+#include "base/utf8.h"
 #include "daemon/settings.h"
+#include "tls/pem.h"
 
 namespace gavel::daemon {
 namespace {
@@ -36,24 +38,25 @@ Setting mode_setting(std::string name, const std::string& of_whom, Port port) {
 
 // `field` gives the path in the settings.
 template <class Field>
-Setting file_setting(std::string name, std::string help, Field field) {
-    return {.name = std::move(name),
+Setting file_setting(const std::string& name, const std::string& help, Field field) {
+    return {.name = name,
             .type = "FILE",
-            .help = std::move(help),
+            .help = help,
             .set = [field](Options& options, const std::string& text) -> Wrong {
                 // An empty path, as of a variable that is not set, would switch a check off.
                 if (text.empty() || text.find('\0') != std::string::npos) return "a path";
-                if (text.find("-----BEGIN") != std::string::npos) return "a file, not its content";
+                if (tls::holds_pem(text)) return "a file, not its content";
+                if (!valid_utf8(text)) return "a path in UTF-8, for it is told in JSON";
                 field(options.tls) = text;
                 return std::nullopt;
             },
             .show = [field](const Options& options) { return field(options.tls); }};
 }
 
-Setting port_file(std::string name, std::string help, Port port, std::string PortTls::*file) {
+Setting port_file(const std::string& name, const std::string& help, Port port,
+                  std::string PortTls::*file) {
     return file_setting(
-        std::move(name), std::move(help),
-        [ port, file ](auto& tls) -> auto& { return tls.*port.*file; });
+        name, help, [ port, file ](auto& tls) -> auto& { return tls.*port.*file; });
 }
 
 Wrong set_tls_client(Options& options, const std::string& text) {

@@ -4,6 +4,7 @@
 #include <sys/prctl.h>
 
 #include <algorithm>
+#include <iterator>
 #include <optional>
 #include <utility>
 
@@ -16,6 +17,10 @@ namespace {
 constexpr std::size_t authorities_shown_max = 16;
 constexpr std::chrono::seconds look_interval{5};      // At the dates.
 constexpr std::chrono::seconds warning_interval{10};  // Anybody can make a handshake fail.
+constexpr const char* words_for_restart =
+    "a change of --tls, --tls-client or --peer-tls, or a --tls-client-ca that comes or goes, needs "
+    "a "
+    "restart";
 constexpr auto undated = tls::Trust::Dates::are_ignored;
 
 tls::Setup setup_for_clients(const TlsSettings& settings) {
@@ -70,21 +75,27 @@ std::vector<api::TlsStatus::Authority> authorities_of(const tls::Credentials& cr
     for (const tls::Certificate& each : credentials.trust->authorities()) {
         const std::string sha256 = each.sha256();
         if (std::ranges::count(shown, sha256, &api::TlsStatus::Authority::sha256) > 0) continue;
-        if (shown.size() < authorities_shown_max) shown.push_back({each.subject(), sha256});
+        if (shown.size() < authorities_shown_max)
+            shown.push_back({each.subject(), sha256, each.validity().begins});
     }
     return shown;
 }
 
-void add_own_authority(const tls::Credentials& peers, api::TlsStatus& status) {
-    const auto verdict = peers.trust->judge(peers.proof->chain, undated);
-    if (!verdict) {
-        status.alarms.push_back(trouble_with(peers.setup.certificate, verdict.error().what).what);
-        return;
-    }
-    for (auto& authority : status.peers.authorities) {
-        if (authority.sha256 == verdict->sha256()) {
-            authority.used_by = {peers.proof->chain.front().called()};
+// Such a list is in the wrong file as a rule, and the operator believes that it counts.
+void add_stray_lists(const std::vector<std::shared_ptr<const tls::Trust>>& ports,
+                     api::TlsStatus& status) {
+    std::vector<tls::Certificate> authorities;
+    for (const auto& port : ports)
+        std::ranges::copy(port->authorities(), back_inserter(authorities));
+    std::set<std::string> files;
+    for (const auto& port : ports) {
+        for (const tls::RevocationList& list : port->lists()) {
+            const auto is_its = [&](const auto& each) { return list.claims_to_be_of(each); };
+            if (std::ranges::none_of(authorities, is_its)) files.insert(list.origin);
         }
+    }
+    for (const std::string& file : files) {
+        status.alarms.push_back("a revocation list in " + file + " is of no CA in the CA files");
     }
 }
 
@@ -93,6 +104,11 @@ std::string alarm_of_plain(const std::string& option, const std::vector<std::str
     for (const std::string& each : plain) who += (who.empty() ? "" : ", ") + each;
     return option + " is prefer, so plain connections are served: " +
            (who.empty() ? "nobody uses one" : "of " + who);
+}
+
+bool has_same_parts(const PortTls& before, const PortTls& after) {
+    return before.certificate.empty() == after.certificate.empty() &&
+           before.authorities.empty() == after.authorities.empty();
 }
 
 // What connections, and the address that the others are told, were made with.
@@ -107,17 +123,13 @@ bool needs_a_restart(const TlsSettings& before, const TlsSettings& after) {
 
 Result<std::unique_ptr<Wires>, ConfigError> Wires::open(const TlsSettings& settings) {
     std::unique_ptr<Wires> wires(new Wires(settings));
-    const Wires& made = *wires;
+    Wires& made = *wires;
     const bool has_clients = settings.clients.mode() != api::TlsMode::off;
     const bool has_peers = settings.peers.mode() != api::TlsMode::off;
     // A core dump would hold the keys.
     if (has_clients || has_peers) ::prctl(PR_SET_DUMPABLE, 0, 0, 0, 0);
     if (has_peers) {
-        const auto veto = [&made](const tls::Credentials& peers) {
-            auto against = passes_for_no_member(peers);
-            if (against || !made.clients_) return against;
-            return lets_clients_pass_for_members(peers, *made.clients_->credentials());
-        };
+        const auto veto = std::bind_front(&Wires::veto_for_peers, &made);
         const auto keyring = tls::Keyring::open({.setup = setup_for_peers(settings), .veto = veto});
         if (!keyring) return keyring.error();
         wires->peers_ = *keyring;
@@ -127,14 +139,42 @@ Result<std::unique_ptr<Wires>, ConfigError> Wires::open(const TlsSettings& setti
             if (!made.peers_) return std::nullopt;
             return lets_clients_pass_for_members(*made.peers_->credentials(), clients);
         };
-        // A newcomer asks to join with its certificate of a member.
-        const auto keyring = tls::Keyring::open(
-            {.setup = setup_for_clients(settings), .veto = veto, .also_trusts = wires->peers_});
+        const auto keyring =
+            tls::Keyring::open({.setup = setup_for_clients(settings), .veto = veto});
         if (!keyring) return keyring.error();
         wires->clients_ = *keyring;
     }
+    // A newcomer asks to join with its certificate of a member.
+    if (has_clients && has_peers) tls::Keyring::pair(wires->clients_, wires->peers_);
     wires->look_at_files();
     return wires;
+}
+
+std::optional<ConfigError> Wires::veto_for_peers(const tls::Credentials& next) {
+    if (auto against = passes_for_no_member(next)) return against;
+    // Open connections would hide it until members restart, and then all at once.
+    if (peers_ && lack_of_own(*peers_->credentials()).empty()) {
+        const std::string lack = lack_of_own(next);
+        if (!lack.empty()) return trouble_with(next.setup.certificate, lack);
+    }
+    return clients_ ? lets_clients_pass_for_members(next, *clients_->credentials()) : std::nullopt;
+}
+
+std::string Wires::lack_of_own(const tls::Credentials& peers) {
+    const std::lock_guard lock(mutex_);
+    return own_names_.lack_of(peers.proof->chain.front());
+}
+
+void Wires::add_faults_of_own(api::TlsStatus& status) {
+    const auto peers = peers_->credentials();
+    const auto verdict = peers_->judge(peers->proof->chain, undated);
+    const std::string fault = verdict ? lack_of_own(*peers) : verdict.error().what;
+    if (!fault.empty()) status.alarms.push_back(trouble_with(peers->setup.certificate, fault).what);
+    for (auto& authority : status.peers.authorities) {
+        if (verdict && authority.sha256 == verdict->sha256()) {
+            authority.used_by = {peers->proof->chain.front().called()};
+        }
+    }
 }
 
 api::TlsOptions Wires::for_clients() {
@@ -151,25 +191,27 @@ api::TlsOptions Wires::for_clients() {
             .status = [this] { return status(); }};
 }
 
-void Wires::set_plain_members(std::vector<std::string> names) {
+void Wires::on_news_of_members(std::vector<std::string> plain, RecordedNames own) {
     const std::lock_guard lock(mutex_);
-    plain_members_ = std::move(names);
+    plain_members_ = std::move(plain);
+    own_names_ = std::move(own);
 }
 
 void Wires::reload(const TlsSettings& settings) {
-    if (needs_a_restart(settings_, settings)) {
-        log::warning("the options of TLS are not taken over",
-                     {{"reason", "a change of --tls, --tls-client or --peer-tls needs a restart"}});
-    } else {
-        if (peers_) peers_->set_setup(setup_for_peers(settings));
-        if (clients_) clients_->set_setup(setup_for_clients(settings));
+    awaits_restart_ = needs_a_restart(settings_, settings);
+    if (peers_ && has_same_parts(settings_.peers, settings.peers)) {
+        peers_->set_setup(setup_for_peers(settings));
     }
+    if (clients_ && has_same_parts(settings_.clients, settings.clients)) {
+        clients_->set_setup(setup_for_clients(settings));
+    }
+    looked_at_ = {};
     renew(tls::Keyring::When::at_once);
 }
 
 void Wires::renew(tls::Keyring::When when) {
     bool is_due = std::chrono::steady_clock::now() - looked_at_ >= look_interval;
-    std::string troubles;
+    std::string troubles = peers_ ? lack_of_own(*peers_->credentials()) : "";
     for (const auto& [port, keyring] : {std::pair("peers", peers_), {"clients", clients_}}) {
         if (!keyring) continue;
         if (keyring->renew(when)) {
@@ -186,8 +228,7 @@ void Wires::renew(tls::Keyring::When when) {
         alarms.insert(of_files_.alarms.begin(), of_files_.alarms.end());
     }
     for (const std::string& alarm : alarms) {
-        if (!logged_alarms_.contains(alarm))
-            log::warning("a file of TLS needs care", {{"alarm", alarm}});
+        if (!logged_alarms_.contains(alarm)) log::warning("TLS needs care", {{"alarm", alarm}});
     }
     logged_alarms_ = std::move(alarms);
 }
@@ -196,17 +237,23 @@ void Wires::look_at_files() {
     looked_at_ = std::chrono::steady_clock::now();
     api::TlsStatus status{.clients = {.mode = settings_.clients.mode()},
                           .peers = {.mode = settings_.peers.mode()}};
+    status.clients.needs_certificate = clients_ && settings_.needs_certificate();
+    status.peers.needs_certificate = peers_ != nullptr;
+    std::vector<std::shared_ptr<const tls::Trust>> trusts;
     for (const auto& [port, keyring] :
          {std::pair(&status.clients, clients_), {&status.peers, peers_}}) {
         if (!keyring) continue;
         const auto credentials = keyring->credentials();
         port->authorities = authorities_of(*credentials);
         add_endings(*credentials, tls::date_now(), status);
-        if (keyring == peers_) add_own_authority(*credentials, status);
+        if (credentials->trust) trusts.push_back(credentials->trust);
         if (const std::string trouble = keyring->trouble(); !trouble.empty()) {
             status.alarms.push_back("a changed file of TLS is not in force: " + trouble);
         }
     }
+    if (peers_) add_faults_of_own(status);
+    add_stray_lists(trusts, status);
+    if (awaits_restart_) status.alarms.emplace_back(words_for_restart);
     const std::lock_guard lock(mutex_);
     of_files_ = std::move(status);
 }
@@ -215,7 +262,14 @@ api::TlsStatus Wires::status() {
     const auto now = std::chrono::steady_clock::now();
     const std::lock_guard lock(mutex_);
     api::TlsStatus status = of_files_;
-    for (auto& each : status.clients.authorities) each.used_by = callers_.of(each.sha256, now);
+    status.watched = std::min<std::chrono::seconds>(
+        std::chrono::floor<std::chrono::seconds>(now - began_at_), RecentCallers::memory);
+    // A client may show the certificate of a member.
+    for (auto* port : {&status.clients, &status.peers}) {
+        for (auto& each : port->authorities) {
+            std::ranges::copy(callers_.of(each.sha256, now), back_inserter(each.used_by));
+        }
+    }
     if (status.clients.mode == api::TlsMode::prefer) {
         status.clients.plain = callers_.of({}, now);
         status.alarms.push_back(alarm_of_plain("--tls", status.clients.plain));
@@ -234,6 +288,17 @@ void Wires::on_failed_handshake(const std::string& address, const std::string& w
     if (warns) warns_from_ = now + warning_interval;
     (warns ? log::warning : log::debug)("a client's handshake failed",
                                         {{"address", address}, {"reason", why}});
+}
+
+std::optional<ConfigError> check_own_certificate(const TlsSettings& settings,
+                                                 const RecordedNames& own) {
+    if (settings.peers.mode() != api::TlsMode::require) return std::nullopt;
+    const tls::Reading reading(setup_for_peers(settings));
+    const auto proof = reading.proof();
+    if (!proof) return proof.error();
+    const std::string lack = own.lack_of((*proof)->chain.front());
+    if (lack.empty()) return std::nullopt;
+    return trouble_with(reading.setup().certificate, lack);
 }
 
 Result<std::shared_ptr<tls::Keyring>, ConfigError> keyring_to_join(const TlsSettings& settings) {

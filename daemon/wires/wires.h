@@ -3,12 +3,14 @@
 #include <chrono>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "api/tls_options.h"
 #include "base/result.h"
+#include "daemon/peers/peer_tls.h"
 #include "daemon/wires/recent_callers.h"
 #include "daemon/wires/tls_settings.h"
 #include "tls/keyring.h"
@@ -28,7 +30,7 @@ public:
     api::TlsOptions for_clients();
     // Null: members speak plain.
     std::shared_ptr<const tls::Keyring> for_peers() const { return peers_; }
-    void set_plain_members(std::vector<std::string> names);
+    void on_news_of_members(std::vector<std::string> plain, RecordedNames own);
 
     // Takes over files that have changed, and logs new alarms.
     void tend() { renew(tls::Keyring::When::once_settled); }
@@ -37,24 +39,34 @@ public:
 private:
     explicit Wires(TlsSettings settings) : settings_(std::move(settings)) {}
 
+    std::optional<ConfigError> veto_for_peers(const tls::Credentials& next);
+    std::string lack_of_own(const tls::Credentials& peers);
+    void add_faults_of_own(api::TlsStatus& status);
     void renew(tls::Keyring::When when);
     void look_at_files();
     api::TlsStatus status();
     void on_failed_handshake(const std::string& address, const std::string& why);
 
     const TlsSettings settings_;  // As at the start.
+    const std::chrono::steady_clock::time_point began_at_ = std::chrono::steady_clock::now();
     std::shared_ptr<tls::Keyring> peers_{};
     std::shared_ptr<tls::Keyring> clients_{};
     std::set<std::string> logged_alarms_{};
     std::chrono::steady_clock::time_point looked_at_{};
-    std::string troubles_{};  // Of the keyrings, at that look.
+    std::string troubles_{};  // Of the keyrings and the member's own names, at that look.
+    bool awaits_restart_{};
 
     std::mutex mutex_;  // Guards the rest.
     api::TlsStatus of_files_{};
     RecentCallers callers_{};
     std::vector<std::string> plain_members_{};
+    RecordedNames own_names_{};
     std::chrono::steady_clock::time_point warns_from_{};
 };
+
+// Why the others would refuse a newcomer with these names once it is registered.
+std::optional<ConfigError> check_own_certificate(const TlsSettings& settings,
+                                                 const RecordedNames& own);
 
 // For the one request of a newcomer. It shows the member's certificate.
 Result<std::shared_ptr<tls::Keyring>, ConfigError> keyring_to_join(const TlsSettings& settings);

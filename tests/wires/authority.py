@@ -38,7 +38,7 @@ class Authority:
     def __init__(self, folder: Path, name: str = '', parent: 'Authority | None' = None) -> None:
         self.folder, self.signed = folder, 0
         self.file = folder / 'ca.crt'
-        self.chain = [self.file] if parent else []
+        self.chain: list[Path] = [self.file, *parent.chain] if parent else []
         folder.mkdir()
         for file, text in ('ca.cnf', CONFIGURATION), ('index', ''), ('serial', '01\n'):
             (folder / file).write_text(text)
@@ -60,7 +60,8 @@ class Authority:
         """One file with the chain and the key. FILE.crt and FILE.key stand beside it."""
         self.signed += 1
         stem = f'signed-{self.signed}'
-        more = ''.join(f' -addext {each}' for each in (names and f'subjectAltName={names}', extension) if each)
+        extensions = names and f'subjectAltName={names}', extension
+        more = ''.join(f' -addext {each}' for each in extensions if each)
         self.openssl(f'req {new_key} -keyout {stem}.key -out request -subj /CN={name}{more}')
         self.openssl(f'ca -config ca.cnf -batch -notext -in request -out {stem}.crt '
                      f'-startdate {date_in(begins)} -enddate {date_in(ends)}')

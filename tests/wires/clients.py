@@ -1,6 +1,8 @@
 """The clients' port."""
+import ctypes
 import os
 import re
+import resource
 import socket
 import ssl
 import subprocess
@@ -43,13 +45,15 @@ def refusal_of(cluster: Secured, context: ssl.SSLContext) -> str:
 
 def test_a_stranger_gets_yes_or_no_and_nothing_else(run: Run) -> None:
     with one_member(run) as cluster:
-        for context, status, code in (None, 400, 'tls-required'), (cluster.context(None), 403, 'certificate-required'):
+        for context, status, code in [(None, 400, 'tls-required'),
+                                      (cluster.context(None), 403, 'certificate-required')]:
             for target in '/v1/status', '/metrics', '/readyz?verbose', '/nothing', '/livez/../v1/config/a':
                 answer = cluster.ask_with(context, target)
                 assert (answer.status, answer.json()['code']) == (status, code), target
             assert [cluster.ask_with(context, each).body for each in ('/livez', '/readyz')] == [b'ok\n'] * 2
         with cluster.dial(cluster.context(None)) as stranger:
-            stranger.sendall(b'GET /readyz' + HEAD + b'\r\nPUT /v1/config/a' + HEAD + b'Content-Length: 9\r\n\r\n')
+            stranger.sendall(b'GET /readyz' + HEAD + b'\r\n')
+            stranger.sendall(b'PUT /v1/config/a' + HEAD + b'Content-Length: 9\r\n\r\n')
             told = read_all(stranger)
         assert re.findall(rb'HTTP/1.1 (\d+)', told) == [b'200', b'403']
         assert told.count(b'Gavel-Revision: 0\r\nGavel-Leader: none') == 2
@@ -89,32 +93,36 @@ def test_an_optional_certificate_may_lack_but_not_be_wrong(run: Run) -> None:
 def test_a_revocation_ends_the_watch_of_that_client_alone(run: Run) -> None:
     with one_member(run) as cluster:
         stolen = cluster.client_ca.sign('stolen')
-        with cluster.dial(cluster.context(stolen)) as thief, cluster.dial(cluster.context(cluster.tester)) as tester:
+        with (cluster.dial(cluster.context(stolen)) as thief,
+              cluster.dial(cluster.context(cluster.tester)) as tester):
             for each in thief, tester:
                 each.sendall(STREAM)
                 read_until(each, b'\r\n\r\n')
             renew(cluster.members[0], 'tls-client-crl', cluster.client_ca.revoke(stolen))
+            thief.settimeout(10)  # Sooner than a bookmark comes.
+            read_all(thief)
             cluster.write('after')
-            assert b'after' not in read_all(thief)
             read_until(tester, b'after')
 
 
 def test_old_versions_and_weak_ciphers_are_refused(run: Run) -> None:
     with one_member(run) as cluster:
-        renew(cluster.members[0], 'tls-cert', cluster.member_ca.sign('n1', LOOPBACK, new_key='-newkey rsa:2048 -noenc'))
-        told = subprocess.run(['sslscan', '--no-colour', '--no-groups', f'127.0.0.1:{cluster.members[0].port}'],
+        member = cluster.members[0]
+        renew(member, 'tls-cert', cluster.member_ca.sign('n1', LOOPBACK, new_key='-newkey rsa:2048 -noenc'))
+        told = subprocess.run(['sslscan', '--no-colour', '--no-groups', f'127.0.0.1:{member.port}'],
                               text=True, capture_output=True, timeout=120).stdout
         assert re.findall(r'^(\S+) +enabled', told, re.M) == ['TLSv1.2', 'TLSv1.3'], told
         ciphers = re.findall(r'^(?:Preferred|Accepted) +\S+ +\d+ bits +(\S+)', told, re.M)
-        assert len(ciphers) == 6 and all(re.match(r'(TLS_|ECDHE-).*(GCM|CHACHA20)', each) for each in ciphers), told
+        assert len(ciphers) == 6, told
+        assert all(re.match(r'(TLS_|ECDHE-).*(GCM|CHACHA20)', each) for each in ciphers), told
 
 
 def test_no_session_is_resumed(run: Run) -> None:
     with one_member(run) as cluster:
         for version in '-tls1_2', '-tls1_3':
             kept = cluster.folder / f'session{version}'
-            told = subprocess.run(['openssl', 's_client', version, '-ign_eof', '-cert', cluster.tester, '-sess_out',
-                                   kept, '-connect', f'127.0.0.1:{cluster.members[0].port}'],
+            told = subprocess.run(['openssl', 's_client', version, '-ign_eof', '-cert', cluster.tester,
+                                   '-sess_out', kept, '-connect', f'127.0.0.1:{cluster.members[0].port}'],
                                   input=b'GET /v1/status HTTP/1.0\r\n\r\n', capture_output=True, timeout=60)
             assert b'member_id' in told.stdout and told.returncode == 0 and not kept.exists(), told
 
@@ -182,3 +190,43 @@ def test_curl_is_served(run: Run) -> None:
                 f'https://127.0.0.1:{cluster.members[0].port}/v1/config/a']
         subprocess.run([*curl, '-T', '-'], input=b'by curl', check=True, capture_output=True, timeout=60)
         assert subprocess.check_output(curl, timeout=60) == b'by curl'
+
+
+def test_handshakes_beyond_the_bound_wait_for_the_slow_ones_to_go(run: Run) -> None:
+    resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
+    with one_member(run, '--header-timeout=10m') as cluster, ExitStack() as stack:
+        slow = [stack.enter_context(socket.create_connection(('127.0.0.1', cluster.members[0].port), 30))
+                for _ in range(1100)]
+        for each in slow:
+            each.sendall(b'\x16\x03\x01\x02\x00\x01')
+        assert cluster.put('behind').ok
+        assert cluster.members[0].metric('gavel_tls_handshakes_failed_total') >= len(slow) - 1024
+
+
+def is_served_after_key_updates(cluster: Secured, count: int) -> bool:
+    """Python's ssl cannot change keys."""
+    library = ctypes.CDLL('libssl.so.3')
+    for making in library.TLS_client_method, library.SSL_CTX_new, library.SSL_new:
+        making.restype = ctypes.c_void_p
+    context = ctypes.c_void_p(library.SSL_CTX_new(ctypes.c_void_p(library.TLS_client_method())))
+    session = ctypes.c_void_p(library.SSL_new(context))
+    with socket.create_connection(('127.0.0.1', cluster.members[0].port)) as connection:
+        library.SSL_set_fd(session, connection.fileno())
+        assert library.SSL_connect(session) == 1
+        for _ in range(count):
+            library.SSL_key_update(session, 0)
+            library.SSL_do_handshake(session)
+        library.SSL_write(session, request := b'GET /livez HTTP/1.0\r\n\r\n', len(request))
+        return bool(library.SSL_read(session, ctypes.create_string_buffer(1), 1) == 1)
+
+
+def test_a_flood_of_key_updates_ends_the_connection(run: Run) -> None:
+    with one_member(run) as cluster:
+        assert is_served_after_key_updates(cluster, 3)
+        assert not is_served_after_key_updates(cluster, 3000)
+
+
+def test_a_goodbye_is_returned(run: Run) -> None:
+    with one_member(run) as cluster, cluster.dial(cluster.context(None)) as connection:
+        with connection.unwrap() as plain:
+            assert read_all(plain) == b''

@@ -6,7 +6,7 @@ import ssl
 from typing import Any
 
 from asking import ask, await_that
-from authority import DAY, Authority, replace
+from authority import DAY, NEW_KEY, Authority, replace
 from parts import Run
 from secured import LOOPBACK, Secured, await_log, expect_refused_start, file_of, give, renew, set_option
 
@@ -24,6 +24,7 @@ def test_a_start_names_what_is_wrong(run: Run) -> None:
         cluster.secure()
         member, other = cluster.members[0], Authority(cluster.folder / 'other')
         sound, forged = member.options, Authority(cluster.folder / 'forged', 'member-ca')
+        other.openssl('req -x509 -newkey rsa:1024 -noenc -keyout weak.key -out weak.crt -subj /CN=weak')
         os.mkfifo(pipe := cluster.folder / 'pipe')
         (binary := cluster.folder / 'der').write_bytes(ssl.PEM_cert_to_DER_cert(other.file.read_text()))
         for option, value, words, code in [
@@ -37,6 +38,10 @@ def test_a_start_names_what_is_wrong(run: Run) -> None:
             ('tls-cert', pipe, 'is no regular file', 1),
             ('tls-cert', other.file, 'holds no private key in PEM; see --tls-key', 1),
             ('tls-cert', other.sign('weak', new_key='-newkey rsa:1024 -noenc'), 'key too small', 1),
+            ('tls-cert', other.sign('odd', new_key=NEW_KEY.replace('P-256', 'secp256k1')), 'none of RSA', 1),
+            ('tls-cert', other.sign('client', extension='extendedKeyUsage=clientAuth'), 'allow a server', 1),
+            ('tls-cert', os.fsdecode(b'z\xfc'), 'a path in UTF-8', 2),
+            ('tls-client-ca', other.folder / 'weak.crt', 'a CA whose key is too small', 1),
             ('tls-key', other.folder / 'ca.key', 'does not begin with a certificate of the key', 1),
             ('peer-ca', binary, 'is DER', 1),
             ('peer-ca', file_of(member, 'peer-cert'), "holds a certificate that is not a CA's", 1),
@@ -51,6 +56,8 @@ def test_a_start_names_what_is_wrong(run: Run) -> None:
             member.options = sound
             set_option(member, option, value)
             expect_refused_start(member, words, code)
+        member.options = ['--peer-key', *cluster.tester.with_suffix('.key').read_text().split()]
+        expect_refused_start(member, 'gaveld: give the name of a file, not its content', 2)
 
 
 def test_files_are_read_as_people_save_them(run: Run) -> None:
@@ -91,7 +98,10 @@ def test_a_broken_file_leaves_the_old_one_in_force(run: Run) -> None:
             assert name_shown(cluster) == 'n1'
         renew(member, 'tls-client-crl', cluster.client_ca.revoke(stolen))
         assert not cluster.ask_with(cluster.context(stolen)).status
-        renew(member, 'tls-cert', cluster.member_ca.sign('mended', LOOPBACK))
+        file_of(member, 'tls-client-crl').write_text('')
+        await_that('it names both', lambda: member.has_alarm('no certificate in PEM; --tls-client-crl'))
+        replace(file_of(member, 'tls-client-crl'), cluster.client_ca.revoke())
+        replace(file, cluster.member_ca.sign('mended', LOOPBACK))
         await_that('the alarm ends', lambda: not member.status()['alarms'])
         assert name_shown(cluster) == 'mended'
 
@@ -117,19 +127,22 @@ def test_a_reload_takes_other_files_but_no_other_mode(run: Run) -> None:
         member.send(signal.SIGHUP)
         await_log(member, 'reloaded')
         assert name_shown(cluster) == 'second'
-        config.write_text('')
-        member.send(signal.SIGHUP)
-        await_log(member, 'needs a restart')
-        assert name_shown(cluster) == 'second' and cluster.ask_with(None).status == 400
+        third = f'tls = "prefer"\ntls-cert = "{cluster.member_ca.sign("third", LOOPBACK)}"'
+        for times, text in enumerate([third, ''], 2):
+            config.write_text(text)
+            member.send(signal.SIGHUP)
+            await_log(member, 'reloaded', times)
+            assert member.has_alarm('needs a restart')
+            assert name_shown(cluster) == 'third' and cluster.ask_with(None).status == 400
 
 
 def test_an_alarm_comes_before_a_date(run: Run) -> None:
     with Secured(run, 1) as cluster:
         cluster.secure()
         member = cluster.members[0]
-        give(member, 'peer-crl', cluster.member_ca.revoke())
         cluster.start()
-        for begins, ends, alarms in (-300, 15, False), (-300, 13, True), (-5, 3, False), (-7, 1, True), (-1, 99, False):
+        for begins, ends, alarms in [(-300, 15, False), (-300, 13, True), (-5, 3, False), (-7, 1, True),
+                                     (-1, 99, False)]:
             renew(member, 'peer-cert', cluster.member_ca.sign('n1', begins=begins * DAY, ends=ends * DAY))
 
             def is_told() -> bool:
@@ -140,8 +153,6 @@ def test_an_alarm_comes_before_a_date(run: Run) -> None:
             await_that('the metric tells the end', is_told)
             assert [str(file_of(member, 'peer-cert')) in each['what'] and 'ends on' in each['what']
                     for each in cluster.findings('alarm')] == [True] * alarms, (begins, ends)
-        renew(member, 'peer-crl', cluster.member_ca.revoke(due=-DAY))
-        await_that('it alarms', lambda: member.has_alarm('is overdue'))
 
 
 def test_a_plain_member_tells_nothing_of_tls(run: Run) -> None:

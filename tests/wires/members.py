@@ -5,7 +5,7 @@ import time
 from pathlib import Path
 
 from asking import await_that
-from authority import Authority
+from authority import Authority, replace
 from parts import Run
 from rig import Member
 from secured import LOOPBACK, Secured, await_log, file_of, give, renew, set_option
@@ -34,7 +34,8 @@ def test_the_peers_port_refuses_all_but_members(run: Run) -> None:
         cluster.start()
         for certificate, outcome in [(None, 'CERTIFICATE_REQUIRED'), (cluster.tester, 'UNKNOWN_CA'),
                                      (cluster.member_ca.sign('n2', ends=-60), 'CERTIFICATE_EXPIRED'),
-                                     (stolen, 'CERTIFICATE_REVOKED'), (cluster.member_ca.sign('n2'), 'no hello')]:
+                                     (stolen, 'CERTIFICATE_REVOKED'),
+                                     (cluster.member_ca.sign('n2'), 'no hello')]:
             assert outcome in refusal_at_peer_port(cluster, certificate), outcome
         assert 'PROTOCOL_VERSION' in refusal_at_peer_port(cluster, stolen, ssl.TLSVersion.TLSv1_2)
 
@@ -53,14 +54,15 @@ def test_a_certificate_names_the_member_or_its_host(run: Run) -> None:
     with Secured(run) as cluster:
         cluster.secure()
         first, second, third = cluster.members
-        give(first, 'peer-cert', cluster.member_ca.sign('any', LOOPBACK, extension='extendedKeyUsage=serverAuth'))
-        give(second, 'peer-cert', Authority(cluster.folder / 'below', parent=cluster.member_ca).sign('x', 'DNS:N2'))
+        root, below = cluster.member_ca, Authority(cluster.folder / 'below', parent=cluster.member_ca)
+        give(first, 'peer-cert', root.sign('any', LOOPBACK, extension='extendedKeyUsage=serverAuth'))
+        give(second, 'peer-cert', below.sign('x', 'DNS:N2'))
         cluster.start()
         third.stop()
         give(third, 'peer-cert', cluster.member_ca.sign('n2', 'IP:127.0.0.2'))
         third.start()
         for member in first, third:
-            await_log(member, 'its certificate, of n2, does not name the member n3 or its recorded host 127.0.0.1')
+            await_log(member, 'of n2, does not name the member n3 or its recorded host 127.0.0.1')
         cluster.write('without-n3')
         assert not is_in(third)
         renew(third, 'peer-cert', cluster.member_ca.sign('n3'))
@@ -159,3 +161,52 @@ def test_a_killed_leader_is_known_dead(run: Run) -> None:
                 if other is not leader:
                     await_log(other, 'member is gone')
                     cluster.write('after', through=other)
+
+
+def test_a_certificate_of_another_member_is_not_taken_over(run: Run) -> None:
+    with Secured(run) as cluster:
+        cluster.secure()
+        cluster.start()
+        first, second, _ = cluster.members
+        replace(file_of(second, 'peer-cert'), file_of(first, 'peer-cert'))
+        await_that('it alarms', lambda: second.has_alarm('peer-cert.pem does not name the member n2'))
+        first.stop()
+        cluster.start()
+        cluster.members[2].stop()
+        cluster.write('by-n1-and-n2')
+        newcomer = cluster.add()
+        cluster.secure_peers(newcomer)
+        give(newcomer, 'peer-cert', cluster.member_ca.sign('other'))
+        newcomer.start()
+        assert newcomer.wait() == 1 and 'does not name the member n4' in newcomer.log()
+
+
+def test_a_new_recorded_host_cuts_nobody_off_and_admits_a_newcomer(run: Run) -> None:
+    with Secured(run) as cluster:
+        for member in cluster.members:
+            cluster.secure_peers(member)
+            give(member, 'peer-cert', cluster.member_ca.sign('host', LOOPBACK))
+        cluster.start()
+        for member in cluster.members:
+            address = f'localhost:{member.peer_port}'
+            assert cluster.gavel(f'member update {member.name} --peer-address {address}').returncode == 0
+            await_that('it alarms', lambda: member.has_alarm('or its recorded host localhost'))
+        cluster.expect_whole()
+        for member in cluster.members:
+            renew(member, 'peer-cert', cluster.member_ca.sign('host', 'DNS:localhost'))
+        for member in cluster.members:
+            member.stop()
+            set_option(member, 'peer-advertise', f'localhost:{member.peer_port}')
+            cluster.start()
+        cluster.secure_peers(cluster.add())
+        cluster.start()
+
+
+def test_a_ca_of_clients_far_below_the_members_vouches_for_no_member(run: Run) -> None:
+    with Secured(run, 1) as cluster:
+        middle = Authority(cluster.folder / 'middle', parent=cluster.member_ca)
+        cluster.client_ca = Authority(cluster.folder / 'low', parent=middle)
+        cluster.tester = cluster.client_ca.sign('tester', LOOPBACK)
+        cluster.secure()
+        cluster.start()
+        assert 'BAD_CERTIFICATE' in refusal_at_peer_port(cluster, cluster.tester)

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 
 from asking import await_that
-from authority import Authority
+from authority import Authority, replace
 from levels import Unavailable, gaveld_of
 from parts import Run
 from rig import Member
@@ -38,7 +38,8 @@ def writers(cluster: Secured) -> Iterator[None]:
 
 @contextmanager
 def held_lock(cluster: Secured, **variables: str) -> Iterator[None]:
-    holder = subprocess.Popen([cluster.run.programs / 'gavel', 'lock', 'held', '--', 'sh', '-c', 'echo; exec cat'],
+    gavel = cluster.run.programs / 'gavel'
+    holder = subprocess.Popen([gavel, 'lock', 'held', '--', 'sh', '-c', 'echo; exec cat'],
                               env={**os.environ, **cluster.environment(), **variables}, stdin=subprocess.PIPE,
                               stdout=subprocess.PIPE)
     try:
@@ -77,6 +78,7 @@ def test_a_plain_cluster_moves_to_tls(run: Run) -> None:
                 cluster.await_advice('tls-next', 'Restart one at a time with --peer-tls require')
                 for member in cluster.members:
                     restart(cluster, member, 'peer-tls', 'require')
+                cluster.await_advice('tls-next', '--tls-client-ca and --tls prefer')
                 for member in cluster.members:
                     cluster.secure_clients(member)
                     member.context = None
@@ -99,8 +101,8 @@ def test_a_cluster_moves_to_other_cas(run: Run) -> None:
         clients = Authority(cluster.folder / 'new-clients', 'client-ca')
         old_members, old_clients = cluster.member_ca, cluster.client_ca
         cluster.start()
-        (both := cluster.folder / 'both').write_bytes(old_members.file.read_bytes() + members.file.read_bytes())
-        (mine := cluster.folder / 'mine').write_bytes(cluster.tester.read_bytes())
+        replace(both := cluster.folder / 'both', old_members.file, members.file)
+        replace(mine := cluster.folder / 'mine', cluster.tester)
         for member in cluster.members:
             member.context = cluster.context(cluster.tester, old_members, members)
         with writers(cluster), held_lock(cluster, GAVEL_CA=str(both), GAVEL_CERT=str(mine)):
@@ -112,7 +114,7 @@ def test_a_cluster_moves_to_other_cas(run: Run) -> None:
             cluster.await_advice('ca-next', 'out of --peer-ca would cut off n1, n2, n3')
             cluster.await_advice('ca-next', 'out of --tls-client-ca would cut off tester')
             cluster.tester = clients.sign('tester')
-            mine.write_bytes(cluster.tester.read_bytes())
+            replace(mine, cluster.tester)
             for member in cluster.members:
                 member.context = cluster.context(cluster.tester, old_members, members)
                 renew(member, 'peer-cert', members.sign(member.name))
@@ -153,3 +155,13 @@ def test_prefer_works_beside_the_released_program(run: Run) -> None:
         cluster.start()
         cluster.expect_whole()
         await_that('only n3 speaks plain', lambda: [plain_members(each) for each in newer] == [['n3']] * 2)
+
+
+def test_prefer_takes_up_tls_when_a_certificate_has_become_valid(run: Run) -> None:
+    with Secured(run, options=['--peer-tls=prefer']) as cluster:
+        cluster.secure()
+        give(cluster.members[2], 'peer-cert', cluster.member_ca.sign('n3', begins=8))
+        cluster.start()
+        await_log(cluster.members[0], 'its certificate is not valid yet')
+        await_that('n3 speaks plain', lambda: plain_members(cluster.members[0]))
+        await_that('nobody speaks plain', lambda: not any(map(plain_members, cluster.members)))

@@ -100,7 +100,8 @@ class Secured(Cluster):
 
     def environment(self) -> dict[str, str]:
         """For gavel, as the tester."""
-        endpoints = [f'{"https" if each.context else "http"}://127.0.0.1:{each.port}' for each in self.members]
+        endpoints = [f'{"https" if each.context else "http"}://127.0.0.1:{each.port}'
+                     for each in self.members]
         return {'PATH': f'{self.run.programs}:{os.environ["PATH"]}', 'GAVEL_ENDPOINTS': ','.join(endpoints),
                 'GAVEL_CA': str(self.member_ca.file), 'GAVEL_CERT': str(self.tester)}
 

@@ -1,0 +1,69 @@
+"""What a revocation list reaches, and what it does not."""
+from pathlib import Path
+
+from asking import await_that
+from authority import DAY, Authority
+from parts import Run
+from secured import Secured, give, renew, set_option
+
+
+def passes(cluster: Secured, certificate: Path) -> bool:
+    return cluster.ask_with(cluster.context(certificate)).ok
+
+
+def test_a_list_of_either_port_counts_at_both(run: Run) -> None:
+    for one_ca in False, True:
+        with Secured(run, 1) as cluster:
+            member = cluster.members[0]
+            if one_ca:
+                cluster.client_ca, cluster.tester = cluster.member_ca, cluster.member_ca.sign('tester')
+                set_option(member, 'peer-names', 'n1,n2')
+            cluster.secure()
+            stolen = [cluster.client_ca.sign('client'), cluster.member_ca.sign('n2'),
+                      cluster.member_ca.sign('n2', extension='extendedKeyUsage=serverAuth')]
+            cluster.start()
+            assert all(passes(cluster, each) for each in stolen)
+            cluster.client_ca.revoke(stolen[0])
+            lists = cluster.member_ca.revoke(*stolen[1:]), cluster.client_ca.revoke()
+            for option in 'peer-crl', 'tls-client-crl':
+                cluster.stop()
+                set_option(member, 'peer-crl')
+                give(member, option, *lists)
+                cluster.start()
+                assert not any(passes(cluster, each) for each in stolen), (one_ca, option)
+
+
+def test_a_ca_stays_revoked_when_those_below_it_are_trusted(run: Run) -> None:
+    with Secured(run, 1) as cluster:
+        cluster.secure()
+        root = cluster.client_ca
+        middle = Authority(cluster.folder / 'middle', parent=root)
+        low = Authority(cluster.folder / 'low', parent=middle)
+        give(cluster.members[0], 'tls-client-ca', root.file, middle.file, low.file)
+        cluster.start()
+        assert passes(cluster, certificate := low.sign('client'))
+        renew(cluster.members[0], 'tls-client-ca', root.file, middle.file, low.file, root.revoke(middle.file))
+        assert not passes(cluster, certificate)
+
+
+def test_an_old_list_revokes_nothing_of_a_new_ca_with_its_name(run: Run) -> None:
+    with Secured(run, 1) as cluster:
+        cluster.secure()
+        old, new = cluster.client_ca, Authority(cluster.folder / 'new', 'client-ca')
+        new.sign('first')
+        # Both are the second that their CAs sign.
+        stolen, issuing = old.sign('stolen'), Authority(cluster.folder / 'issuing', parent=new)
+        give(cluster.members[0], 'tls-client-ca', old.file, new.file, issuing.file, old.revoke(stolen))
+        cluster.start()
+        assert passes(cluster, issuing.sign('client')) and not passes(cluster, stolen)
+
+
+def test_an_alarm_names_the_file_of_a_doubtful_list(run: Run) -> None:
+    with Secured(run, 1) as cluster:
+        cluster.secure()
+        member = cluster.members[0]
+        give(member, 'peer-crl', Authority(cluster.folder / 'other').revoke())
+        give(member, 'peer-ca', cluster.member_ca.file, cluster.member_ca.revoke(due=-DAY))
+        cluster.start()
+        await_that('it alarms', lambda: member.has_alarm('(--peer-ca) is overdue')
+                   and member.has_alarm('(--peer-crl) is of no CA'))
