@@ -15,6 +15,7 @@ namespace {
 struct Typed {
     std::vector<std::string> endpoints{"127.0.0.1:7400"};
     double duration_s{5}, warmup_s{1}, kill_after_s{1}, session_ttl_s{15};
+    tls::Setup tls{{"--cert"}, {"--cert-key"}, {"--ca"}};
 };
 
 // HOST:PORT or http://HOST:PORT, the host an address: names are not looked up.
@@ -26,7 +27,7 @@ Endpoint parse_endpoint(std::string text) {
         boost::system::error_code error;
         const std::string host = parsed->host == "localhost" ? "127.0.0.1" : parsed->host;
         const auto address = boost::asio::ip::make_address(host, error);
-        if (!error) return {address, parsed->port};
+        if (!error) return {{address, parsed->port}};
     }
     throw CLI::ValidationError("not an endpoint (ADDRESS:PORT): " + given);
 }
@@ -49,6 +50,9 @@ void add_what_to_run(CLI::App& app, Options& options, Typed& typed) {
                    "ADDRESS:PORT, repeatable; clients are spread over all")
         ->delimiter(',')
         ->capture_default_str();
+    auto* ca = app.add_option("--ca", typed.tls.authorities.path, "speak TLS, and trust these CAs");
+    app.add_option("--cert", typed.tls.certificate.path, "the certificate to show")->needs(ca);
+    app.add_option("--cert-key", typed.tls.key.path, "its key")->needs(ca);
     app.add_option("-c,--clients", options.clients,
                    "list: a run with each; default: the scenario's")
         ->delimiter(',')
@@ -116,6 +120,10 @@ void convert(const Typed& typed, Options& options) {
     for (const auto& endpoint : typed.endpoints) {
         options.endpoints.push_back(parse_endpoint(endpoint));
     }
+    if (typed.tls.authorities.path.empty()) return;
+    const auto keyring = tls::Keyring::open({.setup = typed.tls});
+    if (!keyring) throw CLI::ValidationError(keyring.error().what);
+    for (Endpoint& endpoint : options.endpoints) endpoint.keyring = *keyring;
 }
 
 }  // namespace

@@ -3,13 +3,19 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "tls/session.h"
+
 namespace gavel::bench {
 
-using Endpoint = boost::asio::ip::tcp::endpoint;
+struct Endpoint {
+    boost::asio::ip::tcp::endpoint at{};
+    std::shared_ptr<const tls::Keyring> keyring{};  // Null: it speaks plain.
+};
 
 // One TCP connection with its buffers, cheap enough to share two cores with the servers it loads:
 // a send is a plain system call, and nothing is allocated once the buffers have grown. Its
@@ -38,6 +44,11 @@ public:
     bool is_open() const { return open_; }
 
 private:
+    void begin();
+    void shake_hands();
+    void write_records();
+    void read_records();
+    void await(tls::Session::Step::Needs needs, void (Connection::*then)());
     void read();
     void on_read(std::size_t count);
     void write_rest();
@@ -46,6 +57,7 @@ private:
     boost::asio::io_context& io_;
     Handler& handler_;
     boost::asio::ip::tcp::socket socket_;
+    std::unique_ptr<tls::Session> session_{};
     std::uint64_t run_{};  // Tells the callbacks of an earlier socket from those of this one.
     bool open_{};
     std::vector<char> in_;

@@ -220,7 +220,7 @@ std::uint64_t json_number(std::string_view json, std::string_view name) {
 }
 
 std::string host_of(const Endpoint& endpoint) {
-    return endpoint.address().to_string() + ":" + std::to_string(endpoint.port());
+    return endpoint.at.address().to_string() + ":" + std::to_string(endpoint.at.port());
 }
 
 }  // namespace gavel::bench

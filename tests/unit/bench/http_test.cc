@@ -17,7 +17,7 @@ class HttpAnswers : public testing::Test {
 protected:
     HttpAnswers() : acceptor_(io_, {boost::asio::ip::make_address("127.0.0.1"), 0}), peer_(io_) {
         acceptor_.async_accept(peer_, [this](auto) { accepted_ = true; });
-        client_.open(acceptor_.local_endpoint(), [this](bool open) { opened_ = open; });
+        client_.open({acceptor_.local_endpoint()}, [this](bool open) { opened_ = open; });
         run_until([this] { return accepted_ && opened_; });
     }
 
