@@ -206,9 +206,9 @@ Result<HttpResponse, Failure> Client::judge(Result<HttpResponse, HttpFailure> an
     const auto& [kind, message, was_answered] = answer.error();
     const std::string url = endpoints_[present_].url();
     if (kind == HttpFailure::Kind::interrupted) return Failure{.code = code_of(kind)};
+    use_next_endpoint();
     if (kind == HttpFailure::Kind::bad_file)
         return Failure{.code = code_of(kind), .detail = message};
-    use_next_endpoint();
     const Failure::Mismatch mismatch = mismatch_of(kind);
     const bool was_not_taken = kind == HttpFailure::Kind::refused ||
                                kind == HttpFailure::Kind::unshaken ||

@@ -3,6 +3,7 @@
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 
+#include <algorithm>
 #include <string>
 
 #include "tls/owned.h"
@@ -16,9 +17,13 @@ constexpr long chain_bytes_max = 32 << 10;  // Of what the other end shows.
 constexpr std::size_t named_authorities_max = 32;
 
 void choose_ciphers(SSL_CTX* context, Party other) {
-    SSL_CTX_set_security_level(context, security_level);
-    surely(SSL_CTX_set_min_proto_version(context,
-                                         other == Party::member ? TLS1_3_VERSION : TLS1_2_VERSION));
+    // The system's openssl.cnf may ask for more.
+    SSL_CTX_set_security_level(context,
+                               std::max(security_level, SSL_CTX_get_security_level(context)));
+    const long oldest = other == Party::member ? TLS1_3_VERSION : TLS1_2_VERSION;
+    if (SSL_CTX_get_min_proto_version(context) < oldest) {
+        surely(SSL_CTX_set_min_proto_version(context, oldest));
+    }
     surely(SSL_CTX_set_cipher_list(context, "ECDHE+AESGCM:ECDHE+CHACHA20"));
     surely(SSL_CTX_set_ciphersuites(
         context, "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256"));
@@ -44,7 +49,6 @@ void ask_for_proof(SSL_CTX* context, Party other, const Trust& trust) {
     const int needed = other == Party::member ? SSL_VERIFY_FAIL_IF_NO_PEER_CERT : 0;
     SSL_CTX_set_verify(context, SSL_VERIFY_PEER | needed, nullptr);
     SSL_CTX_set_cert_verify_callback(context, &Session::verify, nullptr);
-    SSL_CTX_set_max_cert_list(context, chain_bytes_max);
     if (other != Party::client || trust.authorities().size() > named_authorities_max) return;
     for (const Certificate& authority : trust.authorities()) {
         surely(SSL_CTX_add_client_CA(context, authority.native()));
@@ -65,12 +69,34 @@ Result<std::shared_ptr<SSL_CTX>, ConfigError> make_context(Party other, const Pr
                                         SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER |
                                         SSL_MODE_NO_AUTO_CHAIN);
     SSL_CTX_set_read_ahead(context.get(), 1);
+    SSL_CTX_set_max_cert_list(context.get(), chain_bytes_max);
     if (trust != nullptr) ask_for_proof(context.get(), other, *trust);
     ERR_clear_error();
     if (proof != nullptr && !show(context.get(), *proof)) {
         return ConfigError{"is refused by OpenSSL: " + reason_of(ERR_peek_error())};
     }
     return context;
+}
+
+std::optional<ConfigError> try_to_serve(SSL_CTX* context) {
+    const auto of_client = make_context(Party::server, nullptr, nullptr);
+    const auto client = owned(surely(SSL_new(of_client->get())), SSL_free);
+    const auto server = owned(surely(SSL_new(context)), SSL_free);
+    BIO* near = nullptr;
+    BIO* far = nullptr;
+    surely(BIO_new_bio_pair(&near, 2 * chain_bytes_max, &far, 2 * chain_bytes_max));
+    SSL_set_bio(client.get(), near, near);
+    SSL_set_bio(server.get(), far, far);
+    SSL_set_verify(server.get(), SSL_VERIFY_NONE, nullptr);
+    ERR_clear_error();
+    constexpr int round_trips = 4;
+    for (int turn = 0; turn < round_trips && ERR_peek_error() == 0; ++turn) {
+        const bool has_client_ended = SSL_connect(client.get()) == 1;
+        if (ERR_peek_error() == 0 && SSL_accept(server.get()) == 1 && has_client_ended) {
+            return std::nullopt;
+        }
+    }
+    return ConfigError{"fails in a handshake: " + reason_of(ERR_peek_error())};
 }
 
 }  // namespace gavel::tls

@@ -66,17 +66,6 @@ std::string mark_of(const File& file, const Text& text) {
     return hex(hash64(text ? *text : text.error().what, hash64(file.path)));
 }
 
-// A list with a damaged signature would revoke nothing, and nobody would know.
-bool is_forged(const RevocationList& list, const std::vector<Certificate>& authorities) {
-    bool is_claimed = false;
-    for (const Certificate& authority : authorities) {
-        if (!list.claims_to_be_of(authority)) continue;
-        if (list.is_signed_by(authority)) return false;
-        is_claimed = true;
-    }
-    return is_claimed;
-}
-
 }  // namespace
 
 std::string place_of(const File& file) { return file.path + " (" + file.option + ')'; }
@@ -129,13 +118,12 @@ Result<std::shared_ptr<const Trust>, ConfigError> Reading::trust() const {
     if (!of_servers && std::ranges::any_of(*authorities, &Certificate::has_weak_key)) {
         return trouble_with(setup_.authorities, "holds a CA whose key is too small");
     }
-    const auto revoked = lists(*authorities);
+    const auto revoked = lists();
     if (!revoked) return revoked.error();
     return std::make_shared<const Trust>(*authorities, *revoked, setup_.rules);
 }
 
-Result<std::vector<RevocationList>, ConfigError> Reading::lists(
-    const std::vector<Certificate>& authorities) const {
+Result<std::vector<RevocationList>, ConfigError> Reading::lists() const {
     std::vector<RevocationList> all;
     for (const auto& [file, text] : {std::pair(&setup_.authorities, &authorities_),
                                      std::pair(&setup_.revocations, &revocations_)}) {
@@ -146,9 +134,6 @@ Result<std::vector<RevocationList>, ConfigError> Reading::lists(
             return trouble_with(*file, "holds no revocation list in PEM");
         }
         for (const RevocationList& list : *found) {
-            if (is_forged(list, authorities)) {
-                return trouble_with(*file, "holds a revocation list that its CA has not signed");
-            }
             all.push_back(list);
             all.back().origin = place_of(*file);
         }

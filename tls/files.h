@@ -48,8 +48,7 @@ public:
 private:
     using Text = Result<std::string, ConfigError>;
 
-    Result<std::vector<RevocationList>, ConfigError> lists(
-        const std::vector<Certificate>& authorities) const;
+    Result<std::vector<RevocationList>, ConfigError> lists() const;
 
     Setup setup_;
     Text certificate_;

@@ -1,5 +1,6 @@
 #include "tls/key.h"
 
+#include <openssl/core_names.h>
 #include <openssl/ec.h>
 #include <openssl/x509.h>
 
@@ -49,7 +50,10 @@ bool Key::suits_tls() const {
         return true;
     std::array<char, 64> name{};
     if (EVP_PKEY_get_group_name(native(), name.data(), name.size(), nullptr) != 1) return false;
-    const std::string_view curve(name.data());
+    int is_spelt_out = 0;  // Clients refuse a curve that is given by its numbers.
+    EVP_PKEY_get_int_param(native(), OSSL_PKEY_PARAM_EC_DECODED_FROM_EXPLICIT_PARAMS,
+                           &is_spelt_out);
+    const std::string_view curve(is_spelt_out == 0 ? name.data() : "");
     return curve == "prime256v1" || curve == "secp384r1" || curve == "secp521r1";
 }
 

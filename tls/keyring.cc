@@ -10,14 +10,22 @@
 namespace gavel::tls {
 namespace {
 
+// Higher is better: out of its dates, within the grace, current.
+int worth_by_date(const Certificate& certificate, std::chrono::seconds grace) {
+    const auto [begins, ends] = certificate.validity();
+    const Date now = date_now();
+    if (now < begins || now > ends + grace) return 0;
+    return now > ends ? 1 : 2;
+}
+
 // An old chain may carry an expired certificate that nobody needs.
-bool is_worse_by_date(const Proof& next, const Proof& old) {
-    const auto is_current = [now = date_now()](const Certificate& each) {
-        return each.validity().covers(now);
+bool is_worse_by_date(const Proof& next, const Proof& old, std::chrono::seconds grace) {
+    const auto worth = [grace](const Certificate& each) { return worth_by_date(each, grace); };
+    const auto least = [&](const Chain& chain) {
+        return worth(std::ranges::min(chain, {}, worth));
     };
-    return (is_current(old.chain.front()) && !is_current(next.chain.front())) ||
-           (std::ranges::all_of(old.chain, is_current) &&
-            !std::ranges::all_of(next.chain, is_current));
+    return worth(next.chain.front()) < worth(old.chain.front()) ||
+           least(next.chain) < least(old.chain);
 }
 
 bool leads_through(const Chain& path, const std::vector<Certificate>& authorities) {
@@ -26,19 +34,25 @@ bool leads_through(const Chain& path, const std::vector<Certificate>& authoritie
 
 Result<Chain, Distrust> judge_at_one_of_two_ports(const Trust& here, const Trust& there,
                                                   const Chain& chain, Trust::Dates dates) {
-    auto path = here.judge(chain, dates);
     const bool of_members = here.rules().party == Party::member;
+    const Trust& members = of_members ? here : there;
+    const Trust& clients = of_members ? there : here;
+    const auto judge_as_member = [&]() -> Result<Chain, Distrust> {
+        auto found = members.judge(chain, dates);
+        if (found && members.rules().names.empty() &&
+            leads_through(*found, clients.authorities())) {
+            return Distrust{X509_V_ERR_CERT_REJECTED, "comes from a CA of clients"};
+        }
+        return found;
+    };
+    auto path = of_members ? judge_as_member() : clients.judge(chain, dates);
     if (!path && !of_members && path.error().code != X509_V_ERR_CERT_REVOKED) {
-        auto as_member = there.judge(chain, dates);
+        auto as_member = judge_as_member();
         if (as_member || path.error().code == X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT) {
             path = std::move(as_member);
         }
     }
-    if (!path) return path;
-    if (here.revokes(*path) || there.revokes(*path)) return revoked();
-    if (of_members && here.rules().names.empty() && leads_through(*path, there.authorities())) {
-        return Distrust{X509_V_ERR_CERT_REJECTED, "comes from a CA of clients"};
-    }
+    if (path && (here.revokes(*path) || there.revokes(*path))) return revoked();
     return path;
 }
 
@@ -122,7 +136,8 @@ Result<std::shared_ptr<const Credentials>, ConfigError> Keyring::combine(const R
     if (new_proof) {
         const auto proof = reading.proof();
         if (!proof) return proof.error();
-        if (*proof && next.proof && is_worse_by_date(**proof, *next.proof)) {
+        if (*proof && next.proof &&
+            is_worse_by_date(**proof, *next.proof, next.setup.rules.grace)) {
             return trouble_with(wanted.certificate, "has expired, or is not valid yet");
         }
         next.proof = *proof;
@@ -141,6 +156,10 @@ Result<std::shared_ptr<const Credentials>, ConfigError> Keyring::combine(const R
     if (!context) return trouble_with(next.setup.certificate, context.error().what);
     next.context = *context;
     if (auto against = veto_ ? veto_(next) : std::nullopt) return *std::move(against);
+    if (new_proof && wanted.rules.party != Party::server) {
+        const auto failure = try_to_serve(next.context.get());
+        if (failure) return trouble_with(wanted.certificate, failure->what);
+    }
     return std::make_shared<const Credentials>(std::move(next));
 }
 

@@ -2,6 +2,7 @@
 
 #include <openssl/x509.h>
 
+#include <algorithm>
 #include <string>
 
 #include "tls/der.h"
@@ -41,6 +42,16 @@ bool RevocationList::claims_to_be_of(const Certificate& authority) const {
 bool RevocationList::is_signed_by(const Certificate& authority) const {
     EVP_PKEY* key = X509_get0_pubkey(authority.native());
     return key != nullptr && X509_CRL_verify(list_.get(), key) == 1;
+}
+
+bool RevocationList::is_signed_by_any(const std::vector<Certificate>& authorities) const {
+    return std::ranges::any_of(authorities, [this](const Certificate& each) {
+        return claims_to_be_of(each) && is_signed_by(each);
+    });
+}
+
+bool RevocationList::operator==(const RevocationList& other) const {
+    return X509_CRL_match(list_.get(), other.list_.get()) == 0;
 }
 
 std::optional<Date> RevocationList::due() const {

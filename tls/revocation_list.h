@@ -22,6 +22,8 @@ public:
     // By the name alone: an old and a new CA may share one.
     bool claims_to_be_of(const Certificate& authority) const;
     bool is_signed_by(const Certificate& authority) const;
+    bool is_signed_by_any(const std::vector<Certificate>& authorities) const;
+    bool operator==(const RevocationList& other) const;
     // When the CA has promised the next one.
     std::optional<Date> due() const;
 

@@ -139,7 +139,10 @@ bool Trust::revokes(Chain path) const {
                 path.push_back(*above);
         }
         const auto takes_it_back = [&](const RevocationList& list) {
-            return list.holds(each) && (at + 1 == path.size() || list.is_signed_by(path[at + 1]));
+            if (!list.holds(each)) return false;
+            // Without the CA above, the list counts unless it is that of a namesake.
+            return at + 1 < path.size() ? list.is_signed_by(path[at + 1])
+                                        : !list.is_signed_by_any(authorities_);
         };
         if (std::ranges::any_of(lists_, takes_it_back)) return true;
     }

@@ -109,7 +109,6 @@ void DialledPeer::shake_hands(tcp::socket socket) {
 void DialledPeer::on_shaken(const std::string& trouble) {
     if (trouble.empty()) return say_hello();
     const bool has_hung_up = connection_->session()->trouble().empty();
-    if (has_hung_up) tls_due_at_ = std::chrono::steady_clock::time_point::max();
     if (!retired_) {
         handshake_.complain(who(), "a handshake of TLS failed",
                             has_hung_up ? "it has ended, or has no --peer-cert" : trouble);

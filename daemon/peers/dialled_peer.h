@@ -105,7 +105,7 @@ private:
     // Of the last attempt with TLS. Only where plain is allowed does a plain one follow it.
     std::chrono::steady_clock::time_point tls_tried_at_{};
     std::weak_ptr<const tls::Credentials> tls_tried_with_{};
-    // A wrong clock or a stall passes by itself. One that speaks no TLS calls when it does.
+    // A wrong clock or a stall passes by itself.
     std::chrono::steady_clock::time_point tls_due_at_{};
     std::chrono::seconds tls_pause_{5};
     static constexpr std::chrono::seconds tls_pause_max{300};

@@ -10,6 +10,7 @@
 
 #include "daemon/log.h"
 #include "daemon/wires/endings.h"
+#include "daemon/wires/objections.h"
 
 namespace gavel::daemon {
 namespace {
@@ -43,32 +44,6 @@ tls::Setup setup_for_peers(const TlsSettings& settings) {
                       .grace = std::chrono::ceil<std::chrono::seconds>(settings.peer_grace)}};
 }
 
-// The others have the same CAs as a rule, and would refuse this member. A list that revokes its
-// certificate is taken all the same, because the key may be stolen.
-std::optional<ConfigError> passes_for_no_member(const tls::Credentials& peers) {
-    const auto verdict = peers.trust->judge(peers.proof->chain, undated);
-    if (verdict || verdict.error().code == X509_V_ERR_CERT_REVOKED) return std::nullopt;
-    const bool is_unlisted = verdict.error().code == X509_V_ERR_CERT_REJECTED;
-    return trouble_with(peers.setup.certificate, is_unlisted
-                                                     ? "has none of --peer-names"
-                                                     : verdict.error().what + " (--peer-ca " +
-                                                           peers.setup.authorities.path + ')');
-}
-
-std::optional<ConfigError> lets_clients_pass_for_members(const tls::Credentials& peers,
-                                                         const tls::Credentials& clients) {
-    if (!clients.trust || !peers.trust->rules().names.empty()) return std::nullopt;
-    const auto signs_members = [&](const tls::Certificate& authority) {
-        return peers.trust->judge({authority}, undated).has_value() ||
-               std::ranges::any_of(peers.trust->authorities(),
-                                   [&](const auto& other) { return other.has_key_of(authority); });
-    };
-    if (std::ranges::none_of(clients.trust->authorities(), signs_members)) return std::nullopt;
-    return ConfigError{
-        "--peer-ca trusts a CA of --tls-client-ca, so a client could pass for a member: list the "
-        "members' certificates in --peer-names, or give members a CA of their own"};
-}
-
 std::vector<api::TlsStatus::Authority> authorities_of(const tls::Credentials& credentials) {
     std::vector<api::TlsStatus::Authority> shown;
     if (!credentials.trust) return shown;
@@ -79,24 +54,6 @@ std::vector<api::TlsStatus::Authority> authorities_of(const tls::Credentials& cr
             shown.push_back({each.subject(), sha256, each.validity().begins});
     }
     return shown;
-}
-
-// Such a list is in the wrong file as a rule, and the operator believes that it counts.
-void add_stray_lists(const std::vector<std::shared_ptr<const tls::Trust>>& ports,
-                     api::TlsStatus& status) {
-    std::vector<tls::Certificate> authorities;
-    for (const auto& port : ports)
-        std::ranges::copy(port->authorities(), back_inserter(authorities));
-    std::set<std::string> files;
-    for (const auto& port : ports) {
-        for (const tls::RevocationList& list : port->lists()) {
-            const auto is_its = [&](const auto& each) { return list.claims_to_be_of(each); };
-            if (std::ranges::none_of(authorities, is_its)) files.insert(list.origin);
-        }
-    }
-    for (const std::string& file : files) {
-        status.alarms.push_back("a revocation list in " + file + " is of no CA in the CA files");
-    }
 }
 
 std::string alarm_of_plain(const std::string& option, const std::vector<std::string>& plain) {
@@ -121,8 +78,9 @@ bool needs_a_restart(const TlsSettings& before, const TlsSettings& after) {
 
 }  // namespace
 
-Result<std::unique_ptr<Wires>, ConfigError> Wires::open(const TlsSettings& settings) {
-    std::unique_ptr<Wires> wires(new Wires(settings));
+Result<std::unique_ptr<Wires>, ConfigError> Wires::open(const TlsSettings& settings,
+                                                        const std::string& advertised_host) {
+    std::unique_ptr<Wires> wires(new Wires(settings, advertised_host));
     Wires& made = *wires;
     const bool has_clients = settings.clients.mode() != api::TlsMode::off;
     const bool has_peers = settings.peers.mode() != api::TlsMode::off;
@@ -135,10 +93,7 @@ Result<std::unique_ptr<Wires>, ConfigError> Wires::open(const TlsSettings& setti
         wires->peers_ = *keyring;
     }
     if (has_clients) {
-        const auto veto = [&made](const tls::Credentials& clients) -> std::optional<ConfigError> {
-            if (!made.peers_) return std::nullopt;
-            return lets_clients_pass_for_members(*made.peers_->credentials(), clients);
-        };
+        const auto veto = std::bind_front(&Wires::veto_for_clients, &made);
         const auto keyring =
             tls::Keyring::open({.setup = setup_for_clients(settings), .veto = veto});
         if (!keyring) return keyring.error();
@@ -152,12 +107,44 @@ Result<std::unique_ptr<Wires>, ConfigError> Wires::open(const TlsSettings& setti
 
 std::optional<ConfigError> Wires::veto_for_peers(const tls::Credentials& next) {
     if (auto against = passes_for_no_member(next)) return against;
-    // Open connections would hide it until members restart, and then all at once.
-    if (peers_ && lack_of_own(*peers_->credentials()).empty()) {
-        const std::string lack = lack_of_own(next);
-        if (!lack.empty()) return trouble_with(next.setup.certificate, lack);
-    }
+    if (auto against = peers_ ? veto_for_renewed_peers(next) : std::nullopt) return against;
     return clients_ ? lets_clients_pass_for_members(next, *clients_->credentials()) : std::nullopt;
+}
+
+// Open connections would hide a useless certificate until members restart, and then all at once.
+std::optional<ConfigError> Wires::veto_for_renewed_peers(const tls::Credentials& next) {
+    const auto old = peers_->credentials();
+    const std::string lack = lack_of_own(next);
+    if (!lack.empty() && lack_of_own(*old).empty())
+        return trouble_with(next.setup.certificate, lack);
+    const auto verdict = peers_->judge(next.proof->chain, undated);
+    if (next.proof != old->proof && !verdict && verdict.error().code == X509_V_ERR_CERT_REVOKED) {
+        return trouble_with(next.setup.certificate, verdict.error().what);
+    }
+    return brings_a_forged_list(next, trusts());
+}
+
+std::optional<ConfigError> Wires::veto_for_clients(const tls::Credentials& next) {
+    if (clients_) {
+        const auto names_host = [this](const tls::Credentials& each) {
+            return each.proof->chain.front().names_host(advertised_host_);
+        };
+        if (names_host(*clients_->credentials()) && !names_host(next)) {
+            return trouble_with(next.setup.certificate,
+                                "does not name " + advertised_host_ + ", the host of --advertise");
+        }
+        if (auto against = brings_a_forged_list(next, trusts())) return against;
+    }
+    return peers_ ? lets_clients_pass_for_members(*peers_->credentials(), next) : std::nullopt;
+}
+
+Trusts Wires::trusts() const {
+    Trusts found;
+    for (const auto& keyring : {clients_, peers_}) {
+        if (const auto trust = keyring ? keyring->credentials()->trust : nullptr)
+            found.push_back(trust);
+    }
+    return found;
 }
 
 std::string Wires::lack_of_own(const tls::Credentials& peers) {
@@ -239,20 +226,21 @@ void Wires::look_at_files() {
                           .peers = {.mode = settings_.peers.mode()}};
     status.clients.needs_certificate = clients_ && settings_.needs_certificate();
     status.peers.needs_certificate = peers_ != nullptr;
-    std::vector<std::shared_ptr<const tls::Trust>> trusts;
     for (const auto& [port, keyring] :
          {std::pair(&status.clients, clients_), {&status.peers, peers_}}) {
         if (!keyring) continue;
         const auto credentials = keyring->credentials();
         port->authorities = authorities_of(*credentials);
         add_endings(*credentials, tls::date_now(), status);
-        if (credentials->trust) trusts.push_back(credentials->trust);
         if (const std::string trouble = keyring->trouble(); !trouble.empty()) {
             status.alarms.push_back("a changed file of TLS is not in force: " + trouble);
         }
     }
     if (peers_) add_faults_of_own(status);
-    add_stray_lists(trusts, status);
+    for (const std::string& file : files_with_stray_lists(trusts())) {
+        status.alarms.push_back("a revocation list in " + file +
+                                " is signed by no CA in the CA files");
+    }
     if (awaits_restart_) status.alarms.emplace_back(words_for_restart);
     const std::lock_guard lock(mutex_);
     of_files_ = std::move(status);

@@ -23,7 +23,7 @@ def test_a_start_names_what_is_wrong(run: Run) -> None:
     with Secured(run, 1) as cluster:
         cluster.secure()
         member, other = cluster.members[0], Authority(cluster.folder / 'other')
-        sound, forged = member.options, Authority(cluster.folder / 'forged', 'member-ca')
+        sound = member.options
         other.openssl('req -x509 -newkey rsa:1024 -noenc -keyout weak.key -out weak.crt -subj /CN=weak')
         os.mkfifo(pipe := cluster.folder / 'pipe')
         (binary := cluster.folder / 'der').write_bytes(ssl.PEM_cert_to_DER_cert(other.file.read_text()))
@@ -47,7 +47,8 @@ def test_a_start_names_what_is_wrong(run: Run) -> None:
             ('peer-ca', file_of(member, 'peer-cert'), "holds a certificate that is not a CA's", 1),
             ('peer-ca', other.file, 'comes from no CA that is trusted here (--peer-ca', 1),
             ('peer-crl', other.file, 'holds no revocation list', 1),
-            ('peer-crl', forged.revoke(), 'that its CA has not signed', 1),
+            ('tls-cert', other.sign('long', ','.join(f'DNS:{n:060}.x' for n in range(600))), 'handshake', 1),
+            ('tls-cert', other.sign('spelt', new_key=f'{NEW_KEY} -pkeyopt ec_param_enc:explicit'), 'none', 1),
             ('peer-names', 'n2, n3', 'has none of --peer-names', 1),
             ('tls-client-ca', cluster.member_ca.file, 'a client could pass for a member', 1),
             ('tls-client-ca', Authority(cluster.folder / 'below', parent=cluster.member_ca).file,
@@ -92,6 +93,7 @@ def test_a_broken_file_leaves_the_old_one_in_force(run: Run) -> None:
         file, stolen = file_of(member, 'tls-cert'), cluster.client_ca.sign('stolen')
         for text, words in [(file.read_text()[:300], 'tls-cert.pem'),
                             (cluster.member_ca.sign('old', LOOPBACK, ends=-60).read_text(), 'has expired'),
+                            (cluster.member_ca.sign('n1', 'DNS:other.example').read_text(), 'of --advertise'),
                             ('', 'holds no certificate')]:
             file.write_text(text)
             await_that('it alarms', lambda: member.has_alarm(NOT_IN_FORCE) and member.has_alarm(words))
@@ -160,3 +162,13 @@ def test_a_plain_member_tells_nothing_of_tls(run: Run) -> None:
         cluster.start()
         assert 'tls' not in cluster.members[0].status()
         assert b'gavel_tls' not in cluster.members[0].ask('GET', '/metrics').body
+
+
+def test_a_certificate_within_its_grace_is_not_given_up_for_an_early_one(run: Run) -> None:
+    with Secured(run, 1, ['--peer-cert-grace=72h']) as cluster:
+        cluster.secure()
+        member = cluster.members[0]
+        give(member, 'peer-cert', cluster.member_ca.sign('n1', ends=-60))
+        cluster.start()
+        replace(file_of(member, 'peer-cert'), cluster.member_ca.sign('n1', begins=DAY))
+        await_that('it alarms', lambda: member.has_alarm(NOT_IN_FORCE))

@@ -203,10 +203,11 @@ def test_a_new_recorded_host_cuts_nobody_off_and_admits_a_newcomer(run: Run) -> 
 
 
 def test_a_ca_of_clients_far_below_the_members_vouches_for_no_member(run: Run) -> None:
-    with Secured(run, 1) as cluster:
+    with Secured(run, 1, ['--peer-cert-grace=72h']) as cluster:
         middle = Authority(cluster.folder / 'middle', parent=cluster.member_ca)
         cluster.client_ca = Authority(cluster.folder / 'low', parent=middle)
         cluster.tester = cluster.client_ca.sign('tester', LOOPBACK)
         cluster.secure()
         cluster.start()
         assert 'BAD_CERTIFICATE' in refusal_at_peer_port(cluster, cluster.tester)
+        assert not cluster.ask_with(cluster.context(cluster.client_ca.sign('old', ends=-60))).status

@@ -2,9 +2,9 @@
 from pathlib import Path
 
 from asking import await_that
-from authority import DAY, Authority
+from authority import DAY, Authority, replace
 from parts import Run
-from secured import Secured, give, renew, set_option
+from secured import Secured, file_of, give, renew, set_option
 
 
 def passes(cluster: Secured, certificate: Path) -> bool:
@@ -56,6 +56,10 @@ def test_an_old_list_revokes_nothing_of_a_new_ca_with_its_name(run: Run) -> None
         give(cluster.members[0], 'tls-client-ca', old.file, new.file, issuing.file, old.revoke(stolen))
         cluster.start()
         assert passes(cluster, issuing.sign('client')) and not passes(cluster, stolen)
+        for trusted in new, issuing:
+            renew(cluster.members[0], 'tls-client-ca', trusted.file, *[old.file] * (trusted is issuing),
+                  old.folder / 'list.crl')
+            assert passes(cluster, issuing.sign('client'))
 
 
 def test_an_alarm_names_the_file_of_a_doubtful_list(run: Run) -> None:
@@ -66,4 +70,17 @@ def test_an_alarm_names_the_file_of_a_doubtful_list(run: Run) -> None:
         give(member, 'peer-ca', cluster.member_ca.file, cluster.member_ca.revoke(due=-DAY))
         cluster.start()
         await_that('it alarms', lambda: member.has_alarm('(--peer-ca) is overdue')
-                   and member.has_alarm('(--peer-crl) is of no CA'))
+                   and member.has_alarm('(--peer-crl) is signed by no CA'))
+
+
+def test_neither_a_forged_list_nor_a_revoked_certificate_is_taken_over(run: Run) -> None:
+    with Secured(run, 1) as cluster:
+        cluster.secure()
+        member, stolen = cluster.members[0], cluster.member_ca.sign('n1')
+        give(member, 'tls-client-crl', cluster.member_ca.revoke(stolen))
+        cluster.start()
+        replace(file_of(member, 'tls-client-crl'), Authority(cluster.folder / 'forger', 'member-ca').revoke())
+        replace(file_of(member, 'peer-cert'), stolen)
+        await_that('it alarms', lambda: member.has_alarm('that its CA has not signed')
+                   and member.has_alarm('not in force: --peer-cert'))
+        assert not passes(cluster, stolen)

@@ -130,7 +130,11 @@ def test_the_doctor_tells_a_mismatch_from_an_outage(run: Run) -> None:
         cluster.start()
         assert [each['who'] for each in cluster.findings('certificates-differ')] == ['n2']
         cluster.await_advice('tls-next', 'has seen clients for only')
-        renew(third, 'tls-cert', cluster.member_ca.sign('n3', 'DNS:gavel3.example'))
+        third.stop()
+        give(third, 'tls-cert', cluster.member_ca.sign('n3', 'DNS:gavel3.example'))
+        assert third.context
+        third.context.check_hostname = False
+        cluster.start()
         told = cluster.gavel(f'doctor --endpoint 127.0.0.1:{first.port}').stdout
         assert 'does not name the host 127.0.0.1' in told and '(tls-mismatch)' in told, told
         assert not any(words in told for words in ('member rm', 'export', 'would cut off 127')), told
@@ -145,3 +149,15 @@ def test_the_doctor_counts_a_client_with_the_certificate_of_a_member(run: Run) -
         cluster.start()
         assert cluster.ask_with(cluster.context(other.sign('backup'))).ok
         cluster.await_advice('ca-next', 'out of --peer-ca would cut off backup')
+
+
+def test_a_missing_file_costs_no_lock_while_a_plain_endpoint_serves(run: Run) -> None:
+    with Secured(run) as cluster:
+        cluster.start()
+        schemes = 'http', 'https', 'http'
+        endpoints = [f'{scheme}://127.0.0.1:{each.port}' for scheme, each in zip(schemes, cluster.members)]
+        assert cluster.members[0].process
+        (job := cluster.folder / 'job').write_text(f'kill {cluster.members[0].process.pid}; sleep 7')
+        ran = cluster.gavel(f'lock one --ttl 6s -- sh {job}', GAVEL_ENDPOINTS=','.join(endpoints),
+                            GAVEL_CERT='/nothing')
+        assert ran.returncode == 0, ran
