@@ -293,8 +293,7 @@ int run_service(Options options, const ReadOptionsAgain& read_again) {
     make_room_for_connections(options.http);
     options.http.access_log = log_access;
     allow_own_names(options);
-    const auto advertised = parse_client_url(options.advertise).value_or(ClientUrl{});
-    const auto wires = Wires::open(options.tls, advertised.address.host);
+    const auto wires = Wires::open(options.tls);
     if (!wires) return refuse(wires.error().what);
     options.http.tls = (*wires)->for_clients();
 

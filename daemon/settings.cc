@@ -268,10 +268,12 @@ Error set_peer_advertise(Options& options, const std::string& text) {
 }
 
 Error set_advertise(Options& options, const std::string& text) {
-    if (text.size() > statemachine::label_bytes_max || !parse_client_url(text)) {
+    const auto url = parse_client_url(text);
+    if (text.size() > statemachine::label_bytes_max || !url) {
         return "http://HOST:PORT or https://HOST:PORT";
     }
     options.advertise = text;
+    options.tls.advertised_host = url->is_secure ? url->address.host : "";
     return std::nullopt;
 }
 

@@ -51,9 +51,16 @@ std::optional<ConfigError> brings_a_forged_list(const tls::Credentials& next, Tr
     }
     in_force.push_back(next.trust);
     const auto authorities = all_authorities(in_force);
+    const auto has_a_sound_list = [&](const tls::Certificate& authority) {
+        return std::ranges::any_of(next.trust->lists(), [&](const tls::RevocationList& list) {
+            return list.claims_to_be_of(authority) && list.is_signed_by_any(authorities);
+        });
+    };
     for (const tls::RevocationList& list : fresh) {
-        const auto is_claimed = [&](const auto& each) { return list.claims_to_be_of(each); };
-        if (std::ranges::any_of(authorities, is_claimed) && !list.is_signed_by_any(authorities)) {
+        const auto is_deceived = [&](const tls::Certificate& each) {
+            return list.claims_to_be_of(each) && !has_a_sound_list(each);
+        };
+        if (std::ranges::any_of(authorities, is_deceived)) {
             return ConfigError{list.origin + " holds a revocation list that its CA has not signed"};
         }
     }

@@ -19,8 +19,9 @@ std::optional<ConfigError> passes_for_no_member(const tls::Credentials& peers);
 std::optional<ConfigError> lets_clients_pass_for_members(const tls::Credentials& peers,
                                                          const tls::Credentials& clients);
 
-// A list with a damaged signature would undo the revocations of the one that it replaces. One that
-// is in force may stay: its CA may have left, and a new one have its name.
+// A list with a damaged signature would undo the revocations of the one that it replaces. A list
+// may stay if it is in force or beside a sound one: its CA may have left, and a new one have its
+// name.
 std::optional<ConfigError> brings_a_forged_list(const tls::Credentials& next, Trusts in_force);
 
 // The files with a list that none of the CAs has signed. The operator believes that it counts.

@@ -35,6 +35,7 @@ struct TlsSettings {
     std::vector<std::string> peer_names{};
     std::chrono::milliseconds peer_grace{};
     std::string join_authorities{};
+    std::string advertised_host{};  // Empty unless --advertise was given with https://.
 
     bool needs_certificate() const {
         return given_needs_certificate.value_or(!clients.authorities.empty());

@@ -56,6 +56,11 @@ std::vector<api::TlsStatus::Authority> authorities_of(const tls::Credentials& cr
     return shown;
 }
 
+template <class Verdict>
+bool is_revoked(const Verdict& verdict) {
+    return !verdict && verdict.error().code == X509_V_ERR_CERT_REVOKED;
+}
+
 std::string alarm_of_plain(const std::string& option, const std::vector<std::string>& plain) {
     std::string who;
     for (const std::string& each : plain) who += (who.empty() ? "" : ", ") + each;
@@ -78,9 +83,8 @@ bool needs_a_restart(const TlsSettings& before, const TlsSettings& after) {
 
 }  // namespace
 
-Result<std::unique_ptr<Wires>, ConfigError> Wires::open(const TlsSettings& settings,
-                                                        const std::string& advertised_host) {
-    std::unique_ptr<Wires> wires(new Wires(settings, advertised_host));
+Result<std::unique_ptr<Wires>, ConfigError> Wires::open(const TlsSettings& settings) {
+    std::unique_ptr<Wires> wires(new Wires(settings));
     Wires& made = *wires;
     const bool has_clients = settings.clients.mode() != api::TlsMode::off;
     const bool has_peers = settings.peers.mode() != api::TlsMode::off;
@@ -107,6 +111,7 @@ Result<std::unique_ptr<Wires>, ConfigError> Wires::open(const TlsSettings& setti
 
 std::optional<ConfigError> Wires::veto_for_peers(const tls::Credentials& next) {
     if (auto against = passes_for_no_member(next)) return against;
+    if (auto against = brings_a_forged_list(next, trusts())) return against;
     if (auto against = peers_ ? veto_for_renewed_peers(next) : std::nullopt) return against;
     return clients_ ? lets_clients_pass_for_members(next, *clients_->credentials()) : std::nullopt;
 }
@@ -114,28 +119,41 @@ std::optional<ConfigError> Wires::veto_for_peers(const tls::Credentials& next) {
 // Open connections would hide a useless certificate until members restart, and then all at once.
 std::optional<ConfigError> Wires::veto_for_renewed_peers(const tls::Credentials& next) {
     const auto old = peers_->credentials();
+    if (next.proof == old->proof) return std::nullopt;
     const std::string lack = lack_of_own(next);
     if (!lack.empty() && lack_of_own(*old).empty())
         return trouble_with(next.setup.certificate, lack);
-    const auto verdict = peers_->judge(next.proof->chain, undated);
-    if (next.proof != old->proof && !verdict && verdict.error().code == X509_V_ERR_CERT_REVOKED) {
-        return trouble_with(next.setup.certificate, verdict.error().what);
+    const tls::Chain& chain = next.proof->chain;
+    if (is_revoked(peers_->judge(chain, undated)) ||
+        is_revoked(next.trust->judge(chain, undated))) {
+        return trouble_with(next.setup.certificate, tls::revoked().what);
     }
-    return brings_a_forged_list(next, trusts());
+    return std::nullopt;
 }
 
 std::optional<ConfigError> Wires::veto_for_clients(const tls::Credentials& next) {
-    if (clients_) {
-        const auto names_host = [this](const tls::Credentials& each) {
-            return each.proof->chain.front().names_host(advertised_host_);
-        };
-        if (names_host(*clients_->credentials()) && !names_host(next)) {
-            return trouble_with(next.setup.certificate,
-                                "does not name " + advertised_host_ + ", the host of --advertise");
-        }
-        if (auto against = brings_a_forged_list(next, trusts())) return against;
-    }
+    if (auto against = brings_a_forged_list(next, trusts())) return against;
+    if (auto against = clients_ ? veto_for_renewed_clients(next) : std::nullopt) return against;
     return peers_ ? lets_clients_pass_for_members(*peers_->credentials(), next) : std::nullopt;
+}
+
+std::optional<ConfigError> Wires::veto_for_renewed_clients(const tls::Credentials& next) {
+    const auto old = clients_->credentials();
+    const tls::Certificate& before = old->proof->chain.front();
+    // Any certificate is better than one that has ended.
+    if (next.proof == old->proof || !before.validity().covers(tls::date_now())) return std::nullopt;
+    const tls::File& file = next.setup.certificate;
+    const std::string& host = settings_.advertised_host;
+    if (before.names_host(host) && !next.proof->chain.front().names_host(host)) {
+        return trouble_with(file, "does not name " + host + ", the host of --advertise");
+    }
+    if (!peers_) return std::nullopt;
+    // Nothing tells which CAs the clients trust, unless this is the member's one certificate.
+    const auto verdict = peers_->judge(next.proof->chain, undated);
+    const bool is_shared = file.path == peers_->credentials()->setup.certificate.path;
+    if (is_revoked(verdict) || (is_shared && !verdict))
+        return trouble_with(file, verdict.error().what);
+    return std::nullopt;
 }
 
 Trusts Wires::trusts() const {

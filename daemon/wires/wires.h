@@ -25,8 +25,7 @@ class Wires {
 public:
     static constexpr std::chrono::milliseconds tend_interval{500};
 
-    static Result<std::unique_ptr<Wires>, ConfigError> open(const TlsSettings& settings,
-                                                            const std::string& advertised_host);
+    static Result<std::unique_ptr<Wires>, ConfigError> open(const TlsSettings& settings);
 
     bool has_tls() const { return clients_ || peers_; }
     api::TlsOptions for_clients();
@@ -39,12 +38,12 @@ public:
     void reload(const TlsSettings& settings);
 
 private:
-    Wires(TlsSettings settings, std::string advertised_host)
-        : settings_(std::move(settings)), advertised_host_(std::move(advertised_host)) {}
+    explicit Wires(TlsSettings settings) : settings_(std::move(settings)) {}
 
     std::optional<ConfigError> veto_for_peers(const tls::Credentials& next);
     std::optional<ConfigError> veto_for_renewed_peers(const tls::Credentials& next);
     std::optional<ConfigError> veto_for_clients(const tls::Credentials& next);
+    std::optional<ConfigError> veto_for_renewed_clients(const tls::Credentials& next);
     Trusts trusts() const;
     std::string lack_of_own(const tls::Credentials& peers);
     void add_faults_of_own(api::TlsStatus& status);
@@ -54,7 +53,6 @@ private:
     void on_failed_handshake(const std::string& address, const std::string& why);
 
     const TlsSettings settings_;  // As at the start.
-    const std::string advertised_host_;
     const std::chrono::steady_clock::time_point began_at_ = std::chrono::steady_clock::now();
     std::shared_ptr<tls::Keyring> peers_{};
     std::shared_ptr<tls::Keyring> clients_{};

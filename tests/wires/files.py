@@ -49,6 +49,7 @@ def test_a_start_names_what_is_wrong(run: Run) -> None:
             ('peer-crl', other.file, 'holds no revocation list', 1),
             ('tls-cert', other.sign('long', ','.join(f'DNS:{n:060}.x' for n in range(600))), 'handshake', 1),
             ('tls-cert', other.sign('spelt', new_key=f'{NEW_KEY} -pkeyopt ec_param_enc:explicit'), 'none', 1),
+            ('peer-crl', Authority(cluster.folder / 'forger', 'member-ca').revoke(), 'has not signed', 1),
             ('peer-names', 'n2, n3', 'has none of --peer-names', 1),
             ('tls-client-ca', cluster.member_ca.file, 'a client could pass for a member', 1),
             ('tls-client-ca', Authority(cluster.folder / 'below', parent=cluster.member_ca).file,
@@ -89,6 +90,7 @@ def test_a_broken_file_leaves_the_old_one_in_force(run: Run) -> None:
         cluster.secure()
         member = cluster.members[0]
         give(member, 'tls-client-crl', cluster.client_ca.revoke())
+        set_option(member, 'advertise', f'https://127.0.0.1:{member.port}')
         cluster.start()
         file, stolen = file_of(member, 'tls-cert'), cluster.client_ca.sign('stolen')
         for text, words in [(file.read_text()[:300], 'tls-cert.pem'),
@@ -172,3 +174,20 @@ def test_a_certificate_within_its_grace_is_not_given_up_for_an_early_one(run: Ru
         cluster.start()
         replace(file_of(member, 'peer-cert'), cluster.member_ca.sign('n1', begins=DAY))
         await_that('it alarms', lambda: member.has_alarm(NOT_IN_FORCE))
+
+
+def test_one_file_for_both_ports_is_taken_or_left_at_both(run: Run) -> None:
+    with Secured(run, 1) as cluster:
+        cluster.secure()
+        member, below = cluster.members[0], Authority(cluster.folder / 'below', parent=cluster.member_ca)
+        file = file_of(member, 'tls-cert')
+        set_option(member, 'peer-cert', file)
+        cluster.start()
+        leaf = below.sign('n1', LOOPBACK)
+        replace(file, leaf.with_suffix('.crt'), leaf.with_suffix('.key'))
+        await_that('it alarms', lambda: member.has_alarm('not in force: --tls-cert'))
+        # Nobody has asked it to keep the address of its listener in the certificate.
+        assert member.context
+        member.context.check_hostname = False
+        replace(file, below.sign('n1', 'DNS:gavel1.example'))
+        await_that('the alarm ends', lambda: not member.status()['alarms'])

@@ -1,4 +1,5 @@
 """What a revocation list reaches, and what it does not."""
+import signal
 from pathlib import Path
 
 from asking import await_that
@@ -83,4 +84,20 @@ def test_neither_a_forged_list_nor_a_revoked_certificate_is_taken_over(run: Run)
         replace(file_of(member, 'peer-cert'), stolen)
         await_that('it alarms', lambda: member.has_alarm('that its CA has not signed')
                    and member.has_alarm('not in force: --peer-cert'))
+        assert not passes(cluster, stolen)
+
+
+def test_a_new_list_counts_beside_a_stray_one_and_for_a_certificate_that_comes_with_it(run: Run) -> None:
+    with Secured(run, 1) as cluster:
+        cluster.secure()
+        member, stolen = cluster.members[0], cluster.member_ca.sign('n1')
+        give(member, 'peer-crl', cluster.member_ca.revoke())
+        cluster.start()
+        namesake = Authority(cluster.folder / 'old', 'member-ca')
+        lists = namesake.revoke(), cluster.member_ca.revoke(stolen)
+        member.send(signal.SIGSTOP)
+        replace(file_of(member, 'peer-crl'), *lists)
+        replace(file_of(member, 'peer-cert'), stolen)
+        member.send(signal.SIGCONT)
+        await_that('it alarms', lambda: member.has_alarm('not in force: --peer-cert'))
         assert not passes(cluster, stolen)
