@@ -307,11 +307,13 @@ int supervise(Child& child, SignalQueue& signals, const SessionKeeper& keeper, c
 }
 
 int wait_for(Child& child, SignalQueue& signals, int& signalled) {
+    BootClock::time_point resumed_at{};
     for (;;) {
         while (const auto signal = signals.take()) {
             if (*signal == SIGCHLD || *signal == SIGPIPE || *signal == SIGTTOU) continue;
             if (*signal == SIGCONT) {
                 child.resume();
+                resumed_at = BootClock::now();
             } else {
                 if (signalled != SIGTERM && signalled != SIGHUP) signalled = *signal;
                 child.signal(*signal);
@@ -329,11 +331,19 @@ int wait_for(Child& child, SignalQueue& signals, int& signalled) {
             child.take_terminal_back();
             ::kill(by_key ? 0 : ::getpid(), by_key ? SIGTSTP : SIGSTOP);
             child.resume();
+            resumed_at = BootClock::now();
             continue;
         }
+        // A CONT reaches a group one by one. The first may read from the background at once, and
+        // the rest of that CONT undoes the TTIN for all but itself.
+        const bool may_stop_alone = child.wants_terminal() && !child.has_terminal() &&
+                                    child.stopped_by() == 0 &&
+                                    BootClock::now() < resumed_at + told_too_late;
+        const bool looks_again = may_stop_alone || child.asks_for_terminal();
         pollfd source{.fd = signals.fd(), .events = POLLIN, .revents = 0};
-        ::poll(&source, 1,
-               child.asks_for_terminal() ? static_cast<int>(terminal_interval.count()) : -1);
+        const int ready =
+            ::poll(&source, 1, looks_again ? static_cast<int>(terminal_interval.count()) : -1);
+        if (ready == 0 && may_stop_alone) child.wake_others();
     }
 }
 

@@ -110,8 +110,17 @@ def test_a_lock_that_a_script_starts_in_the_background_leaves_it_the_terminal(ru
 
 
 def test_the_editor_of_a_script_goes_on_after_bg_and_fg(run: Run) -> None:
+    edit_with_bg_and_fg(run, 'read word')
+
+
+def test_an_editor_that_stops_alone_after_bg_stops_the_job(run: Run) -> None:
+    """So it stands when its read was quicker than the CONT for the rest of its group."""
+    edit_with_bg_and_fg(run, 'until read word; do :; done', "trap 'trap - CONT; kill -TTIN $$' CONT")
+
+
+def edit_with_bg_and_fg(run: Run, reading: str, first: str = ':') -> None:
     with Desk(run) as desk:
-        (desk.folder / 'ask').write_text('echo $$ >editor; echo asks; read word; echo "got $word"')
+        (desk.folder / 'ask').write_text(f'{first}; echo $$ >editor; echo asks; {reading}; echo "got $word"')
         (desk.folder / 'script').write_text('EDITOR="sh ask" gavel edit k; echo "ended $?"')
         terminal = Terminal(desk, 'bash', '--norc', '-i', '-b')
         terminal.type('bash script\n')
