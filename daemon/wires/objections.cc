@@ -15,6 +15,25 @@ std::vector<tls::Certificate> all_authorities(const Trusts& trusts) {
     return all;
 }
 
+std::optional<ConfigError> find_forged(const std::vector<tls::RevocationList>& lists,
+                                       const tls::Trust& trust, const Trusts& all) {
+    const auto authorities = all_authorities(all);
+    const auto has_a_sound_list = [&](const tls::Certificate& authority) {
+        return std::ranges::any_of(trust.lists(), [&](const tls::RevocationList& list) {
+            return list.claims_to_be_of(authority) && list.is_signed_by_any(authorities);
+        });
+    };
+    for (const tls::RevocationList& list : lists) {
+        const auto is_deceived = [&](const tls::Certificate& each) {
+            return list.claims_to_be_of(each) && !has_a_sound_list(each);
+        };
+        if (std::ranges::any_of(authorities, is_deceived)) {
+            return ConfigError{list.origin + " holds a revocation list that its CA has not signed"};
+        }
+    }
+    return std::nullopt;
+}
+
 }  // namespace
 
 // The others have the same CAs as a rule, and would refuse this member. A list that revokes its
@@ -50,21 +69,11 @@ std::optional<ConfigError> brings_a_forged_list(const tls::Credentials& next, Tr
         for (const tls::RevocationList& old : trust->lists()) std::erase(fresh, old);
     }
     in_force.push_back(next.trust);
-    const auto authorities = all_authorities(in_force);
-    const auto has_a_sound_list = [&](const tls::Certificate& authority) {
-        return std::ranges::any_of(next.trust->lists(), [&](const tls::RevocationList& list) {
-            return list.claims_to_be_of(authority) && list.is_signed_by_any(authorities);
-        });
-    };
-    for (const tls::RevocationList& list : fresh) {
-        const auto is_deceived = [&](const tls::Certificate& each) {
-            return list.claims_to_be_of(each) && !has_a_sound_list(each);
-        };
-        if (std::ranges::any_of(authorities, is_deceived)) {
-            return ConfigError{list.origin + " holds a revocation list that its CA has not signed"};
-        }
-    }
-    return std::nullopt;
+    return find_forged(fresh, *next.trust, in_force);
+}
+
+std::optional<ConfigError> holds_a_forged_list(const tls::Trust& trust, const Trusts& all) {
+    return find_forged(trust.lists(), trust, all);
 }
 
 std::set<std::string> files_with_stray_lists(const Trusts& trusts) {

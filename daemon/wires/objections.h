@@ -23,6 +23,8 @@ std::optional<ConfigError> lets_clients_pass_for_members(const tls::Credentials&
 // may stay if it is in force or beside a sound one: its CA may have left, and a new one have its
 // name.
 std::optional<ConfigError> brings_a_forged_list(const tls::Credentials& next, Trusts in_force);
+// At a start, when no list is in force yet. `all`: of both ports.
+std::optional<ConfigError> holds_a_forged_list(const tls::Trust& trust, const Trusts& all);
 
 // The files with a list that none of the CAs has signed. The operator believes that it counts.
 std::set<std::string> files_with_stray_lists(const Trusts& trusts);

@@ -20,8 +20,7 @@ constexpr std::chrono::seconds look_interval{5};      // At the dates.
 constexpr std::chrono::seconds warning_interval{10};  // Anybody can make a handshake fail.
 constexpr const char* words_for_restart =
     "a change of --tls, --tls-client or --peer-tls, or a --tls-client-ca that comes or goes, needs "
-    "a "
-    "restart";
+    "a restart";
 constexpr auto undated = tls::Trust::Dates::are_ignored;
 
 tls::Setup setup_for_clients(const TlsSettings& settings) {
@@ -103,6 +102,13 @@ Result<std::unique_ptr<Wires>, ConfigError> Wires::open(const TlsSettings& setti
         if (!keyring) return keyring.error();
         wires->clients_ = *keyring;
     }
+    // The peers' files were read before the clients' CAs were known.
+    if (has_clients && has_peers) {
+        if (auto against =
+                holds_a_forged_list(*wires->peers_->credentials()->trust, made.trusts())) {
+            return *std::move(against);
+        }
+    }
     // A newcomer asks to join with its certificate of a member.
     if (has_clients && has_peers) tls::Keyring::pair(wires->clients_, wires->peers_);
     wires->look_at_files();
@@ -139,20 +145,22 @@ std::optional<ConfigError> Wires::veto_for_clients(const tls::Credentials& next)
 
 std::optional<ConfigError> Wires::veto_for_renewed_clients(const tls::Credentials& next) {
     const auto old = clients_->credentials();
-    const tls::Certificate& before = old->proof->chain.front();
-    // Any certificate is better than one that has ended.
-    if (next.proof == old->proof || !before.validity().covers(tls::date_now())) return std::nullopt;
+    if (next.proof == old->proof) return std::nullopt;
     const tls::File& file = next.setup.certificate;
+    if (peers_ && is_revoked(peers_->judge(next.proof->chain, undated))) {
+        return trouble_with(file, tls::revoked().what);
+    }
+    const tls::Certificate& before = old->proof->chain.front();
+    // Any other certificate is better than one that has ended.
+    if (!before.validity().covers(tls::date_now())) return std::nullopt;
     const std::string& host = settings_.advertised_host;
     if (before.names_host(host) && !next.proof->chain.front().names_host(host)) {
         return trouble_with(file, "does not name " + host + ", the host of --advertise");
     }
-    if (!peers_) return std::nullopt;
     // Nothing tells which CAs the clients trust, unless this is the member's one certificate.
+    if (!peers_ || file.path != peers_->credentials()->setup.certificate.path) return std::nullopt;
     const auto verdict = peers_->judge(next.proof->chain, undated);
-    const bool is_shared = file.path == peers_->credentials()->setup.certificate.path;
-    if (is_revoked(verdict) || (is_shared && !verdict))
-        return trouble_with(file, verdict.error().what);
+    if (!verdict) return trouble_with(file, verdict.error().what);
     return std::nullopt;
 }
 

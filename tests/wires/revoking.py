@@ -1,11 +1,12 @@
 """What a revocation list reaches, and what it does not."""
 import signal
+import ssl
 from pathlib import Path
 
 from asking import await_that
 from authority import DAY, Authority, replace
 from parts import Run
-from secured import Secured, file_of, give, renew, set_option
+from secured import LOOPBACK, Secured, expect_refused_start, file_of, give, renew, set_option
 
 
 def passes(cluster: Secured, certificate: Path) -> bool:
@@ -101,3 +102,25 @@ def test_a_new_list_counts_beside_a_stray_one_and_for_a_certificate_that_comes_w
         member.send(signal.SIGCONT)
         await_that('it alarms', lambda: member.has_alarm('not in force: --peer-cert'))
         assert not passes(cluster, stolen)
+
+
+def test_a_forged_list_of_the_other_port_refuses_a_start(run: Run) -> None:
+    with Secured(run, 1) as cluster:
+        cluster.secure()
+        member, forged = cluster.members[0], Authority(cluster.folder / 'forger', 'client-ca').revoke()
+        for option in 'peer-crl', 'tls-client-crl':
+            give(member, option, forged)
+            expect_refused_start(member, 'that its CA has not signed')
+
+
+def test_a_revoked_certificate_replaces_no_expired_one(run: Run) -> None:
+    with Secured(run, 1) as cluster:
+        cluster.secure()
+        member, stolen = cluster.members[0], cluster.member_ca.sign('n1', LOOPBACK)
+        give(member, 'peer-crl', cluster.member_ca.revoke(stolen))
+        give(member, 'tls-cert', cluster.member_ca.sign('n1', LOOPBACK, ends=-60))
+        assert member.context
+        member.context.check_hostname, member.context.verify_mode = False, ssl.CERT_NONE
+        cluster.start()
+        replace(file_of(member, 'tls-cert'), stolen)
+        await_that('it alarms', lambda: member.has_alarm('not in force: --tls-cert'))
