@@ -23,16 +23,15 @@ namespace {
 enum class Color { automatic, always, never };
 
 struct GlobalOptions {
-    std::vector<std::string> endpoints{};
-    TlsFiles tls{};
+    Target target{};
     Format format = Format::table;
     Color color = Color::automatic;
 };
 
 // Where the next word that is not one of the global options stands.
 std::size_t find_word(const std::vector<std::string>& arguments, std::size_t from) {
-    constexpr std::array with_values{"--endpoint", "--ca",     "--cert", "--cert-key",
-                                     "-o",         "--output", "--color"};
+    constexpr std::array with_values{"--endpoint", "--cluster", "--ca",     "--cert",
+                                     "--cert-key", "-o",        "--output", "--color"};
     std::size_t i = from;
     while (i < arguments.size() && arguments[i].starts_with('-')) {
         i += std::ranges::count(with_values, arguments[i]) > 0 ? 2 : 1;
@@ -45,15 +44,19 @@ void build(CLI::App& app, GlobalOptions& options, Action& action) {
     app.description("Locks and configuration, kept by a cluster of gaveld.");
     app.fallthrough();
     app.require_subcommand(1);
-    app.add_option("--endpoint", options.endpoints,
-                   "Where a member listens, repeatable (GAVEL_ENDPOINTS, http://127.0.0.1:7400)")
+    app.add_option("--endpoint", options.target.endpoints,
+                   "Where a member listens, repeatable (GAVEL_ENDPOINTS, else this machine's)")
         ->allow_extra_args(false);
-    add_name(app, "--ca", options.tls.authorities,
+    add_name(app, "--cluster", options.target.cluster,
+             "A cluster of ~/.config/gavel/config.toml (GAVEL_CLUSTER)")
+        ->type_name("CLUSTER");
+    add_name(app, "--ca", options.target.tls.authorities,
              "The CAs that https:// members are checked by (GAVEL_CA, else the system's)")
         ->type_name("FILE");
-    add_name(app, "--cert", options.tls.certificate, "The certificate to show them (GAVEL_CERT)")
+    add_name(app, "--cert", options.target.tls.certificate,
+             "The certificate to show them (GAVEL_CERT)")
         ->type_name("FILE");
-    add_name(app, "--cert-key", options.tls.key,
+    add_name(app, "--cert-key", options.target.tls.key,
              "Its key (GAVEL_CERT_KEY, else NAME.key beside NAME.crt, else in the same file)")
         ->type_name("FILE");
     add_choice(
@@ -131,6 +134,13 @@ std::optional<int> run_call(CLI::App& app, const std::vector<std::string>& argum
     return std::nullopt;
 }
 
+// The other commands work however wrong the endpoints or the file of clusters are.
+bool asks_a_member(const CLI::App& app) {
+    constexpr std::array on_their_own{"cert", "completion", "playground"};
+    return std::ranges::none_of(on_their_own,
+                                [&](const char* name) { return app.got_subcommand(name); });
+}
+
 bool wants_color(Color color, bool is_terminal, bool no_color) {
     if (color == Color::automatic) return is_terminal && !no_color;
     return color == Color::always;
@@ -196,8 +206,10 @@ int run_gavel(const std::vector<std::string>& arguments, const Surroundings& sur
     }
     if (split.empty_command) return usage_error(surroundings, "a command is needed at the end");
 
-    auto endpoints = choose_endpoints(options.endpoints, surroundings.endpoints,
-                                      choose_tls_files(options.tls, surroundings.tls));
+    const auto endpoints =
+        asks_a_member(app)
+            ? find_endpoints(options.target, surroundings.target(), surroundings.places)
+            : std::vector<Endpoint>();
     if (!endpoints) return usage_error(surroundings, endpoints.error().text);
     Context context{
         .out = surroundings.out,

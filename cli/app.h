@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "cli/command_tree.h"
-#include "cli/credentials.h"
+#include "cli/target.h"
 
 namespace gavel::cli {
 
@@ -18,6 +18,7 @@ struct Surroundings {
     bool err_is_terminal = false;
     bool no_color = false;       // NO_COLOR, or a terminal that has none.
     std::string endpoints{};     // GAVEL_ENDPOINTS
+    std::string cluster{};       // GAVEL_CLUSTER
     TlsFiles tls{};              // GAVEL_CA, GAVEL_CERT, GAVEL_CERT_KEY
     std::string held_lock{};     // GAVEL_LOCK_NAME, of a command that `gavel lock` runs.
     std::string held_token{};    // GAVEL_LOCK_TOKEN
@@ -26,6 +27,9 @@ struct Surroundings {
     // Without that. Only for a change, since a directory service may be slow.
     std::string (*find_author)() = nullptr;
     bool is_dumb = false;  // The terminal cannot move its cursor.
+    Places places{};
+
+    Target target() const { return {split_endpoints(endpoints), cluster, tls}; }
 };
 
 // The whole tool: reads the arguments (without the program's name), runs what they ask for, and

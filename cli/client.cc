@@ -136,7 +136,9 @@ Result<HttpResponse, Failure> Client::repeat(const Call& call, bool& may_be_done
 // The name server may be silent by the time that another endpoint is needed. And a lookup that is
 // late is not waited for while another endpoint could answer.
 void Client::look_up_all(HttpRequest& request) const {
-    for (const Endpoint& endpoint : endpoints_) net::look_up(endpoint.address());
+    for (const Endpoint& endpoint : endpoints_) {
+        if (!endpoint.is_socket()) net::look_up(endpoint.address());
+    }
     if (endpoints_.size() > 1)
         request.lookup_limit = std::min(brief_lookup, request.time_limit / 2);
 }

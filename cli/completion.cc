@@ -47,7 +47,7 @@ public:
     }
 
     Completion complete(const std::string& word) const {
-        Completion completion{.partial = word, .endpoints = endpoints_, .tls = tls_};
+        Completion completion{.partial = word, .target = target_};
         if (value_of_ != nullptr) {
             complete_value(*value_of_, completion);
         } else if (!only_arguments_ && word.starts_with('-')) {
@@ -81,10 +81,11 @@ private:
     }
 
     void take_value(const Parameter& option, const std::string& value) {
-        if (option.flags.back() == "--endpoint") endpoints_.push_back(value);
-        if (option.flags.back() == "--ca") tls_.authorities = value;
-        if (option.flags.back() == "--cert") tls_.certificate = value;
-        if (option.flags.back() == "--cert-key") tls_.key = value;
+        if (option.flags.back() == "--endpoint") target_.endpoints.push_back(value);
+        if (option.flags.back() == "--cluster") target_.cluster = value;
+        if (option.flags.back() == "--ca") target_.tls.authorities = value;
+        if (option.flags.back() == "--cert") target_.tls.certificate = value;
+        if (option.flags.back() == "--cert-key") target_.tls.key = value;
     }
 
     const Parameter* argument() const {
@@ -134,8 +135,7 @@ private:
     const Parameter* value_of_ = nullptr;  // The option whose value comes next.
     bool only_arguments_ = false;
     std::size_t arguments_ = 0;
-    std::vector<std::string> endpoints_{};
-    TlsFiles tls_{};
+    Target target_{};
 };
 
 }  // namespace
@@ -146,6 +146,7 @@ Kind source_of(const CommandNode& command, const Parameter& parameter) {
     const std::string flag = parameter.flags.empty() ? "" : parameter.flags.back();
     const bool of_locks = command.path == "lock" || command.path.starts_with("locks");
     if (value == "FILE" || value == "DIR" || flag == "--file") return Kind::file;
+    if (value == "CLUSTER") return Kind::clusters;
     if (value == "SESSION" || flag == "--session") return Kind::sessions;
     if (value == "ID" && command.path.starts_with("session")) return Kind::sessions;
     if (value == "MEMBER" || value == "MEMBERS" || flag == "--member") return Kind::members;

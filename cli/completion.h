@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "cli/command_tree.h"
-#include "cli/credentials.h"
+#include "cli/target.h"
 
 namespace gavel::cli {
 
@@ -17,6 +17,7 @@ struct Completion {
         locks,
         sessions,
         members,
+        clusters,  // Of config.toml.
         file,
         command,  // A command of the user's, whose words begin at `command_from`.
         nothing,  // Free text.
@@ -33,8 +34,7 @@ struct Completion {
     std::string prefix{};   // What of the last word stands before the part to complete: "--key=".
     std::string partial{};  // That part, as far as it is typed.
     std::size_t command_from = 0;
-    std::vector<std::string> endpoints{};  // Those given before it.
-    TlsFiles tls{};                        // Likewise.
+    Target target{};  // As the words before it give it.
 };
 
 // `words` are those behind "gavel"; the last, which may be empty, is the one to complete. Pure.

@@ -17,6 +17,7 @@
 #include "cli/exit_code.h"
 #include "cli/http_client.h"
 #include "cli/json.h"
+#include "cli/named_clusters.h"
 #include "cli/options.h"
 #include "cli/render.h"
 #include "cli/text.h"
@@ -102,6 +103,22 @@ Candidates names_of(const Completion& wanted, const std::vector<Endpoint>& endpo
     return found;
 }
 
+Candidates candidates_of(const Completion& wanted, const Surroundings& surroundings) {
+    const Places& places = surroundings.places;
+    if (wanted.kind == Kind::words || wanted.kind == Kind::nothing) return wanted.candidates;
+    if (wanted.kind != Kind::clusters) {
+        const auto endpoints = find_endpoints(wanted.target, surroundings.target(), places);
+        return endpoints ? names_of(wanted, *endpoints) : Candidates();
+    }
+    const auto all = read_named_clusters(places.clusters_file, places.home);
+    if (!all) return {};
+    Candidates found;
+    for (const auto& [name, cluster] : all->by_name) {
+        if (name.starts_with(wanted.partial)) found.push_back({name, cluster.endpoints.front()});
+    }
+    return found;
+}
+
 // As the shell reads it: bash a word, quoted, without what it keeps of the word by itself; fish and
 // zsh a word and what to say of it.
 class Printer {
@@ -165,11 +182,8 @@ int answer_shell(const CommandNode& tree, std::span<const std::string> arguments
     if (wanted.kind == Kind::file) return complete_file;
     if (wanted.kind == Kind::command) return complete_command;
 
-    const auto endpoints = choose_endpoints(wanted.endpoints, surroundings.endpoints,
-                                            choose_tls_files(wanted.tls, surroundings.tls));
-    if (!endpoints) return exit_success;
     const Printer printer(*shell, line.open_quote, line.kept);
-    for (const auto& candidate : names_of(wanted, *endpoints)) {
+    for (const auto& candidate : candidates_of(wanted, surroundings)) {
         // A name from somewhere else must neither forge a line nor reach the terminal as it is.
         if (printable(candidate.word) != candidate.word) continue;
         surroundings.out << printer.line(wanted, candidate) << '\n';

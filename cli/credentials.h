@@ -33,6 +33,7 @@ public:
     explicit Credentials(TlsFiles files);
     ~Credentials();
 
+    bool has_files() const { return files_.any(); }
     Result<std::shared_ptr<const tls::Keyring>, Complaint> keyring();
 
 private:

@@ -49,7 +49,7 @@ bool is_heard(const KnownMember& member) {
 bool same_place(const std::string& one, const std::string& other) {
     const auto a = parse_endpoint(one);
     const auto b = parse_endpoint(other);
-    return a && b && a->address() == b->address();
+    return a && b && a->is_at(*b);
 }
 
 class Doctor {
@@ -156,6 +156,13 @@ private:
             if (asked.answered()) continue;
             const auto* member = whose(asked.url);
             const bool answers = member != nullptr && survey_.find(member->id) != nullptr;
+            if (is_mismatched(asked) && !asked.given && survey_.is_by_socket_alone) {
+                if (answers) continue;
+                add(Level::note, "not-asked", member != nullptr ? called(*member) : asked.url,
+                    "the socket leads to one member, and this one needs certificates",
+                    "Give --ca and --cert, or its alarms stay unseen.");
+                continue;
+            }
             if (is_mismatched(asked)) {
                 add(answers ? Level::warning : Level::problem, "tls-mismatch",
                     member != nullptr ? called(*member) : asked.url, asked.error,

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "net/local_socket.h"
+
 namespace gavel::cli {
 
 namespace {
@@ -16,15 +18,34 @@ bool is_port(std::string_view text) {
     return number >= 1 && number <= 65535;
 }
 
+Result<Endpoint, Complaint> parse_socket(std::string_view text) {
+    std::string_view path = text.substr(text.find(':') + 1);
+    if (path.starts_with("//")) path.remove_prefix(2);
+    if (!path.starts_with('/') || path.size() > net::socket_path_bytes_max ||
+        path.find('\0') != std::string_view::npos) {
+        return Complaint{"'" + std::string(text) +
+                         "' is not unix: and an absolute path of up to 107 bytes"};
+    }
+    return Endpoint{
+        .host = "localhost", .port = std::string(default_port), .socket = std::string(path)};
+}
+
 }  // namespace
 
 std::string Endpoint::authority() const {
     return (host.find(':') == std::string::npos ? host : "[" + host + "]") + ":" + port;
 }
 
-std::string Endpoint::url() const { return (is_secure ? "https://" : "http://") + authority(); }
+std::string Endpoint::url() const {
+    if (is_socket()) return "unix:" + socket;
+    return (is_secure ? "https://" : "http://") + authority();
+}
 
 Result<Endpoint, Complaint> parse_endpoint(std::string_view text, bool is_secure) {
+    // "unix:7400" is a host and a port.
+    if (text.starts_with("unix:") && !text.ends_with('/') && text.find('/') != std::string::npos) {
+        return parse_socket(text);
+    }
     const Complaint complaint{"'" + std::string(text) + "' is not an endpoint such as " +
                               std::string(default_endpoint)};
     std::string_view rest = text;
@@ -57,19 +78,23 @@ Result<Endpoint, Complaint> parse_endpoint(std::string_view text, bool is_secure
     return endpoint;
 }
 
+std::vector<std::string> split_endpoints(std::string_view list) {
+    std::vector<std::string> entries;
+    while (!list.empty()) {
+        const auto comma = std::min(list.find(','), list.size());
+        std::string entry(list.substr(0, comma));
+        entry.erase(entry.find_last_not_of(" \t\r\n") + 1)
+            .erase(0, entry.find_first_not_of(" \t\r\n"));
+        if (!entry.empty()) entries.push_back(std::move(entry));
+        list.remove_prefix(std::min(comma + 1, list.size()));
+    }
+    return entries;
+}
+
 Result<std::vector<Endpoint>, Complaint> choose_endpoints(const std::vector<std::string>& flags,
                                                           std::string_view environment,
                                                           bool is_secure) {
-    std::vector<std::string> texts = flags;
-    while (flags.empty() && !environment.empty()) {
-        const auto comma = std::min(environment.find(','), environment.size());
-        // People put blanks behind commas.
-        std::string entry(environment.substr(0, comma));
-        entry.erase(entry.find_last_not_of(" \t\r\n") + 1)
-            .erase(0, entry.find_first_not_of(" \t\r\n"));
-        if (!entry.empty()) texts.push_back(std::move(entry));
-        environment.remove_prefix(std::min(comma + 1, environment.size()));
-    }
+    std::vector<std::string> texts = flags.empty() ? split_endpoints(environment) : flags;
     if (texts.empty()) texts.emplace_back(default_endpoint.substr(default_endpoint.rfind('/') + 1));
 
     std::vector<Endpoint> endpoints;

@@ -19,6 +19,10 @@ struct Endpoint {
     std::string port{};
     bool is_secure{};
     std::shared_ptr<Credentials> credentials{};
+    std::string
+        socket{};  // The path of a Unix socket. Host and port then only fill the Host field.
+
+    bool is_socket() const { return !socket.empty(); }
 
     // As a person would type it: "http://127.0.0.1:7400".
     std::string url() const;
@@ -26,16 +30,23 @@ struct Endpoint {
     std::string authority() const;
     Address address() const { return {host, static_cast<std::uint16_t>(std::stoi(port))}; }
 
+    bool is_at(const Endpoint& other) const {
+        return socket == other.socket && address() == other.address();
+    }
     bool operator==(const Endpoint& other) const {
-        return same_host(host, other.host) && port == other.port && is_secure == other.is_secure;
+        return socket == other.socket && same_host(host, other.host) && port == other.port &&
+               is_secure == other.is_secure;
     }
 };
 
 inline constexpr std::string_view default_endpoint = "http://127.0.0.1:7400";
 
-// "http://host:port", "host:port", "https://[::1]:7400". The port may be left out (7400).
-// `is_secure`: of one without a scheme.
+// "http://host:port", "host:port", "https://[::1]:7400", "unix:/path". The port may be left out
+// (7400). `is_secure`: of one without a scheme.
 Result<Endpoint, Complaint> parse_endpoint(std::string_view text, bool is_secure = false);
+
+// The entries of a list with commas, without the blanks that people put around them.
+std::vector<std::string> split_endpoints(std::string_view list);
 
 // The flags if there are any, else the comma separated list of GAVEL_ENDPOINTS, else the default.
 Result<std::vector<Endpoint>, Complaint> choose_endpoints(const std::vector<std::string>& flags,

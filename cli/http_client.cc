@@ -4,6 +4,7 @@
 #include <netinet/tcp.h>
 
 #include <array>
+#include <boost/asio/generic/stream_protocol.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>
@@ -17,6 +18,7 @@
 #include "cli/credentials.h"
 #include "cli/text.h"
 #include "net/dial.h"
+#include "net/local_socket.h"
 #include "net/names.h"
 #include "net/turns.h"
 #include "tls/stream.h"
@@ -28,6 +30,7 @@ namespace beast = boost::beast;
 namespace http = beast::http;
 using boost::system::error_code;
 using Clock = std::chrono::steady_clock;
+using Socket = asio::generic::stream_protocol::socket;
 
 namespace {
 
@@ -161,7 +164,13 @@ private:
     std::optional<HttpFailure> begin(const Endpoint& endpoint, const HttpRequest& request,
                                      Clock::time_point& deadline) {
         if (connected_to_ != endpoint) {
-            if (auto failed = connect(endpoint, request, deadline)) return failed;
+            close();
+            stream_.emplace(Socket(io_));
+            auto failed = endpoint.is_socket() ? connect_at(endpoint.socket)
+                                               : connect(endpoint, request, deadline);
+            if (failed) return failed;
+            buffer_.reserve(read_bytes);
+            connected_to_ = endpoint;
         }
         auto message = to_beast(endpoint, request);
         for (http::request_serializer<http::string_body> writer(message);;) {
@@ -179,12 +188,20 @@ private:
         }
     }
 
+    std::optional<HttpFailure> connect_at(const std::string& path) {
+        const auto descriptor = net::connect_at(path);
+        if (!descriptor) {
+            return HttpFailure{HttpFailure::Kind::refused,
+                               "cannot connect: " + descriptor.error().message()};
+        }
+        stream_->socket().assign({AF_UNIX, 0}, *descriptor);
+        return std::nullopt;
+    }
+
     std::optional<HttpFailure> connect(const Endpoint& endpoint, const HttpRequest& request,
                                        Clock::time_point deadline) {
-        close();
         const auto keyring = keyring_for(endpoint);
         if (!keyring) return HttpFailure{HttpFailure::Kind::bad_file, keyring.error().text};
-        stream_.emplace(asio::ip::tcp::socket(io_));
         net::DialOptions options{.addresses = {endpoint.address()},
                                  .lookup_limit = request.lookup_limit.value_or(request.time_limit),
                                  .deadline = deadline};
@@ -218,8 +235,6 @@ private:
             });
             if (error) return fail(error, "no handshake");
         }
-        buffer_.reserve(read_bytes);
-        connected_to_ = endpoint;
         return std::nullopt;
     }
 
@@ -332,7 +347,7 @@ private:
     asio::io_context io_{1};
     asio::posix::stream_descriptor interrupt_{io_};
     asio::steady_timer timer_{io_};
-    std::optional<tls::Stream<asio::ip::tcp::socket>> stream_{};
+    std::optional<tls::Stream<Socket>> stream_{};
     std::shared_ptr<void> dialling_{};
     std::optional<Address> chosen_{};  // Among the addresses of a name.
     beast::flat_buffer buffer_{unparsed_bytes_max};

@@ -34,8 +34,15 @@ constexpr std::array exit_codes{
 
 constexpr std::array environment{
     Entry{"GAVEL_ENDPOINTS",
-          "Where members listen, with commas between, unless --endpoint is given. Without either: "
+          "Where members listen, with commas between, unless --endpoint or --cluster is given. "
+          "Without any: the default of config.toml, else this machine's Unix socket, else "
           "http://127.0.0.1:7400."},
+    Entry{"GAVEL_CLUSTER",
+          "A cluster of config.toml, unless --endpoint or --cluster is given. It goes without "
+          "GAVEL_ENDPOINTS."},
+    Entry{"XDG_CONFIG_HOME, HOME",
+          "Where gavel/config.toml names clusters: in the first, else in .config of the second."},
+    Entry{"XDG_RUNTIME_DIR", "Where gavel/gaveld.sock is looked for, before /run."},
     Entry{"GAVEL_CA, GAVEL_CERT, GAVEL_CERT_KEY",
           "The files for https://, unless --ca, --cert and --cert-key are given. With any of them, "
           "an endpoint without a scheme is https://, and so is the default one."},

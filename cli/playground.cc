@@ -139,11 +139,15 @@ private:
         }
         // These are meant for a real member of this machine. An empty variable counts as none.
         std::map<std::string, std::string> unset;
-        for (const char* option :
-             {"JOIN", "CONFIG", "ADVERTISE", "PEER_ADVERTISE", "PEER_ADDRESSES", "TLS", "TLS_CERT",
-              "TLS_KEY", "TLS_CLIENT", "TLS_CLIENT_CA", "TLS_CLIENT_CRL", "PEER_TLS", "PEER_CERT",
-              "PEER_KEY", "PEER_CA", "PEER_CRL", "PEER_NAMES", "PEER_CERT_GRACE", "JOIN_CA"})
+        for (const char* option : {"JOIN",           "CONFIG",         "ADVERTISE",
+                                   "PEER_ADVERTISE", "PEER_ADDRESSES", "TLS",
+                                   "TLS_CERT",       "TLS_KEY",        "TLS_CLIENT",
+                                   "TLS_CLIENT_CA",  "TLS_CLIENT_CRL", "PEER_TLS",
+                                   "PEER_CERT",      "PEER_KEY",       "PEER_CA",
+                                   "PEER_CRL",       "PEER_NAMES",     "PEER_CERT_GRACE",
+                                   "JOIN_CA",        "SOCKET"})
             unset[std::string("GAVELD_") + option] = "";
+        unset["RUNTIME_DIRECTORY"] = "";
         const auto child = Child::start(
             {.command = {gaveld_.string(), "--name", member.name, "--data-dir",
                          directory_.path() / member.name, "--listen", member.endpoint.authority(),

@@ -5,6 +5,7 @@
 #include <thread>
 
 #include "cli/api_call.h"
+#include "cli/credentials.h"
 #include "cli/duration.h"
 #include "cli/rfc3339.h"
 #include "cli/text.h"
@@ -181,7 +182,7 @@ void add_unasked(const Endpoint& endpoint, const std::vector<Asked>& asked,
     const bool known = std::ranges::find(endpoints, endpoint) != endpoints.end() ||
                        std::ranges::any_of(asked, [&](const Asked& a) {
                            const auto other = parse_endpoint(a.url);
-                           return other && other->address() == endpoint.address();
+                           return other && other->is_at(endpoint);
                        });
     if (!known && asked.size() + endpoints.size() < asked_max) endpoints.push_back(endpoint);
 }
@@ -223,13 +224,18 @@ Survey take_survey(const std::vector<Endpoint>& endpoints, milliseconds patience
     for (const auto& each : survey.asked) {
         for (const auto& member : each.members) {
             auto endpoint = parse_endpoint(member.client_address);
-            if (!member.client_address.empty() && endpoint) {
+            // A server does not send this tool to the sockets of the caller's machine.
+            if (!member.client_address.empty() && endpoint && !endpoint->is_socket()) {
                 endpoint->credentials = given.front().credentials;
                 add_unasked(*endpoint, survey.asked, named);
             }
         }
     }
-    const bool is_secure = std::ranges::any_of(given, &Endpoint::is_secure);
+    const bool has_files = std::ranges::any_of(given, [](const Endpoint& each) {
+        return each.is_socket() && each.credentials && each.credentials->has_files();
+    });
+    const bool is_secure = has_files || std::ranges::any_of(given, &Endpoint::is_secure);
+    survey.is_by_socket_alone = !has_files && std::ranges::all_of(given, &Endpoint::is_socket);
     const auto ask_named = [&](const Endpoint& each) {
         return is_secure ? ask_securely(each, patience, interrupt_fd)
                          : ask_member(each, false, patience, interrupt_fd);

@@ -93,6 +93,7 @@ struct Asked {
 
 struct Survey {
     std::vector<Asked> asked{};
+    bool is_by_socket_alone = false;  // No other endpoint was given, and no file of TLS.
 
     // What the member knows that knows most: the leader if it answered, else the one furthest on.
     // Null: nobody answered.

@@ -9,6 +9,7 @@
 #include "daemon/manager_patience.h"
 #include "daemon/stop_request.h"
 #include "net/listen.h"
+#include "net/local_socket.h"
 #include "net/names.h"
 
 namespace gavel::daemon {
@@ -48,6 +49,13 @@ Result<void, ConfigError> can_listen(const std::vector<std::vector<Address>>& li
         if (!one) return one.error();
         held.push_back(std::move(*one));
     }
+    return {};
+}
+
+Result<void, ConfigError> can_listen_at(const std::string& socket) {
+    boost::asio::io_context io(1);
+    const auto opened = net::LocalListener::open(io, socket);
+    if (!opened) return opened.error();
     return {};
 }
 

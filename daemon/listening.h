@@ -1,5 +1,6 @@
 #pragma once
 
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -15,6 +16,7 @@ std::vector<Address> addresses_to_bind(const Address& given);
 // Whether all these listeners could listen at once now, each on its addresses. To be asked before
 // anything is created on the disk.
 Result<void, ConfigError> can_listen(const std::vector<std::vector<Address>>& listeners);
+Result<void, ConfigError> can_listen_at(const std::string& socket);
 
 // Logs why others may not reach that listener.
 void warn_of_listener(std::string_view option, const Address& given,

@@ -178,6 +178,15 @@ std::filesystem::path standard_data_dir(const Environment& environment) {
                         : std::filesystem::path(home) / ".local/state/gavel";
 }
 
+// The unit gives a folder and no option, so that an older program starts under it, too. A folder
+// with another name is that of a service which happens to start gaveld.
+std::string standard_socket(const Environment& environment) {
+    const auto found = environment.find("RUNTIME_DIRECTORY");
+    if (found == environment.end()) return {};
+    const std::string folder = found->second.substr(0, found->second.find(':'));
+    return folder.starts_with('/') && folder.ends_with("/gavel") ? folder + "/gaveld.sock" : "";
+}
+
 Result<void, ConfigError> check_together(const Options& options) {
     if (options.data_dir.empty()) {
         return ConfigError{
@@ -289,6 +298,7 @@ Result<Invocation, ConfigError> parse_options(std::span<const std::string> argum
 
     Invocation invocation;
     invocation.options.data_dir = standard_data_dir(environment);
+    invocation.options.socket = standard_socket(environment);
     if (const auto applied = set_all(given, invocation.options); applied.has_error()) {
         return applied.error();
     }

@@ -36,6 +36,8 @@ struct Options {
     std::filesystem::path data_dir{};
     Address listen{"127.0.0.1", 7400};
     Address peer_listen{"127.0.0.1", 7500};
+    std::string socket{};  // An absolute path. Empty: none.
+    bool is_socket_given = false;
     std::string advertise{};
     std::optional<Address> peer_advertise{};
     std::map<std::string, Address> peer_addresses{};  // By name.

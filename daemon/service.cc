@@ -303,11 +303,19 @@ int run_service(Options options, const ReadOptionsAgain& read_again) {
     if (const auto free = can_listen({for_clients, for_peers}); !free) {
         return refuse(free.error().what);
     }
+    if (options.is_socket_given && !options.socket.empty()) {
+        if (const auto free = can_listen_at(options.socket); !free) {
+            return refuse(free.error().what);
+        }
+    }
     auto node = open_node(options, for_peers, **wires);
     if (!node) return refuse(node.error().what);
     api::Server server(**node, options.http);
     const auto port = server.listen(for_clients);
     if (!port) return refuse(port.error().what);
+    const auto socket =
+        options.socket.empty() ? Result<void, ConfigError>() : server.listen_at(options.socket);
+    if (!socket && options.is_socket_given) return refuse(socket.error().what);
 
     // Only now: a start that fails says one line, and nothing else.
     log::start(options.log_format.value_or(log::format_for_stderr()), options.log_level);
@@ -322,6 +330,7 @@ int run_service(Options options, const ReadOptionsAgain& read_again) {
                           {"data_dir", options.data_dir.string()},
                           {"max_connections", options.http.connections_max},
                           {"applied", (*node)->applied()}});
+    if (!socket) log::warning("there is no Unix socket", {{"reason", socket.error().what}});
     warn_of_a_small_map("--log-map-size", options.log_map_bytes, log_map_bytes_advised);
     warn_of_a_small_map("--state-map-size", options.state_map_bytes, state_map_bytes_advised);
     warn_of_listener("--listen", options.listen, for_clients);

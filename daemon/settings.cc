@@ -9,6 +9,7 @@
 #include "api/server/door.h"
 #include "daemon/bootstrap.h"
 #include "daemon/peers/frame.h"
+#include "net/local_socket.h"
 #include "statemachine/limits.h"
 
 namespace gavel::daemon {
@@ -147,6 +148,17 @@ std::vector<std::string> split(std::string_view text) {
 Error set_name(Options& options, const std::string& text) {
     if (!is_member_name(text)) return "1 to 63 of a-z, 0-9 and '-'";
     options.name = text;
+    return std::nullopt;
+}
+
+Error set_socket(Options& options, const std::string& text) {
+    const bool is_path = text.starts_with('/') && text.size() <= net::socket_path_bytes_max &&
+                         text.find('\0') == std::string::npos;
+    if (!text.empty() && !is_path) {
+        return "an absolute path of up to " + std::to_string(net::socket_path_bytes_max) + " bytes";
+    }
+    options.socket = text;
+    options.is_socket_given = true;
     return std::nullopt;
 }
 
@@ -356,6 +368,8 @@ std::vector<Setting> network_settings() {
     return {
         address("listen", "where clients are served",
                 [](Options& o) -> Address& { return o.listen; }),
+        {"socket", "PATH", "a Unix socket for clients on this machine", set_socket,
+         [](const Options& o) { return o.socket; }},
         address("peer-listen", "where the other members are served",
                 [](Options& o) -> Address& { return o.peer_listen; }),
         {"advertise", "URL", "how clients reach this member (default: by --listen and --tls)",

@@ -1,6 +1,5 @@
 #include <bit>
 #include <boost/asio/buffer.hpp>
-#include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/write.hpp>
 #include <cstring>
 #include <optional>
@@ -40,18 +39,17 @@ Problem no_room_for_request() {
 // the answer.
 class StreamConnection final : public Call, public Connection {
 public:
-    StreamConnection(std::shared_ptr<Worker> worker, Worker::Socket socket, bool loopback,
+    StreamConnection(std::shared_ptr<Worker> worker, Worker::Socket socket, Arrival arrival,
                      std::shared_ptr<void> place)
         : Call(worker->services()),
           worker_(std::move(worker)),
-          stream_(std::move(socket), services.options.tls, services.metrics),
-          loopback_(loopback),
+          stream_(std::move(socket), arrival, services.options.tls, services.metrics),
           place_(std::move(place)) {}
 
     // Connection.
     void start() override {
         configure(stream_.socket());
-        if (services.options.tls.mode == TlsMode::off) return serve();
+        if (!stream_.may_speak_tls()) return serve();
         set_deadline(place_ ? services.options.idle_time : services.options.linger_time);
         stream_.async_listen_in([me = self()](bool is_tls) {
             if (me->phase_ != Phase::closed) is_tls ? me->shake_hands() : me->serve();
@@ -115,8 +113,9 @@ public:
         const bool has_body = request.method != Method::head && !response.content().empty() &&
                               response.status != 304 && response.status != 204;
         if (has_body) output_.take_body(response, services.answers);
-        if (worker_->may_write_at_once()) return write();
-        worker_->in_turn(0, [me = self()] { me->write(); });
+        if (may_write_at_once()) return write();
+        worker_->in_turn(
+            0, [me = self()] { me->stream_.is_still_trusted() ? me->write() : me->close(); });
     }
 
     void start_stream(Response head, StreamEvents events) override {
@@ -422,7 +421,7 @@ private:
     }
 
     DoorRules door_rules() const {
-        return {loopback_, services.options.hosts, services.options.origins};
+        return {stream_.is_on_loopback(), services.options.hosts, services.options.origins};
     }
 
     void fail(const Problem& problem) {
@@ -482,6 +481,11 @@ private:
 
     // --- Writing ---
 
+    // What has happened since a new revocation list waits until the client is judged by it.
+    bool may_write_at_once() {
+        return worker_->may_write_at_once() && !stream_.is_to_be_judged_again();
+    }
+
     // A write has its time for as long as the client takes anything.
     void note_progress(steady_clock::time_point now) {
         const auto made = progress_.look(bytes_unacknowledged(stream_.socket()));
@@ -525,11 +529,12 @@ private:
     void flush() {
         auto& out = *streaming_;
         if (out.output.is_writing() || out.awaits_turn) return;
-        if (!worker_->may_write_at_once()) {
+        if (!may_write_at_once()) {
             out.awaits_turn = true;
             return worker_->in_turn(std::min(out.output.bytes(), write_bytes_max), [me = self()] {
                 me->streaming_->awaits_turn = false;
                 me->streaming_->output.excuse();
+                if (!me->stream_.is_still_trusted()) me->close();
                 if (me->phase_ == Phase::streaming) me->flush();
             });
         }
@@ -581,7 +586,6 @@ private:
 
     std::shared_ptr<Worker> worker_;  // Before the stream, which needs its loop to the end.
     Wire stream_;
-    bool loopback_;
     bool reading_{};      // A read is under way; it may be ahead of its time.
     bool closing_{};      // The connection ends with the present answer.
     bool continued_{};    // 100 was sent for the present request.
@@ -608,8 +612,8 @@ private:
 }  // namespace
 
 std::shared_ptr<Connection> make_connection(std::shared_ptr<Worker> worker, Worker::Socket socket,
-                                            bool loopback, std::shared_ptr<void> place) {
-    return std::make_shared<StreamConnection>(std::move(worker), std::move(socket), loopback,
+                                            Arrival arrival, std::shared_ptr<void> place) {
+    return std::make_shared<StreamConnection>(std::move(worker), std::move(socket), arrival,
                                               std::move(place));
 }
 

@@ -6,12 +6,15 @@
 #include <boost/asio/socket_base.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <chrono>
+#include <functional>
 #include <future>
+#include <list>
 #include <random>
 #include <thread>
 
 #include "api/server/worker.h"
 #include "net/listen.h"
+#include "net/local_socket.h"
 
 namespace gavel::api {
 namespace {
@@ -41,17 +44,28 @@ public:
     Result<std::uint16_t, ConfigError> listen(const std::vector<Address>& addresses) {
         auto bound = net::listen_on(first().context(), addresses);
         if (!bound) return bound.error();
-        for (auto& acceptor : bound->acceptors) {
-            auto listener = std::make_unique<Listener>(first().context());
-            listener->loopback = acceptor.local_endpoint().address().is_loopback();
-            listener->acceptor = std::move(acceptor);
-            listeners_.push_back(std::move(listener));
-        }
+        for (auto& acceptor : bound->acceptors) ports_.push_back(std::move(acceptor));
         return bound->port;
     }
 
+    Result<void, ConfigError> listen_at(const std::string& path) {
+        auto opened = net::LocalListener::open(first().context(), path);
+        if (!opened) return opened.error();
+        socket_ = std::move(*opened);
+        return {};
+    }
+
     void start() {
-        for (auto& listener : listeners_) accept(*listener);
+        for (auto& port : ports_) {
+            const bool is_loopback = port.local_endpoint().address().is_loopback();
+            const Arrival arrival{is_loopback ? Arrival::By::loopback : Arrival::By::network};
+            accept(port, pauses_.emplace_back(first().context()),
+                   [arrival](int) { return arrival; });
+        }
+        if (socket_) {
+            accept(socket_->acceptor(), pauses_.emplace_back(first().context()),
+                   std::bind_front(&SocketUsers::arrival_of, SocketUsers::of_this_process()));
+        }
         for (auto& worker : workers_) {
             threads_.emplace_back([worker] { worker->run(); });
         }
@@ -70,34 +84,30 @@ public:
     }
 
 private:
-    struct Listener {
-        explicit Listener(asio::io_context& context) : acceptor(context), pause(context) {}
-        net::Acceptor acceptor;
-        asio::steady_timer pause;
-        bool loopback{};
-    };
-
     Worker& first() { return *workers_.front(); }
 
     // Takes turns: connections are many and alike.
-    void accept(Listener& listener) {
+    template <class Acceptor, class ArrivalOf>
+    void accept(Acceptor& acceptor, asio::steady_timer& pause, ArrivalOf arrival_of) {
         // A connection taken just before the listener closed may be worked off only after.
-        if (!listener.acceptor.is_open()) return;
+        if (!acceptor.is_open()) return;
         auto& worker = *workers_[next_++ % workers_.size()];
-        listener.acceptor.async_accept(
-            worker.context(), [this, &listener, &worker](error_code error, Worker::Socket socket) {
-                if (error == asio::error::operation_aborted) return;
-                if (error) return accept_later(listener);
-                shared_->metrics.accepted.fetch_add(1, std::memory_order_relaxed);
-                worker.adopt(std::move(socket), listener.loopback);
-                accept(listener);
-            });
+        acceptor.async_accept(worker.context(), [this, &acceptor, &pause, &worker, arrival_of](
+                                                    error_code error, Worker::Socket socket) {
+            if (error == asio::error::operation_aborted) return;
+            if (error) return accept_later(acceptor, pause, arrival_of);
+            shared_->metrics.accepted.fetch_add(1, std::memory_order_relaxed);
+            const Arrival arrival = arrival_of(socket.native_handle());
+            worker.adopt(std::move(socket), arrival);
+            accept(acceptor, pause, arrival_of);
+        });
     }
 
-    void accept_later(Listener& listener) {
-        listener.pause.expires_after(accept_pause);
-        listener.pause.async_wait([this, &listener](error_code error) {
-            if (!error) accept(listener);
+    template <class Acceptor, class ArrivalOf>
+    void accept_later(Acceptor& acceptor, asio::steady_timer& pause, ArrivalOf arrival_of) {
+        pause.expires_after(accept_pause);
+        pause.async_wait([this, &acceptor, &pause, arrival_of](error_code error) {
+            if (!error) accept(acceptor, pause, arrival_of);
         });
     }
 
@@ -105,11 +115,10 @@ private:
     void close_listeners() {
         std::promise<void> closed;
         asio::post(first().context(), [&] {
-            for (auto& listener : listeners_) {
-                error_code ignored;
-                listener->acceptor.close(ignored);
-                listener->pause.cancel();
-            }
+            error_code ignored;
+            for (auto& port : ports_) port.close(ignored);
+            if (socket_) socket_->close();
+            for (auto& pause : pauses_) pause.cancel();
             closed.set_value();
         });
         closed.get_future().wait();
@@ -129,7 +138,9 @@ private:
 
     std::shared_ptr<ServerShared> shared_;
     std::vector<std::shared_ptr<Worker>> workers_{};
-    std::vector<std::unique_ptr<Listener>> listeners_{};
+    std::vector<net::Acceptor> ports_{};
+    std::unique_ptr<net::LocalListener> socket_{};
+    std::list<asio::steady_timer> pauses_{};  // One for each listener.
     std::vector<std::thread> threads_{};
     std::size_t next_{};
     bool stopped_{};
@@ -141,6 +152,10 @@ Server::~Server() = default;
 
 Result<std::uint16_t, ConfigError> Server::listen(const std::vector<Address>& addresses) {
     return impl_->listen(addresses);
+}
+
+Result<void, ConfigError> Server::listen_at(const std::string& path) {
+    return impl_->listen_at(path);
 }
 
 void Server::start() { impl_->start(); }

@@ -1,5 +1,7 @@
 #include "api/server/wire.h"
 
+#include <boost/asio/ip/tcp.hpp>
+#include <cstring>
 #include <utility>
 
 namespace gavel::api {
@@ -15,8 +17,8 @@ bool is_probe(const Request& request) {
 
 }  // namespace
 
-Wire::Wire(Worker::Socket socket, const TlsOptions& options, Metrics& metrics)
-    : Stream(std::move(socket)), options_(options), metrics_(metrics) {}
+Wire::Wire(Worker::Socket socket, Arrival arrival, const TlsOptions& options, Metrics& metrics)
+    : Stream(std::move(socket)), arrival_(arrival), options_(options), metrics_(metrics) {}
 
 void Wire::shake_hands(std::function<void(bool)> done) {
     auto note = [this, done = std::move(done), from = address()](error_code error, std::size_t) {
@@ -34,11 +36,20 @@ void Wire::shake_hands(std::function<void(bool)> done) {
 }
 
 bool Wire::is_of_a_stranger() const {
+    if (is_by_socket()) {
+        const bool is_closed = options_.mode == TlsMode::require && options_.needs_certificate;
+        return is_closed && !arrival_.is_of_an_operator;
+    }
     if (session() == nullptr) return options_.mode == TlsMode::require;
     return options_.needs_certificate && session()->certificate() == nullptr;
 }
 
 Problem Wire::refusal() const {
+    if (is_by_socket()) {
+        return {ProblemCode::certificate_required,
+                "this socket serves only root and the member's own user; others show a certificate "
+                "at the port"};
+    }
     if (session() == nullptr) return {ProblemCode::tls_required, "use https:// for this port"};
     return {ProblemCode::certificate_required,
             "this port serves only clients that show a certificate"};
@@ -47,7 +58,7 @@ Problem Wire::refusal() const {
 std::optional<Problem> Wire::admit(const Request& request) {
     if (options_.mode == TlsMode::off || is_probe(request)) return std::nullopt;
     if (is_of_a_stranger()) return refusal();
-    if (!told_at_) tell_of_caller();
+    if (!told_at_ && !is_by_socket()) tell_of_caller();
     return std::nullopt;
 }
 
@@ -57,8 +68,11 @@ void Wire::keep_caller_known(std::chrono::steady_clock::time_point now) {
 
 std::string Wire::address() {
     error_code error;
-    const auto from = socket().remote_endpoint(error);
-    return error ? "unknown" : from.address().to_string();
+    const auto any = socket().remote_endpoint(error);
+    boost::asio::ip::tcp::endpoint from;
+    if (error || any.size() > from.capacity()) return "unknown";
+    std::memcpy(from.data(), any.data(), any.size());
+    return from.address().to_string();
 }
 
 void Wire::tell_of_caller() {

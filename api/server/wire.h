@@ -15,8 +15,10 @@ namespace gavel::api {
 // connection; on the worker's thread.
 class Wire : public tls::Stream<Worker::Socket> {
 public:
-    Wire(Worker::Socket socket, const TlsOptions& options, Metrics& metrics);
+    Wire(Worker::Socket socket, Arrival arrival, const TlsOptions& options, Metrics& metrics);
 
+    bool is_on_loopback() const { return arrival_.by == Arrival::By::loopback; }
+    bool may_speak_tls() const { return options_.mode != TlsMode::off && !is_by_socket(); }
     void shake_hands(std::function<void(bool is_shaken)> done);
 
     // It lacks the TLS or the certificate that this port demands, so it is told nothing of the
@@ -32,9 +34,11 @@ public:
     void keep_caller_known(std::chrono::steady_clock::time_point now);
 
 private:
+    bool is_by_socket() const { return arrival_.by == Arrival::By::socket; }
     std::string address();
     void tell_of_caller();
 
+    const Arrival arrival_;
     const TlsOptions& options_;
     Metrics& metrics_;
     std::optional<std::chrono::steady_clock::time_point> told_at_{};

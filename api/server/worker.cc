@@ -204,10 +204,10 @@ void Worker::sweep() {
     tell_watchers([&] { hub_.tick(now); });
 }
 
-void Worker::adopt(Socket socket, bool loopback) {
+void Worker::adopt(Socket socket, Arrival arrival) {
     auto place = shared_->connections.take();
     auto connection =
-        make_connection(shared_from_this(), std::move(socket), loopback, std::move(place));
+        make_connection(shared_from_this(), std::move(socket), arrival, std::move(place));
     ++open_;
     post([this, connection = std::move(connection)] {
         if (finishing_) return connection->close();

@@ -2,8 +2,8 @@
 
 #include <atomic>
 #include <boost/asio/executor_work_guard.hpp>
+#include <boost/asio/generic/stream_protocol.hpp>
 #include <boost/asio/io_context.hpp>
-#include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <chrono>
 #include <cstdint>
@@ -17,6 +17,7 @@
 #include "api/call.h"
 #include "api/json/schema_book.h"
 #include "api/metrics.h"
+#include "api/server/arrival.h"
 #include "api/server/chores.h"
 #include "api/server/handshake_line.h"
 #include "api/server/timers.h"
@@ -59,7 +60,7 @@ struct ServerShared {
 // left out, and the watchers that would miss it are cut with their position.
 class Worker final : public Mailbox, public std::enable_shared_from_this<Worker> {
 public:
-    using Socket = boost::asio::basic_stream_socket<boost::asio::ip::tcp,
+    using Socket = boost::asio::basic_stream_socket<boost::asio::generic::stream_protocol,
                                                     boost::asio::io_context::executor_type>;
 
     Worker(std::shared_ptr<ServerShared> shared, std::uint64_t id_seed);
@@ -77,7 +78,7 @@ public:
     Services services();
 
     // From any thread.
-    void adopt(Socket socket, bool loopback);
+    void adopt(Socket socket, Arrival arrival);
     void drain();
     void close_all();
     void finish();
@@ -149,6 +150,6 @@ private:
 };
 
 std::shared_ptr<Connection> make_connection(std::shared_ptr<Worker> worker, Worker::Socket socket,
-                                            bool loopback, std::shared_ptr<void> place);
+                                            Arrival arrival, std::shared_ptr<void> place);
 
 }  // namespace gavel::api

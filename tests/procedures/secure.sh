@@ -26,3 +26,13 @@ eventually on 2 "$(from_page security.md 'export GAVEL_ENDPOINTS')" >/dev/null
 as_admin 2 'gavel put app/motd hello' >/dev/null
 expect hello "$(as_admin 2 'gavel get app/motd --endpoint gavel3.example')"
 expect 1 "$(on 2 'gavel get app/motd 2>&1 || true' | grep -c tls-required)"
+
+# security.md: The Unix socket.
+expect hello "$(on 3 'env -u GAVEL_ENDPOINTS gavel get app/motd')"
+on 3 "$(from_page security.md 'curl --unix-socket')" >/dev/null
+expect 1 "$(on 3 'setpriv --reuid=1 env -u GAVEL_ENDPOINTS gavel get app/motd 2>&1 || true' |
+    grep -c certificate-required)"
+
+# cli.md: Named clusters.
+from_page cli.md 'default = ' | on 2 'mkdir -p .config/gavel; cat >.config/gavel/config.toml'
+expect hello "$(on 2 'gavel --cluster prod get app/motd')"

@@ -99,10 +99,26 @@ def test_a_revocation_ends_the_watch_of_that_client_alone(run: Run) -> None:
                 each.sendall(STREAM)
                 read_until(each, b'\r\n\r\n')
             renew(cluster.members[0], 'tls-client-crl', cluster.client_ca.revoke(stolen))
-            thief.settimeout(10)  # Sooner than a bookmark comes.
-            read_all(thief)
             cluster.write('after')
+            thief.settimeout(10)  # Sooner than a bookmark comes.
+            assert b'after' not in read_all(thief)
             read_until(tester, b'after')
+
+
+def test_a_revocation_ends_a_silent_watch_and_a_wait(run: Run) -> None:
+    with one_member(run) as cluster:
+        member, silent, waiting = cluster.members[0], *map(cluster.client_ca.sign, ('silent', 'waiting'))
+        after = member.status()['applied']
+        with cluster.dial(cluster.context(silent)) as first, cluster.dial(cluster.context(waiting)) as second:
+            first.sendall(STREAM)
+            second.sendall(b'GET /v1/watch?prefix=&wait=60s&since=%d' % after + HEAD + b'\r\n')
+            await_that('both wait', lambda: member.status()['watches'] == 2)
+            renew(member, 'tls-client-crl', cluster.client_ca.revoke(silent))
+            first.settimeout(10)
+            read_all(first)
+            renew(member, 'tls-client-crl', cluster.client_ca.revoke(waiting))
+            cluster.write('after')
+            assert b'after' not in read_all(second)
 
 
 def test_old_versions_and_weak_ciphers_are_refused(run: Run) -> None:

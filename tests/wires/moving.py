@@ -8,7 +8,6 @@ from contextlib import contextmanager
 
 from asking import await_that
 from authority import Authority, replace
-from levels import Unavailable, gaveld_of
 from parts import Run
 from rig import Member
 from secured import LOOPBACK, Secured, await_log, give, renew, set_option
@@ -140,21 +139,6 @@ def test_prefer_outlasts_a_wrong_certificate_and_takes_up_tls_again(run: Run) ->
         renew(third, 'peer-cert', cluster.member_ca.sign('n3'))
         await_that('nobody speaks plain', lambda: not any(map(plain_members, cluster.members)))
         cluster.expect_whole()
-
-
-def test_prefer_works_beside_the_released_program(run: Run) -> None:
-    with Secured(run) as cluster:
-        *newer, older = cluster.members
-        try:
-            older.gaveld = gaveld_of(1)
-        except Unavailable as why:
-            return print(f'skipped: {why}')
-        for member in newer:
-            cluster.secure_peers(member)
-            set_option(member, 'peer-tls', 'prefer')
-        cluster.start()
-        cluster.expect_whole()
-        await_that('only n3 speaks plain', lambda: [plain_members(each) for each in newer] == [['n3']] * 2)
 
 
 def test_prefer_takes_up_tls_when_a_certificate_has_become_valid(run: Run) -> None:

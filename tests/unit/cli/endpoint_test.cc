@@ -17,6 +17,20 @@ TEST(Endpoint, IsReadWithAndWithoutSchemeAndPort) {
     EXPECT_EQ(parse_endpoint("http://[::1]:9")->url(), "http://[::1]:9");
 }
 
+TEST(Endpoint, IsASocketByItsAbsolutePath) {
+    for (const char* text : {"unix:/run/a", "unix:///run/a"}) {
+        EXPECT_EQ(parse_endpoint(text, true)->url(), "unix:/run/a");
+        EXPECT_FALSE(parse_endpoint(text, true)->is_secure);
+    }
+    EXPECT_NE(*parse_endpoint("unix:/a"), *parse_endpoint("unix:/b"));
+    EXPECT_FALSE(parse_endpoint("unix:/a")->is_at(*parse_endpoint("localhost")));
+    EXPECT_EQ(*parse_endpoint("unix:7401/"), (Endpoint{"unix", "7401"}));
+    EXPECT_TRUE(parse_endpoint("unix:/" + std::string(106, 'a')));
+    EXPECT_FALSE(parse_endpoint("unix:/" + std::string(107, 'a')));
+    EXPECT_FALSE(parse_endpoint("unix://run/a"));
+    EXPECT_FALSE(parse_endpoint("unix:run/a"));
+}
+
 TEST(Endpoint, RefusesOtherSchemesPathsAndBadPorts) {
     for (const char* text : {"", "ftp://a:1", "http://", "a:b", "a:", "a:70000", "a/b", "[::1",
                              "http://u@h:1", "a b", "[[0]:5"}) {

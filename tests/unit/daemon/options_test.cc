@@ -89,6 +89,18 @@ TEST(Options, FindTheStateDirectoryOfTheServiceManagerFirst) {
     EXPECT_EQ(error_of({"--data-dir", "/d"}, {}), "no error");
 }
 
+TEST(Options, HaveASocketInTheRuntimeDirectoryOfTheirOwnServiceOnly) {
+    Environment environment{{"HOME", "/h"}, {"RUNTIME_DIRECTORY", "/run/gavel:/run/x"}};
+    EXPECT_EQ(parse({}, environment)->options.socket, "/run/gavel/gaveld.sock");
+    EXPECT_EQ(parse({"--socket", "/s"}, environment)->options.socket, "/s");
+    EXPECT_EQ(parse({"--socket", ""}, environment)->options.socket, "");
+    environment["RUNTIME_DIRECTORY"] = "/run/other";
+    EXPECT_EQ(parse({}, environment)->options.socket, "");
+    for (const std::string& path : {std::string("s"), '/' + std::string(107, 's')}) {
+        EXPECT_THAT(error_of({"--socket", path}, environment), HasSubstr("an absolute path"));
+    }
+}
+
 TEST(Options, TakeTheFlagBeforeTheEnvironmentBeforeTheFile) {
     const ConfigFile file("name = \"file\"\nheartbeat = \"50ms\"\nmax-watches = 7\n");
     const Environment environment{{"HOME", "/h"},

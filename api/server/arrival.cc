@@ -1,0 +1,33 @@
+#include "api/server/arrival.h"
+
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <fstream>
+
+namespace gavel::api {
+namespace {
+
+constexpr uid_t nobody = 65534;
+
+}  // namespace
+
+SocketUsers SocketUsers::of_this_process() {
+    uid_t unmapped = nobody;
+    std::ifstream setting("/proc/sys/kernel/overflowuid");
+    return {::geteuid(), setting >> unmapped ? unmapped : nobody};
+}
+
+// Unrelated programs share `nobody`, and under PrivateUsers= all other users appear as it.
+bool SocketUsers::is_operator(uid_t user) const {
+    return user != nobody && user != unmapped_ && (user == 0 || user == own_);
+}
+
+Arrival SocketUsers::arrival_of(int descriptor) const {
+    ucred caller{};
+    socklen_t size = sizeof caller;
+    const bool is_known = ::getsockopt(descriptor, SOL_SOCKET, SO_PEERCRED, &caller, &size) == 0;
+    return {.by = Arrival::By::socket, .is_of_an_operator = is_known && is_operator(caller.uid)};
+}
+
+}  // namespace gavel::api

@@ -1,0 +1,166 @@
+#include "cli/named_clusters.h"
+
+#include <toml++/toml.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <optional>
+#include <string_view>
+#include <utility>
+
+#include "cli/input.h"
+#include "cli/text.h"
+#include "tls/pem.h"
+#include "tls/saved_text.h"
+
+namespace gavel::cli {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr std::size_t file_bytes_max = 64 << 10;
+// The parser calls itself for each part of a dotted name, and has no limit of its own.
+constexpr std::ptrdiff_t dots_in_a_line_max = 512;
+constexpr std::size_t shown_characters_max = 64;
+
+bool is_cluster_name(std::string_view name) {
+    constexpr std::string_view allowed = "abcdefghijklmnopqrstuvwxyz0123456789-_";
+    return !name.empty() && name.size() < shown_characters_max && !name.starts_with('-') &&
+           lower(std::string(name)).find_first_not_of(allowed) == std::string::npos;
+}
+
+bool has_too_many_dots(std::string_view text) {
+    for (std::ptrdiff_t dots = 0; const char each : text) {
+        dots = each == '\n' ? 0 : dots + (each == '.' ? 1 : 0);
+        if (dots > dots_in_a_line_max) return true;
+    }
+    return false;
+}
+
+// Turns the parsed file into clusters. Each complaint names the line.
+class ClustersReader {
+public:
+    ClustersReader(std::string file, std::string home)
+        : file_(std::move(file)), home_(std::move(home)) {}
+
+    Result<NamedClusters, Complaint> read(const toml::table& all) const {
+        if (auto wrong = find_unknown(all, {"default", "clusters"})) return *std::move(wrong);
+        NamedClusters found;
+        if (const toml::node* clusters = all.get("clusters")) {
+            if (!clusters->is_table()) return at(*clusters, "write [clusters.NAME]");
+            for (const auto& [name, node] : *clusters->as_table()) {
+                if (!is_cluster_name(name.str())) {
+                    return at(node, "a cluster's name is 1 to 63 of letters, digits, '-' and '_'");
+                }
+                auto cluster = read_cluster(node);
+                if (!cluster) return cluster.error();
+                found.by_name.emplace(name.str(), *std::move(cluster));
+            }
+        }
+        if (const toml::node* name = all.get("default")) {
+            found.default_name = name->value_or(std::string());
+            if (!found.by_name.contains(found.default_name)) {
+                return at(*name, "default names no cluster of this file");
+            }
+        }
+        return found;
+    }
+
+private:
+    Complaint at(const toml::node& node, const std::string& what) const {
+        return {file_ + ':' + std::to_string(node.source().begin.line) + ": " + what};
+    }
+
+    std::optional<Complaint> find_unknown(const toml::table& table,
+                                          const std::vector<std::string>& known) const {
+        for (const auto& [key, node] : table) {
+            if (std::ranges::count(known, key.str()) > 0) continue;
+            const std::string name = shorten(key.str(), shown_characters_max);
+            // TOML puts a line that is added at the end into the last table.
+            if (name == "default") return at(node, "default belongs before the first [clusters.…]");
+            const std::string near = nearest(lower(name), known);
+            return at(node, "'" + name + "' is not known here" +
+                                (near.empty() ? "" : "; did you mean '" + near + "'?"));
+        }
+        return std::nullopt;
+    }
+
+    Result<NamedCluster, Complaint> read_cluster(const toml::node& node) const {
+        const toml::table* table = node.as_table();
+        if (table == nullptr) return at(node, "write [clusters.NAME]");
+        if (auto wrong = find_unknown(*table, {"endpoints", "ca", "cert", "cert-key"})) {
+            return *std::move(wrong);
+        }
+        NamedCluster cluster;
+        for (const auto& [key, path] : {std::pair("ca", &cluster.tls.authorities),
+                                        {"cert", &cluster.tls.certificate},
+                                        {"cert-key", &cluster.tls.key}}) {
+            const toml::node* given = table->get(key);
+            if (given == nullptr) continue;
+            *path = path_of(given->value_or(std::string()));
+            if (path->empty()) return at(*given, std::string(key) + " is the name of a file");
+        }
+        if (cluster.tls.certificate.empty() && !cluster.tls.key.empty()) {
+            return at(node, "cert-key needs cert");
+        }
+        const toml::node* listed = table->get("endpoints");
+        if (listed == nullptr) return at(node, "this cluster has no endpoints");
+        auto endpoints = read_endpoints(*listed);
+        if (!endpoints) return endpoints.error();
+        cluster.endpoints = *std::move(endpoints);
+        return cluster;
+    }
+
+    Result<std::vector<std::string>, Complaint> read_endpoints(const toml::node& node) const {
+        std::vector<std::string> endpoints = split_endpoints(node.value_or(std::string()));
+        if (const toml::array* list = node.as_array()) {
+            for (const toml::node& each : *list) {
+                const auto entries = split_endpoints(each.value_or(std::string()));
+                if (entries.empty()) return at(each, "an endpoint is a text");
+                endpoints.insert(endpoints.end(), entries.begin(), entries.end());
+            }
+        }
+        if (endpoints.empty()) return at(node, "endpoints is a list of one text or more");
+        for (const std::string& each : endpoints) {
+            if (const auto read = parse_endpoint(each); !read) return at(node, read.error().text);
+        }
+        return endpoints;
+    }
+
+    // Empty: the text is no file's name. A complaint would print a key that was pasted here.
+    std::string path_of(const std::string& text) const {
+        if (text.empty() || tls::holds_pem(text) || text.find('\0') != std::string::npos) return {};
+        if (text.starts_with("~/") && !home_.empty()) return home_ + text.substr(1);
+        return fs::path(file_).parent_path() / text;
+    }
+
+    std::string file_;
+    std::string home_;
+};
+
+}  // namespace
+
+Result<NamedClusters, Complaint> read_named_clusters(const std::string& file,
+                                                     const std::string& home) {
+    // A home that cannot be entered is as none: sudo and su leave such a HOME behind.
+    std::error_code unknown;
+    if (!fs::exists(fs::symlink_status(file, unknown))) return NamedClusters{};
+    if (!fs::is_regular_file(file, unknown)) return Complaint{file + " is no regular file"};
+    if (fs::file_size(file, unknown) > file_bytes_max) {
+        return Complaint{file + " has more than " + size_text(file_bytes_max)};
+    }
+    Complaint complaint;
+    const auto bytes = read_input(file, complaint);
+    if (!bytes) return complaint;
+    const auto text = tls::as_utf8(*bytes);
+    if (!text) return Complaint{file + " is neither UTF-8 nor UTF-16: save it as UTF-8"};
+    if (has_too_many_dots(*text)) return Complaint{file + " has a line with more than 512 dots"};
+    try {
+        return ClustersReader(file, home).read(toml::parse(*text));
+    } catch (const toml::parse_error& error) {
+        return Complaint{file + ':' + std::to_string(error.source().begin.line) + ": " +
+                         std::string(error.description())};
+    }
+}
+
+}  // namespace gavel::cli

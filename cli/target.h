@@ -1,0 +1,35 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+#include "cli/complaint.h"
+#include "cli/credentials.h"
+
+// Whom the tool talks to. docs/cli.md has the order in which the sources count.
+namespace gavel::cli {
+
+// What the flags say of it, or what the variables say.
+struct Target {
+    std::vector<std::string> endpoints{};
+    std::string cluster{};
+    TlsFiles tls{};
+};
+
+// Where the tool looks by itself. What is empty is not looked at.
+struct Places {
+    std::string clusters_file{};
+    std::string home{};
+    std::vector<std::string> runtime_folders{};
+};
+
+// By HOME, XDG_CONFIG_HOME and XDG_RUNTIME_DIR.
+Places places_of(const std::string& home, const std::string& config_home,
+                 const std::string& runtime_folder);
+
+Result<std::vector<Endpoint>, Complaint> find_endpoints(const Target& flags,
+                                                        const Target& variables,
+                                                        const Places& places);
+
+}  // namespace gavel::cli

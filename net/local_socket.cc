@@ -1,0 +1,92 @@
+#include "net/local_socket.h"
+
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <utility>
+
+namespace gavel::net {
+namespace {
+
+constexpr mode_t for_everybody = 0666;
+
+std::error_code last_error() { return {errno, std::generic_category()}; }
+
+// Empty: the path is free now.
+std::string clear_the_way(const std::string& path) {
+    struct stat found {};
+    if (::lstat(path.c_str(), &found) != 0) return {};
+    if (!S_ISSOCK(found.st_mode)) return "something that is no socket has this name";
+    if (is_listened_at(path)) return "another process listens there";
+    // Whoever may not connect cannot tell whether the socket is dead.
+    const auto tried = connect_at(path);
+    if (tried) ::close(*tried);
+    if (!tried && tried.error() != std::errc::connection_refused) return tried.error().message();
+    return ::unlink(path.c_str()) == 0 ? "" : last_error().message();
+}
+
+}  // namespace
+
+Result<int, std::error_code> connect_at(const std::string& path) {
+    if (path.size() > socket_path_bytes_max) return make_error_code(std::errc::filename_too_long);
+    const boost::asio::local::stream_protocol::endpoint address(path);
+    const int descriptor = ::socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    if (descriptor < 0) return last_error();
+    const auto size = static_cast<socklen_t>(address.size());
+    if (::connect(descriptor, address.data(), size) == 0) return descriptor;
+    const std::error_code error = last_error();
+    ::close(descriptor);
+    return error;
+}
+
+bool is_listened_at(const std::string& path) {
+    const auto tried = connect_at(path);
+    if (tried) ::close(*tried);
+    return tried || tried.error() == std::errc::resource_unavailable_try_again;
+}
+
+Result<std::unique_ptr<LocalListener>, ConfigError> LocalListener::open(boost::asio::io_context& io,
+                                                                        const std::string& path) {
+    const auto failure = [&](const std::string& why) {
+        return ConfigError{"cannot listen on " + path + ": " + why};
+    };
+    if (path.size() > socket_path_bytes_max) return failure("the path is too long for a socket");
+    if (const std::string why = clear_the_way(path); !why.empty()) return failure(why);
+
+    std::unique_ptr<LocalListener> listener(new LocalListener(io));
+    boost::system::error_code error;
+    listener->acceptor_.open({}, error);
+    if (!error) listener->acceptor_.bind(path, error);
+    if (error == boost::system::errc::no_such_file_or_directory) {
+        return failure("its folder is missing");
+    }
+    if (error) return failure(error.message());
+
+    struct stat made {};
+    if (::lstat(path.c_str(), &made) != 0) return failure(last_error().message());
+    listener->path_ = path;
+    listener->device_ = made.st_dev;
+    listener->inode_ = made.st_ino;
+    if (::chmod(path.c_str(), for_everybody) != 0) return failure(last_error().message());
+    listener->acceptor_.listen(Acceptor::max_listen_connections, error);
+    if (error) return failure(error.message());
+    return listener;
+}
+
+void LocalListener::close() {
+    remove_file();
+    boost::system::error_code ignored;
+    acceptor_.close(ignored);
+}
+
+// Somebody may have removed the file, and another member made its own.
+void LocalListener::remove_file() {
+    const std::string path = std::exchange(path_, {});
+    struct stat found {};
+    if (path.empty() || ::lstat(path.c_str(), &found) != 0) return;
+    if (found.st_dev == device_ && found.st_ino == inode_) ::unlink(path.c_str());
+}
+
+}  // namespace gavel::net

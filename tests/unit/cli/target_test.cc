@@ -1,0 +1,113 @@
+#include "cli/target.h"
+
+#include <gmock/gmock.h>
+
+#include <string>
+
+#include "cli/named_clusters.h"
+#include "tests/support/scratch_file.h"
+
+namespace gavel::cli {
+namespace {
+
+using testing::HasSubstr;
+
+constexpr const char* two_clusters = R"(default = "lab"
+[clusters.lab]
+endpoints = "l1, l2:1"
+[clusters.prod]
+endpoints = ["p1", "http://p2"]
+ca = "/ca.crt"
+cert = "~/me.crt"
+cert-key = "me.key"
+)";
+
+// The endpoints with blanks between, or the complaint.
+std::string chosen_by(const std::string& text, const Target& flags, const Target& variables = {}) {
+    const test::ScratchFile file(text);
+    const auto found = find_endpoints(flags, variables, {.clusters_file = file.path()});
+    if (!found) return found.error().text;
+    std::string all;
+    for (const Endpoint& each : *found) all += (all.empty() ? "" : " ") + each.url();
+    return all;
+}
+
+TEST(Target, FlagsWinOverVariablesAndThoseOverTheDefault) {
+    const std::string prod = "https://p1:7400 http://p2:7400";
+    EXPECT_EQ(chosen_by(two_clusters, {}), "http://l1:7400 http://l2:1");
+    EXPECT_EQ(chosen_by(two_clusters, {}, {.cluster = "prod"}), prod);
+    EXPECT_EQ(chosen_by(two_clusters, {}, {.endpoints = {"v"}}), "http://v:7400");
+    EXPECT_EQ(chosen_by(two_clusters, {.cluster = "prod"}, {{"v"}, "lab"}), prod);
+    EXPECT_EQ(chosen_by("", {}), "http://127.0.0.1:7400");
+}
+
+TEST(Target, TwoVariablesThatDisagreeAreRefused) {
+    EXPECT_THAT(chosen_by(two_clusters, {}, {{"v"}, "prod"}), HasSubstr("are both set"));
+}
+
+TEST(Target, FilesGoToTheirOwnClusterOnly) {
+    EXPECT_EQ(chosen_by(two_clusters, {.endpoints = {"f"}}, {.cluster = "prod"}), "http://f:7400");
+    EXPECT_EQ(chosen_by(two_clusters, {{"f"}, "prod"}), "https://f:7400");
+    EXPECT_EQ(chosen_by(two_clusters, {.cluster = "lab"}, {.tls = {"ca", "cert"}}),
+              "http://l1:7400 http://l2:1");
+}
+
+TEST(Target, AnEndpointNeedsNoSoundFile) {
+    EXPECT_EQ(chosen_by("broken", {.endpoints = {"f"}}), "http://f:7400");
+    EXPECT_EQ(chosen_by("broken", {}, {.endpoints = {"v"}}), "http://v:7400");
+    EXPECT_THAT(chosen_by("broken", {}), HasSubstr(":1: "));
+}
+
+TEST(Target, AnUnknownNameListsTheKnownOnes) {
+    EXPECT_THAT(chosen_by(two_clusters, {.cluster = "Prod"}), HasSubstr("; it has lab, prod"));
+    EXPECT_THAT(find_endpoints({.cluster = "a"}, {}, {}).error().text, HasSubstr("needs HOME"));
+}
+
+TEST(Target, TheWorkingDirectoryChoosesNoFile) {
+    EXPECT_EQ(places_of("/h", "/c", "").clusters_file, "/c/gavel/config.toml");
+    EXPECT_EQ(places_of("/h", "c", "").clusters_file, "/h/.config/gavel/config.toml");
+    EXPECT_EQ(places_of("h", "", "").clusters_file, "");
+}
+
+TEST(NamedClusters, PathsCountFromTheFileAndFromHome) {
+    const test::ScratchFile file(two_clusters);
+    const std::string path = file.path();
+    const TlsFiles files = read_named_clusters(path, "/h")->by_name.at("prod").tls;
+    EXPECT_EQ(files.authorities, "/ca.crt");
+    EXPECT_EQ(files.certificate, "/h/me.crt");
+    EXPECT_EQ(files.key, path.substr(0, path.rfind('/')) + "/me.key");
+}
+
+TEST(NamedClusters, AreReadAsEditorsSaveThem) {
+    const std::string text = "[clusters.a]\r\n\tendpoints = [ ' h ' ]  \r\n";
+    std::string wide = "\xFF\xFE";
+    for (const char each : text) wide += {each, '\0'};
+    for (const std::string& saved : {text, "\xEF\xBB\xBF" + text, wide}) {
+        EXPECT_EQ(chosen_by(saved, {.cluster = "a"}), "http://h:7400");
+    }
+}
+
+TEST(NamedClusters, AMistakeIsNamedWithItsLine) {
+    const std::string sound = "[clusters.a]\nendpoints = 'h'\n";
+    for (const auto& [text, words] : std::vector<std::pair<std::string, std::string>>{
+             {sound + "CA = 'x'", ":3: 'CA' is not known here; did you mean 'ca'?"},
+             {sound + "default = 'a'", ":3: default belongs before"},
+             {sound + "ca = 1", ":3: ca is the name of a file"},
+             {sound + "cert = '-----BEGIN PRIVATE KEY-----'", ":3: cert is the name of a file"},
+             {sound + "cert-key = 'k'", ":1: cert-key needs cert"},
+             {"default = 'b'\n" + sound, ":1: default names no cluster"},
+             {"[cluster.a]", ":1: 'cluster' is not known here; did you mean 'clusters'?"},
+             {"[clusters]\nendpoints = 'h'", ":2: write [clusters.NAME]"},
+             {"[clusters.'a b']", ":1: a cluster's name is"},
+             {"[clusters.a]", ":1: this cluster has no endpoints"},
+             {"[clusters.a]\nendpoints = []", ":2: endpoints is a list"},
+             {"[clusters.a]\nendpoints = [7400]", ":2: an endpoint is a text"},
+             {"[clusters.a]\nendpoints = 'ftp://h'", ":2: 'ftp://h' is not an endpoint"},
+             {std::string(513, '.'), "more than 512 dots"},
+             {std::string((64 << 10) + 1, '\n'), "more than 64"}}) {
+        EXPECT_THAT(chosen_by(text, {}), HasSubstr(words));
+    }
+}
+
+}  // namespace
+}  // namespace gavel::cli

@@ -1,0 +1,123 @@
+"""The Unix socket, for the member's own user."""
+import json
+import os
+import socket
+import stat
+import subprocess
+from pathlib import Path
+
+from asking import await_that
+from clients import HEAD, STREAM, read_until
+from parts import Run
+from rig import Member
+from secured import Secured, expect_refused_start, read_all, set_option
+
+NO_FILES = {'GAVEL_CA': '', 'GAVEL_CERT': ''}
+
+
+def give_socket(member: Member) -> Path:
+    """Where gavel finds it if the member's volume is XDG_RUNTIME_DIR."""
+    path = member.volume / 'gavel/gaveld.sock'
+    member.volume.chmod(0o755)
+    path.parent.mkdir(0o755)
+    set_option(member, 'socket', path)
+    return path
+
+
+def at_home(cluster: Secured, line: str) -> subprocess.CompletedProcess[str]:
+    return cluster.gavel(f'--endpoint unix:{cluster.members[0].volume}/gavel/gaveld.sock {line}', **NO_FILES)
+
+
+def dial(path: Path) -> socket.socket:
+    connection = socket.socket(socket.AF_UNIX)
+    connection.settimeout(30)
+    connection.connect(str(path))
+    return connection
+
+
+def test_the_own_user_needs_no_certificate(run: Run) -> None:
+    with Secured(run) as cluster:
+        cluster.secure()
+        path = give_socket(cluster.members[0])
+        cluster.start()
+        for line in 'put a 1', 'lock one -- true', f'backup {cluster.folder}/backup', 'member ls':
+            assert (ran := at_home(cluster, line)).returncode == 0, ran
+        assert cluster.members[2].ask('GET', '/v1/config/a').body == b'1'
+        assert json.loads(at_home(cluster, 'status -o json').stdout)[0]['endpoint'] == f'unix:{path}'
+        curl = ['curl', '-sf', '--unix-socket', str(path), 'http://any.name/v1/config/a']
+        assert subprocess.check_output(curl, timeout=30) == b'1'
+        assert stat.S_IMODE(path.stat().st_mode) == 0o666
+
+
+def test_the_doctor_says_whom_it_cannot_ask(run: Run) -> None:
+    with Secured(run) as cluster:
+        cluster.secure()
+        path = give_socket(cluster.members[0])
+        cluster.start()
+        await_that('two are not asked', lambda: (ran := at_home(cluster, 'doctor -o value')).returncode == 0
+                   and ran.stdout.split() == ['not-asked'] * 2)
+        assert 'not-asked' not in cluster.gavel(f'doctor -o value --endpoint unix:{path}').stdout
+        wrong = cluster.gavel(f'doctor -o value --endpoint unix:{path} --ca {cluster.client_ca.file}')
+        assert wrong.returncode == 1 and 'tls-mismatch' in wrong.stdout, wrong
+        cluster.members[2].kill()
+        assert 'member-unreachable' in at_home(cluster, 'doctor -o value').stdout
+
+
+def test_streams_waits_and_large_values_pass(run: Run) -> None:
+    with Secured(run, 1) as cluster:
+        member = cluster.members[0]
+        path = give_socket(member)
+        cluster.start()
+        (value := cluster.folder / 'value').write_text(os.urandom(400_000).hex())
+        with dial(path) as watcher:
+            watcher.sendall(STREAM)
+            read_until(watcher, b'\r\n\r\n')
+            assert at_home(cluster, f'put large --file {value}').returncode == 0
+            read_until(watcher, value.read_bytes()[-32:])
+        await_that('the watch has gone', lambda: member.status()['watches'] == 0)
+        assert at_home(cluster, 'get large -o value').stdout.strip() == value.read_text()
+        with dial(path) as brief:
+            brief.sendall(b'GET /v1/config/large' + HEAD + b'\r\n')
+            brief.shutdown(socket.SHUT_WR)
+            assert read_all(brief).endswith(value.read_bytes())
+
+
+def test_it_is_not_named_as_a_plain_client(run: Run) -> None:
+    with Secured(run, 1, ['--tls=prefer']) as cluster:
+        cluster.secure()
+        give_socket(cluster.members[0])
+        cluster.start()
+        assert at_home(cluster, 'put a 1').returncode == 0
+        assert cluster.members[0].has_alarm('nobody uses one')
+
+
+def test_only_a_dead_socket_is_replaced(run: Run) -> None:
+    with Secured(run, 1) as cluster:
+        member, other = cluster.members[0], cluster.make_member()
+        path = give_socket(member)
+        cluster.start()
+        (notes := other.volume / 'notes').write_text('kept')
+        for place, words in [(path, 'another process listens there'), (notes, 'no socket has this name'),
+                             (other.volume / 'none/a', 'its folder is missing')]:
+            set_option(other, 'socket', place)
+            expect_refused_start(other, words)
+        assert notes.read_text() == 'kept' and at_home(cluster, 'put a 1').returncode == 0
+        member.kill()
+        assert path.is_socket() and at_home(cluster, 'get a').returncode == 125
+        cluster.start()
+        assert at_home(cluster, 'get a').stdout.strip() == '1'
+        assert member.stop() == 0 and not path.exists()
+
+
+def test_a_socket_that_nobody_asked_for_stops_no_member(run: Run) -> None:
+    with Secured(run, 3) as cluster:
+        (folder := cluster.folder / 'gavel').mkdir()
+        for member in cluster.members:
+            member.environment = {'RUNTIME_DIRECTORY': str(folder)}
+            member.start()
+            assert member.comes_to('/livez')
+        cluster.start()
+        told = cluster.gavel(f'status -o json --endpoint unix://{folder}/gaveld.sock')
+        assert json.loads(told.stdout)[0]['name'] == 'n1'
+        await_that('the others warn', lambda: ['there is no Unix socket' in each.log()
+                                               for each in cluster.members] == [False, True, True])

@@ -1,0 +1,44 @@
+"""gavel with the clusters of its config.toml."""
+import subprocess
+
+from authority import replace
+from parts import Run
+from secured import Secured
+
+
+def test_each_cluster_is_asked_with_its_own_files(run: Run) -> None:
+    with Secured(run) as secure, Secured(run, 1) as plain:
+        secure.secure()
+        secure.start()
+        plain.start()
+        (folder := plain.folder / '.config/gavel').mkdir(parents=True)
+        replace(folder / 'ca.crt', secure.member_ca.file)
+        replace(plain.folder / 'me.pem', secure.tester)
+        endpoints = [f'127.0.0.1:{each.port}' for each in secure.members]
+        (folder / 'config.toml').write_text(f"""default = "lab"
+            [clusters.lab]
+            endpoints = "127.0.0.1:{plain.members[0].port}"
+            [clusters.prod]
+            endpoints = {endpoints}
+            ca = "ca.crt"
+            cert = "~/me.pem"
+            """)
+
+        def gavel(line: str, **variables: str) -> subprocess.CompletedProcess[str]:
+            """GAVEL_CA and GAVEL_CERT name files that neither cluster takes."""
+            return plain.gavel(line, HOME=str(plain.folder), XDG_CONFIG_HOME='', GAVEL_ENDPOINTS='',
+                               **variables)
+
+        for line in 'put where lab', '--cluster prod put where prod':
+            assert (ran := gavel(line)).returncode == 0, ran
+        assert plain.members[0].ask('GET', '/v1/config/where').body == b'lab'
+        secure.members[0].kill()
+        assert gavel('lock one -- gavel get where', GAVEL_CLUSTER='prod').stdout.strip() == 'prod'
+        assert gavel(f'get where --cluster prod --endpoint {endpoints[2]}').stdout.strip() == 'prod'
+        assert gavel('__complete fish --cluster p').stdout == f'prod\t{endpoints[0]}\n'
+        assert gavel('__complete fish --cluster prod get w').stdout == 'where\n'
+
+        (folder / 'config.toml').write_text('default =')
+        assert (ran := gavel('get where')).returncode == 2 and 'config.toml:1: ' in ran.stderr, ran
+        for line in f'cert show {secure.tester}', 'completion bash':
+            assert (ran := gavel(line)).returncode == 0, ran
