@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "tls/context.h"
+#include "tls/verdict.h"
 
 namespace gavel::tls {
 namespace {
@@ -26,34 +27,6 @@ bool is_worse_by_date(const Proof& next, const Proof& old, std::chrono::seconds 
     };
     return worth(next.chain.front()) < worth(old.chain.front()) ||
            least(next.chain) < least(old.chain);
-}
-
-bool leads_through(const Chain& path, const std::vector<Certificate>& authorities) {
-    return std::ranges::find_first_of(path, authorities, &Certificate::has_key_of) != path.end();
-}
-
-Result<Chain, Distrust> judge_at_one_of_two_ports(const Trust& here, const Trust& there,
-                                                  const Chain& chain, Trust::Dates dates) {
-    const bool of_members = here.rules().party == Party::member;
-    const Trust& members = of_members ? here : there;
-    const Trust& clients = of_members ? there : here;
-    const auto judge_as_member = [&]() -> Result<Chain, Distrust> {
-        auto found = members.judge(chain, dates);
-        if (found && members.rules().names.empty() &&
-            leads_through(*found, clients.authorities())) {
-            return Distrust{X509_V_ERR_CERT_REJECTED, "comes from a CA of clients"};
-        }
-        return found;
-    };
-    auto path = of_members ? judge_as_member() : clients.judge(chain, dates);
-    if (!path && !of_members && path.error().code != X509_V_ERR_CERT_REVOKED) {
-        auto as_member = judge_as_member();
-        if (as_member || path.error().code == X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT) {
-            path = std::move(as_member);
-        }
-    }
-    if (path && (here.revokes(*path) || there.revokes(*path))) return revoked();
-    return path;
 }
 
 }  // namespace
@@ -87,8 +60,7 @@ Result<Certificate, Distrust> Keyring::judge(const Chain& chain, Trust::Dates da
     if (!trust) return Distrust{X509_V_ERR_CERT_REJECTED, "is not asked for any more"};
     const auto other = other_port_.lock();
     const auto there = other ? other->credentials()->trust : nullptr;
-    const auto path = there ? judge_at_one_of_two_ports(*trust, *there, chain, dates)
-                            : trust->judge(chain, dates);
+    const auto path = verdict_at(*trust, there.get(), chain, dates);
     if (!path) return path.error();
     return path->back();
 }

@@ -35,9 +35,7 @@ public:
         Veto veto{};
     };
     static Result<std::shared_ptr<Keyring>, ConfigError> open(Options options);
-    // The two ports of a member, before any connection. A member's certificate passes at the
-    // clients' port, a client's CA vouches for no member, and what either port revokes is revoked
-    // at both.
+    // The two ports of a member, before any connection. See verdict_at().
     static void pair(const std::shared_ptr<Keyring>& clients,
                      const std::shared_ptr<Keyring>& peers);
 

@@ -74,26 +74,34 @@ Trust::Trust(std::vector<Certificate> authorities, std::vector<RevocationList> l
     }
 }
 
-Result<Chain, Distrust> Trust::judge(const Chain& chain, Dates dates) const {
-    auto path = path_of(chain, dates);
-    if (!path) return path.error();
+Result<Chain, Distrust> Trust::judge(const Chain& chain, Dates dates, const Trust* other) const {
+    // A CA may be revoked and stand in the file a second time, issued anew for the same key.
+    const auto judge_in = [&](std::size_t store) -> Result<Chain, Distrust> {
+        auto found = path_in(stores_[store].get(), chain, dates);
+        if (found && is_revoked(*found, other)) return revoked();
+        return found;
+    };
+    auto path = judge_in(0);
+    for (std::size_t at = 1; !path && at < stores_.size(); ++at) {
+        auto next = judge_in(at);
+        if (next || next.error().code == X509_V_ERR_CERT_REVOKED ||
+            path.error().code == X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT) {
+            path = std::move(next);
+        }
+    }
     const auto is_its = [&](const std::string& name) { return chain.front().has_name(name); };
-    if (!rules_.names.empty() && std::ranges::none_of(rules_.names, is_its)) {
+    if (path && !rules_.names.empty() && std::ranges::none_of(rules_.names, is_its)) {
         return Distrust{X509_V_ERR_CERT_REJECTED, "has none of the names that are listed here"};
     }
-    if (revokes(*path)) return revoked();
     return path;
 }
 
-Result<Chain, Distrust> Trust::path_of(const Chain& chain, Dates dates) const {
-    auto path = path_in(stores_.front().get(), chain, dates);
-    for (std::size_t at = 1; !path && at < stores_.size(); ++at) {
-        auto other = path_in(stores_[at].get(), chain, dates);
-        if (other || path.error().code == X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT) {
-            path = std::move(other);
-        }
-    }
-    return path;
+bool Trust::is_revoked(const Chain& path, const Trust* other) const {
+    if (other == nullptr) return revokes(path, authorities_);
+    if (lists_.empty() && other->lists_.empty()) return false;
+    std::vector<Certificate> known = authorities_;
+    known.insert(known.end(), other->authorities_.begin(), other->authorities_.end());
+    return revokes(path, known) || other->revokes(path, known);
 }
 
 Result<Chain, Distrust> Trust::path_in(X509_STORE* store, const Chain& chain, Dates dates) const {
@@ -125,7 +133,7 @@ Result<Chain, Distrust> Trust::path_in(X509_STORE* store, const Chain& chain, Da
 }
 
 // OpenSSL's own check refuses everybody once a list is overdue, or when a CA has none.
-bool Trust::revokes(Chain path) const {
+bool Trust::revokes(Chain path, const std::vector<Certificate>& known) const {
     if (lists_.empty()) return false;
     // The path ends at the first CA that is trusted, and the file may hold those above it, too.
     for (std::size_t at = 0; at < path.size(); ++at) {
@@ -133,16 +141,15 @@ bool Trust::revokes(Chain path) const {
         if (at + 1 == path.size()) {
             if (X509_self_signed(each.native(), 0) == 1) return false;
             const auto above = std::ranges::find_if(
-                authorities_, [&](const Certificate& other) { return each.is_signed_by(other); });
+                known, [&](const Certificate& other) { return each.is_signed_by(other); });
             // CAs may sign each other in a ring.
-            if (above != authorities_.end() && path.size() < path_length_max)
-                path.push_back(*above);
+            if (above != known.end() && path.size() < path_length_max) path.push_back(*above);
         }
         const auto takes_it_back = [&](const RevocationList& list) {
             if (!list.holds(each)) return false;
             // Without the CA above, the list counts unless it is that of a namesake.
             return at + 1 < path.size() ? list.is_signed_by(path[at + 1])
-                                        : !list.is_signed_by_any(authorities_);
+                                        : !list.is_signed_by_any(known);
         };
         if (std::ranges::any_of(lists_, takes_it_back)) return true;
     }

@@ -43,17 +43,19 @@ public:
     Trust(std::vector<Certificate> authorities, std::vector<RevocationList> lists,
           TrustRules rules);
 
-    // Gives the path from the chain's first certificate to the CA that vouches for it.
-    Result<Chain, Distrust> judge(const Chain& chain, Dates dates) const;
-    // Whether a list takes back a certificate of that path, or a CA above it.
-    bool revokes(Chain path) const;
+    // Gives the path from the chain's first certificate to the CA that vouches for it. The lists
+    // of `other` count, too.
+    Result<Chain, Distrust> judge(const Chain& chain, Dates dates,
+                                  const Trust* other = nullptr) const;
+    // Whether a list takes back a certificate of that path, or one of the `known` CAs above it.
+    bool revokes(Chain path, const std::vector<Certificate>& known) const;
 
     const std::vector<Certificate>& authorities() const { return authorities_; }
     const std::vector<RevocationList>& lists() const { return lists_; }
     const TrustRules& rules() const { return rules_; }
 
 private:
-    Result<Chain, Distrust> path_of(const Chain& chain, Dates dates) const;
+    bool is_revoked(const Chain& path, const Trust* other) const;
     Result<Chain, Distrust> path_in(X509_STORE* store, const Chain& chain, Dates dates) const;
 
     std::vector<Certificate> authorities_;

@@ -11,6 +11,8 @@ namespace gavel::daemon {
 namespace {
 
 constexpr std::chrono::seconds notice = std::chrono::days(14);
+// More than one, since an expired certificate that nobody needs must not hide the next end.
+constexpr int alarms_of_a_file_max = 4;
 
 std::string text_of_date(tls::Date date) {
     return api::format_time(std::chrono::milliseconds(date.time_since_epoch()).count());
@@ -28,12 +30,12 @@ void add_file(const tls::File& file, std::vector<tls::Certificate> certificates,
     std::ranges::stable_sort(certificates, {}, [](const auto& one) { return one.validity().ends; });
     const tls::Certificate& first = certificates.front();
     status.certificates.push_back({file.option, file.path, first.subject(), first.validity().ends});
-    for (const tls::Certificate& each : certificates) {
+    for (int alarms = 0; const tls::Certificate& each : certificates) {
         const auto fault = fault_of_dates(each.validity(), now);
         if (!fault) continue;
         status.alarms.push_back("the certificate " + each.subject() + " in " + place_of(file) +
                                 ' ' + *fault);
-        return;
+        if (++alarms == alarms_of_a_file_max) return;
     }
 }
 

@@ -4,82 +4,118 @@
 
 #include <algorithm>
 
+#include "tls/verdict.h"
+
 namespace gavel::daemon {
 namespace {
 
-std::vector<tls::Certificate> all_authorities(const Trusts& trusts) {
+using Dates = tls::Trust::Dates;
+
+std::vector<tls::Certificate> authorities_of(const std::vector<const tls::Trust*>& trusts) {
     std::vector<tls::Certificate> all;
-    for (const auto& each : trusts) {
+    for (const tls::Trust* each : trusts) {
         all.insert(all.end(), each->authorities().begin(), each->authorities().end());
     }
     return all;
 }
 
-std::optional<ConfigError> find_forged(const std::vector<tls::RevocationList>& lists,
-                                       const tls::Trust& trust, const Trusts& all) {
-    const auto authorities = all_authorities(all);
-    const auto has_a_sound_list = [&](const tls::Certificate& authority) {
-        return std::ranges::any_of(trust.lists(), [&](const tls::RevocationList& list) {
-            return list.claims_to_be_of(authority) && list.is_signed_by_any(authorities);
-        });
-    };
-    for (const tls::RevocationList& list : lists) {
-        const auto is_deceived = [&](const tls::Certificate& each) {
-            return list.claims_to_be_of(each) && !has_a_sound_list(each);
-        };
-        if (std::ranges::any_of(authorities, is_deceived)) {
-            return ConfigError{list.origin + " holds a revocation list that its CA has not signed"};
-        }
-    }
-    return std::nullopt;
+bool is_signed(const tls::RevocationList& list, const tls::Certificate& authority) {
+    return list.claims_to_be_of(authority) && list.is_signed_by(authority);
+}
+
+// A member whose dates are wrong already has to start, and to take other files.
+Dates dates_that_count(const Ports& next, const Ports& before) {
+    const bool is_current =
+        before.peers && before.peers->trust->rules().grace == next.peers->trust->rules().grace &&
+        before.verdict_on(before.peers->proof->chain, Dates::count);
+    return is_current ? Dates::count : Dates::are_ignored;
 }
 
 }  // namespace
 
-// The others have the same CAs as a rule, and would refuse this member. A list that revokes its
-// certificate is taken all the same, because the key may be stolen.
-std::optional<ConfigError> passes_for_no_member(const tls::Credentials& peers) {
-    const auto verdict = peers.trust->judge(peers.proof->chain, tls::Trust::Dates::are_ignored);
-    if (verdict || verdict.error().code == X509_V_ERR_CERT_REVOKED) return std::nullopt;
-    const bool is_unlisted = verdict.error().code == X509_V_ERR_CERT_REJECTED;
-    return trouble_with(peers.setup.certificate, is_unlisted
-                                                     ? "has none of --peer-names"
-                                                     : verdict.error().what + " (--peer-ca " +
-                                                           peers.setup.authorities.path + ')');
+std::vector<const tls::Trust*> Ports::trusts() const {
+    std::vector<const tls::Trust*> found;
+    for (const auto& port : {clients, peers}) {
+        if (port && port->trust) found.push_back(port->trust.get());
+    }
+    return found;
 }
 
-std::optional<ConfigError> lets_clients_pass_for_members(const tls::Credentials& peers,
-                                                         const tls::Credentials& clients) {
-    if (!clients.trust || !peers.trust->rules().names.empty()) return std::nullopt;
+Result<tls::Chain, tls::Distrust> Ports::verdict_on(const tls::Chain& chain, Dates dates) const {
+    return tls::verdict_at(*peers->trust, clients ? clients->trust.get() : nullptr, chain, dates);
+}
+
+bool Ports::revoke(const tls::Chain& chain) const {
+    const auto all = trusts();
+    auto known = authorities_of(all);
+    known.insert(known.begin(), chain.begin() + 1, chain.end());
+    return std::ranges::any_of(
+        all, [&](const tls::Trust* each) { return each->revokes({chain.front()}, known); });
+}
+
+std::optional<ConfigError> lets_clients_pass_for_members(const Ports& next) {
+    if (next.trusts().size() < 2) return std::nullopt;
+    const tls::Trust& members = *next.peers->trust;
+    if (!members.rules().names.empty()) return std::nullopt;
     const auto signs_members = [&](const tls::Certificate& authority) {
-        return peers.trust->judge({authority}, tls::Trust::Dates::are_ignored).has_value() ||
-               std::ranges::any_of(peers.trust->authorities(),
+        return members.judge({authority}, Dates::are_ignored).has_value() ||
+               std::ranges::any_of(members.authorities(),
                                    [&](const auto& other) { return other.has_key_of(authority); });
     };
-    if (std::ranges::none_of(clients.trust->authorities(), signs_members)) return std::nullopt;
+    if (std::ranges::none_of(next.clients->trust->authorities(), signs_members)) {
+        return std::nullopt;
+    }
     return ConfigError{
         "--peer-ca trusts a CA of --tls-client-ca, so a client could pass for a member: list the "
         "members' certificates in --peer-names, or give members a CA of their own"};
 }
 
-std::optional<ConfigError> brings_a_forged_list(const tls::Credentials& next, Trusts in_force) {
-    if (!next.trust) return std::nullopt;
-    std::vector<tls::RevocationList> fresh = next.trust->lists();
-    for (const auto& trust : in_force) {
-        for (const tls::RevocationList& old : trust->lists()) std::erase(fresh, old);
+// The others have the same CAs as a rule, and would refuse this member. A list that revokes its
+// certificate is taken all the same, because the key may be stolen.
+std::optional<ConfigError> passes_for_no_member(const Ports& next, const Ports& before) {
+    if (!next.peers) return std::nullopt;
+    const tls::Setup& setup = next.peers->setup;
+    const auto verdict = next.verdict_on(next.peers->proof->chain, dates_that_count(next, before));
+    if (verdict || verdict.error().code == X509_V_ERR_CERT_REVOKED) return std::nullopt;
+    const std::string& what = verdict.error().what;
+    if (verdict.error().code != X509_V_ERR_CERT_REJECTED) {
+        return trouble_with(setup.certificate,
+                            what + " (--peer-ca " + setup.authorities.path + ')');
     }
-    in_force.push_back(next.trust);
-    return find_forged(fresh, *next.trust, in_force);
+    return trouble_with(setup.certificate, setup.rules.names.empty() ? what + " (--tls-client-ca)"
+                                                                     : "has none of --peer-names");
 }
 
-std::optional<ConfigError> holds_a_forged_list(const tls::Trust& trust, const Trusts& all) {
-    return find_forged(trust.lists(), trust, all);
+std::optional<ConfigError> brings_a_forged_list(const Ports& next, const Ports& before) {
+    const auto authorities = authorities_of(next.trusts());
+    // An old CA's list may come together with the file that takes that CA out.
+    auto signers = authorities_of(before.trusts());
+    signers.insert(signers.end(), authorities.begin(), authorities.end());
+    for (const tls::Trust* trust : next.trusts()) {
+        std::vector<tls::RevocationList> fresh = trust->lists();
+        for (const tls::Trust* old : before.trusts()) {
+            for (const tls::RevocationList& list : old->lists()) std::erase(fresh, list);
+        }
+        for (const tls::RevocationList& list : fresh) {
+            const auto is_deceived = [&](const tls::Certificate& authority) {
+                return list.claims_to_be_of(authority) &&
+                       std::ranges::none_of(trust->lists(), [&](const tls::RevocationList& other) {
+                           return is_signed(other, authority);
+                       });
+            };
+            if (!list.is_signed_by_any(signers) && std::ranges::any_of(authorities, is_deceived)) {
+                return ConfigError{list.origin +
+                                   " holds a revocation list that its CA has not signed"};
+            }
+        }
+    }
+    return std::nullopt;
 }
 
-std::set<std::string> files_with_stray_lists(const Trusts& trusts) {
-    const auto authorities = all_authorities(trusts);
+std::set<std::string> files_with_stray_lists(const Ports& ports) {
+    const auto authorities = authorities_of(ports.trusts());
     std::set<std::string> files;
-    for (const auto& trust : trusts) {
+    for (const tls::Trust* trust : ports.trusts()) {
         for (const tls::RevocationList& list : trust->lists()) {
             if (!list.is_signed_by_any(authorities)) files.insert(list.origin);
         }

@@ -1,6 +1,5 @@
 #include "daemon/wires/wires.h"
 
-#include <openssl/x509_vfy.h>
 #include <sys/prctl.h>
 
 #include <algorithm>
@@ -55,11 +54,6 @@ std::vector<api::TlsStatus::Authority> authorities_of(const tls::Credentials& cr
     return shown;
 }
 
-template <class Verdict>
-bool is_revoked(const Verdict& verdict) {
-    return !verdict && verdict.error().code == X509_V_ERR_CERT_REVOKED;
-}
-
 std::string alarm_of_plain(const std::string& option, const std::vector<std::string>& plain) {
     std::string who;
     for (const std::string& each : plain) who += (who.empty() ? "" : ", ") + each;
@@ -102,75 +96,68 @@ Result<std::unique_ptr<Wires>, ConfigError> Wires::open(const TlsSettings& setti
         if (!keyring) return keyring.error();
         wires->clients_ = *keyring;
     }
-    // The peers' files were read before the clients' CAs were known.
-    if (has_clients && has_peers) {
-        if (auto against =
-                holds_a_forged_list(*wires->peers_->credentials()->trust, made.trusts())) {
-            return *std::move(against);
-        }
-    }
+    // A list may be of a CA at the other port, so only now can it be judged.
+    if (auto against = brings_a_forged_list(made.in_force(), {})) return *std::move(against);
     // A newcomer asks to join with its certificate of a member.
     if (has_clients && has_peers) tls::Keyring::pair(wires->clients_, wires->peers_);
     wires->look_at_files();
     return wires;
 }
 
-std::optional<ConfigError> Wires::veto_for_peers(const tls::Credentials& next) {
-    if (auto against = passes_for_no_member(next)) return against;
-    if (auto against = brings_a_forged_list(next, trusts())) return against;
-    if (auto against = peers_ ? veto_for_renewed_peers(next) : std::nullopt) return against;
-    return clients_ ? lets_clients_pass_for_members(next, *clients_->credentials()) : std::nullopt;
-}
-
-// Open connections would hide a useless certificate until members restart, and then all at once.
-std::optional<ConfigError> Wires::veto_for_renewed_peers(const tls::Credentials& next) {
+std::optional<ConfigError> Wires::veto_for_peers(const tls::Credentials& credentials) {
+    Ports next = in_force();
+    next.peers = std::make_shared<tls::Credentials>(credentials);
+    if (!peers_) return passes_for_no_member(next, {});
+    if (auto against = veto_for_renewal(next)) return against;
+    // Open connections would hide a useless certificate until members restart, all at once.
     const auto old = peers_->credentials();
-    if (next.proof == old->proof) return std::nullopt;
-    const std::string lack = lack_of_own(next);
-    if (!lack.empty() && lack_of_own(*old).empty())
-        return trouble_with(next.setup.certificate, lack);
-    const tls::Chain& chain = next.proof->chain;
-    if (is_revoked(peers_->judge(chain, undated)) ||
-        is_revoked(next.trust->judge(chain, undated))) {
-        return trouble_with(next.setup.certificate, tls::revoked().what);
+    if (credentials.proof == old->proof) return std::nullopt;
+    const tls::File& file = credentials.setup.certificate;
+    const std::string lack = lack_of_own(credentials);
+    if (!lack.empty() && lack_of_own(*old).empty()) return trouble_with(file, lack);
+    const tls::Chain& chain = credentials.proof->chain;
+    if (next.revoke(chain) || in_force().revoke(chain)) {
+        return trouble_with(file, tls::revoked().what);
     }
     return std::nullopt;
 }
 
-std::optional<ConfigError> Wires::veto_for_clients(const tls::Credentials& next) {
-    if (auto against = brings_a_forged_list(next, trusts())) return against;
-    if (auto against = clients_ ? veto_for_renewed_clients(next) : std::nullopt) return against;
-    return peers_ ? lets_clients_pass_for_members(*peers_->credentials(), next) : std::nullopt;
-}
-
-std::optional<ConfigError> Wires::veto_for_renewed_clients(const tls::Credentials& next) {
-    const auto old = clients_->credentials();
-    if (next.proof == old->proof) return std::nullopt;
-    const tls::File& file = next.setup.certificate;
-    if (peers_ && is_revoked(peers_->judge(next.proof->chain, undated))) {
-        return trouble_with(file, tls::revoked().what);
+std::optional<ConfigError> Wires::veto_for_clients(const tls::Credentials& credentials) {
+    Ports next = in_force();
+    next.clients = std::make_shared<tls::Credentials>(credentials);
+    if (!clients_) {
+        if (auto against = lets_clients_pass_for_members(next)) return against;
+        return passes_for_no_member(next, {});
     }
+    if (auto against = veto_for_renewal(next)) return against;
+    const auto old = clients_->credentials();
+    if (credentials.proof == old->proof) return std::nullopt;
+    const tls::File& file = credentials.setup.certificate;
+    const tls::Chain& chain = credentials.proof->chain;
+    if (next.revoke(chain)) return trouble_with(file, tls::revoked().what);
     const tls::Certificate& before = old->proof->chain.front();
     // Any other certificate is better than one that has ended.
     if (!before.validity().covers(tls::date_now())) return std::nullopt;
     const std::string& host = settings_.advertised_host;
-    if (before.names_host(host) && !next.proof->chain.front().names_host(host)) {
+    if (before.names_host(host) && !chain.front().names_host(host)) {
         return trouble_with(file, "does not name " + host + ", the host of --advertise");
     }
     // Nothing tells which CAs the clients trust, unless this is the member's one certificate.
-    if (!peers_ || file.path != peers_->credentials()->setup.certificate.path) return std::nullopt;
-    const auto verdict = peers_->judge(next.proof->chain, undated);
+    if (!next.peers || file.path != next.peers->setup.certificate.path) return std::nullopt;
+    const auto verdict = next.verdict_on(chain, undated);
     if (!verdict) return trouble_with(file, verdict.error().what);
     return std::nullopt;
 }
 
-Trusts Wires::trusts() const {
-    Trusts found;
-    for (const auto& keyring : {clients_, peers_}) {
-        if (const auto trust = keyring ? keyring->credentials()->trust : nullptr)
-            found.push_back(trust);
-    }
-    return found;
+std::optional<ConfigError> Wires::veto_for_renewal(const Ports& next) const {
+    if (auto against = lets_clients_pass_for_members(next)) return against;
+    if (auto against = passes_for_no_member(next, in_force())) return against;
+    return brings_a_forged_list(next, in_force());
+}
+
+Ports Wires::in_force() const {
+    return {.clients = clients_ ? clients_->credentials() : nullptr,
+            .peers = peers_ ? peers_->credentials() : nullptr};
 }
 
 std::string Wires::lack_of_own(const tls::Credentials& peers) {
@@ -263,7 +250,7 @@ void Wires::look_at_files() {
         }
     }
     if (peers_) add_faults_of_own(status);
-    for (const std::string& file : files_with_stray_lists(trusts())) {
+    for (const std::string& file : files_with_stray_lists(in_force())) {
         status.alarms.push_back("a revocation list in " + file +
                                 " is signed by no CA in the CA files");
     }

@@ -40,11 +40,10 @@ public:
 private:
     explicit Wires(TlsSettings settings) : settings_(std::move(settings)) {}
 
-    std::optional<ConfigError> veto_for_peers(const tls::Credentials& next);
-    std::optional<ConfigError> veto_for_renewed_peers(const tls::Credentials& next);
-    std::optional<ConfigError> veto_for_clients(const tls::Credentials& next);
-    std::optional<ConfigError> veto_for_renewed_clients(const tls::Credentials& next);
-    Trusts trusts() const;
+    std::optional<ConfigError> veto_for_peers(const tls::Credentials& credentials);
+    std::optional<ConfigError> veto_for_clients(const tls::Credentials& credentials);
+    std::optional<ConfigError> veto_for_renewal(const Ports& next) const;
+    Ports in_force() const;
     std::string lack_of_own(const tls::Credentials& peers);
     void add_faults_of_own(api::TlsStatus& status);
     void renew(tls::Keyring::When when);

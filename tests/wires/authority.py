@@ -69,6 +69,14 @@ class Authority:
         replace(both, both.with_suffix('.crt'), *self.chain, both.with_suffix('.key'))
         return both
 
+    def redated(self, begins: int, ends: int) -> Path:
+        """A root's own certificate with other dates."""
+        self.signed += 1
+        self.openssl('x509 -x509toreq -in ca.crt -signkey ca.key -copy_extensions copy -out request')
+        self.openssl(f'ca -config ca.cnf -batch -notext -selfsign -in request -out signed-{self.signed}.crt '
+                     f'-startdate {date_in(begins)} -enddate {date_in(ends)}')
+        return self.folder / f'signed-{self.signed}.crt'
+
     def revoke(self, *files: Path, due: int = 30 * DAY) -> Path:
         """The list of all that were revoked so far."""
         for file in files:

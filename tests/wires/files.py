@@ -191,3 +191,34 @@ def test_one_file_for_both_ports_is_taken_or_left_at_both(run: Run) -> None:
         member.context.check_hostname = False
         replace(file, below.sign('n1', 'DNS:gavel1.example'))
         await_that('the alarm ends', lambda: not member.status()['alarms'])
+
+
+def test_no_file_is_taken_that_would_shut_the_member_out(run: Run) -> None:
+    with Secured(run, 1) as cluster:
+        cluster.secure()
+        member, root = cluster.members[0], cluster.member_ca
+        low = Authority(cluster.folder / 'low', parent=Authority(cluster.folder / 'middle', parent=root))
+        give(member, 'peer-cert', low.sign('n1'))
+        cluster.start()
+        for option, sources, words in [
+            ('peer-ca', [root.redated(DAY, 900 * DAY)], 'comes from a CA that is not valid yet'),
+            ('peer-ca', [root.redated(-9 * DAY, -DAY)], 'comes from a CA that has expired'),
+            ('tls-client-ca', [cluster.client_ca.file, low.file], 'comes from a CA of clients'),
+        ]:
+            sound = file_of(member, option).read_text()
+            replace(file_of(member, option), *sources)
+            await_that('it alarms', lambda: any(NOT_IN_FORCE in each and words in each
+                                                for each in member.status()['alarms']))
+            file_of(member, option).write_text(sound)
+            await_that('the alarm ends', lambda: not member.status()['alarms'])
+
+
+def test_an_expired_ca_vouches_for_no_renewal_and_hides_no_end(run: Run) -> None:
+    with Secured(run, 1) as cluster:
+        cluster.secure()
+        member, old = cluster.members[0], Authority(cluster.folder / 'old')
+        give(member, 'peer-ca', old.redated(-9 * DAY, -DAY), cluster.member_ca.redated(-300 * DAY, DAY))
+        cluster.start()
+        assert member.has_alarm('has expired on') and member.has_alarm('ends on')
+        replace(file_of(member, 'peer-cert'), old.sign('n1'))
+        await_that('it alarms', lambda: member.has_alarm('not in force: --peer-cert'))

@@ -124,3 +124,66 @@ def test_a_revoked_certificate_replaces_no_expired_one(run: Run) -> None:
         cluster.start()
         replace(file_of(member, 'tls-cert'), stolen)
         await_that('it alarms', lambda: member.has_alarm('not in force: --tls-cert'))
+
+
+def test_a_list_reaches_the_cas_of_the_other_port(run: Run) -> None:
+    with Secured(run, 1) as cluster:
+        cluster.secure()
+        member, root = cluster.members[0], cluster.client_ca
+        middle = Authority(cluster.folder / 'middle', parent=root)
+        low = Authority(cluster.folder / 'low', parent=middle)
+        give(member, 'tls-client-ca', root.file, middle.file, low.file)
+        give(member, 'peer-crl', root.revoke(middle.file))
+        cluster.start()
+        assert not passes(cluster, low.sign('client'))
+
+
+def test_a_ca_that_is_issued_anew_counts_beside_its_revoked_self(run: Run) -> None:
+    with Secured(run, 1) as cluster:
+        cluster.secure()
+        member, root = cluster.members[0], cluster.client_ca
+        middle = Authority(cluster.folder / 'middle', parent=root)
+        root.openssl('ca -config ca.cnf -batch -notext -in request -out anew.crt -days 950')
+        give(member, 'tls-client-ca', root.file, middle.file, root.folder / 'anew.crt')
+        give(member, 'tls-client-crl', root.revoke(middle.file))
+        cluster.start()
+        assert passes(cluster, certificate := middle.sign('client'))
+        renew(member, 'tls-client-crl', root.revoke(root.folder / 'anew.crt'))
+        assert not passes(cluster, certificate)
+
+
+def test_the_list_of_a_namesake_does_not_cover_a_forged_one(run: Run) -> None:
+    with Secured(run, 1) as cluster:
+        cluster.secure()
+        member, old = cluster.members[0], cluster.client_ca
+        new, forger = (Authority(cluster.folder / each, 'client-ca') for each in ('new', 'forger'))
+        give(member, 'tls-client-ca', old.file, new.file)
+        give(member, 'tls-client-crl', old.revoke(), new.revoke(stolen := new.sign('stolen')))
+        cluster.start()
+        replace(file_of(member, 'tls-client-crl'), old.revoke(), forger.revoke())
+        await_that('it alarms', lambda: member.has_alarm('that its CA has not signed'))
+        assert not passes(cluster, stolen)
+
+
+def test_a_start_takes_the_list_of_a_ca_that_only_the_clients_still_have(run: Run) -> None:
+    with Secured(run, 1) as cluster:
+        cluster.secure()
+        member, old = cluster.members[0], Authority(cluster.folder / 'old', 'member-ca')
+        give(member, 'tls-client-ca', cluster.client_ca.file, old.file)
+        give(member, 'peer-crl', old.revoke())
+        cluster.start()
+        assert member.status()['alarms'] == []
+
+
+def test_a_certificate_for_clients_is_judged_by_every_list(run: Run) -> None:
+    with Secured(run, 1, ['--peer-names=n1']) as cluster:
+        cluster.secure()
+        member = cluster.members[0]
+        stolen = {each: each.sign('web', LOOPBACK) for each in (cluster.client_ca, cluster.member_ca)}
+        give(member, 'tls-client-crl', *(each.revoke(stolen[each]) for each in stolen))
+        cluster.start()
+        for certificate in stolen.values():
+            replace(file_of(member, 'tls-cert'), certificate)
+            await_that('it alarms', lambda: member.has_alarm('tls-cert.pem is revoked'))
+            renew(member, 'tls-cert', cluster.member_ca.sign('n1', LOOPBACK))
+            await_that('the alarm ends', lambda: not member.status()['alarms'])
