@@ -3,6 +3,7 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <array>
+#include <map>
 #include <optional>
 #include <ostream>
 #include <span>
@@ -136,9 +137,15 @@ std::optional<int> run_call(CLI::App& app, const std::vector<std::string>& argum
 
 // The other commands work however wrong the endpoints or the file of clusters are.
 bool asks_a_member(const CLI::App& app) {
-    constexpr std::array on_their_own{"cert", "completion", "playground"};
+    constexpr std::array on_their_own{"cert", "completion", "playground", "version"};
     return std::ranges::none_of(on_their_own,
                                 [&](const char* name) { return app.got_subcommand(name); });
+}
+
+// A gavel within the command would else write to the default cluster, under this one's lock.
+std::map<std::string, std::string> variables_for(const Target& flags) {
+    if (flags.cluster.empty()) return {};
+    return {{"GAVEL_CLUSTER", flags.cluster}, {"GAVEL_ENDPOINTS", ""}};
 }
 
 bool wants_color(Color color, bool is_terminal, bool no_color) {
@@ -206,11 +213,11 @@ int run_gavel(const std::vector<std::string>& arguments, const Surroundings& sur
     }
     if (split.empty_command) return usage_error(surroundings, "a command is needed at the end");
 
-    const auto endpoints =
+    const auto destination =
         asks_a_member(app)
-            ? find_endpoints(options.target, surroundings.target(), surroundings.places)
-            : std::vector<Endpoint>();
-    if (!endpoints) return usage_error(surroundings, endpoints.error().text);
+            ? find_destination(options.target, surroundings.target(), surroundings.places)
+            : Destination();
+    if (!destination) return usage_error(surroundings, destination.error().text);
     Context context{
         .out = surroundings.out,
         .err = surroundings.err,
@@ -219,8 +226,10 @@ int run_gavel(const std::vector<std::string>& arguments, const Surroundings& sur
         .err_color =
             wants_color(options.color, surroundings.err_is_terminal, surroundings.no_color),
         .format = options.format,
-        .endpoints = *endpoints,
+        .endpoints = destination->endpoints,
+        .cluster = destination->cluster,
         .command = split.command,
+        .command_variables = variables_for(options.target),
         .held_lock = surroundings.held_lock,
         .held_token = surroundings.held_token,
         .held_session = surroundings.held_session,

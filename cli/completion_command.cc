@@ -107,8 +107,8 @@ Candidates candidates_of(const Completion& wanted, const Surroundings& surroundi
     const Places& places = surroundings.places;
     if (wanted.kind == Kind::words || wanted.kind == Kind::nothing) return wanted.candidates;
     if (wanted.kind != Kind::clusters) {
-        const auto endpoints = find_endpoints(wanted.target, surroundings.target(), places);
-        return endpoints ? names_of(wanted, *endpoints) : Candidates();
+        const auto found = find_destination(wanted.target, surroundings.target(), places);
+        return found ? names_of(wanted, found->endpoints) : Candidates();
     }
     const auto all = read_named_clusters(places.clusters_file, places.home);
     if (!all) return {};

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <iosfwd>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -21,7 +22,9 @@ struct Context {
     bool err_color = false;  // Of messages.
     Format format = Format::table;
     std::vector<Endpoint> endpoints{};
+    std::string cluster{};               // Their name in config.toml, if any.
     std::vector<std::string> command{};  // What followed "--" or "--exec".
+    std::map<std::string, std::string> command_variables{};
     // Of the `gavel lock` that this runs under; empty: of none.
     std::string held_lock{};
     std::string held_token{};
@@ -29,6 +32,12 @@ struct Context {
     std::string author{};                    // Of changes, unless another one is named.
     std::string (*find_author)() = nullptr;  // Where that is empty.
     bool is_dumb = false;                    // The terminal cannot move its cursor.
+
+    // The environment that the command gets beside ours.
+    std::map<std::string, std::string> for_command(std::map<std::string, std::string> own) const {
+        own.insert(command_variables.begin(), command_variables.end());
+        return own;
+    }
 
     // One line on stderr.
     void say(const std::string& message, Tone tone = Tone::plain) const;

@@ -46,12 +46,6 @@ bool is_heard(const KnownMember& member) {
     return member.last_contact && *member.last_contact <= contact_limit;
 }
 
-bool same_place(const std::string& one, const std::string& other) {
-    const auto a = parse_endpoint(one);
-    const auto b = parse_endpoint(other);
-    return a && b && a->is_at(*b);
-}
-
 class Doctor {
 public:
     explicit Doctor(const Survey& survey) : survey_(survey), best_(survey.best()) {
@@ -156,11 +150,12 @@ private:
             if (asked.answered()) continue;
             const auto* member = whose(asked.url);
             const bool answers = member != nullptr && survey_.find(member->id) != nullptr;
-            if (is_mismatched(asked) && !asked.given && survey_.is_by_socket_alone) {
+            if (survey_.lacks_files_for(asked)) {
                 if (answers) continue;
                 add(Level::note, "not-asked", member != nullptr ? called(*member) : asked.url,
                     "the socket leads to one member, and this one needs certificates",
-                    "Give --ca and --cert, or its alarms stay unseen.");
+                    "To see its alarms, give --ca, --cert and --endpoint " +
+                        survey_.asked.front().url);
                 continue;
             }
             if (is_mismatched(asked)) {
@@ -386,7 +381,9 @@ private:
         if (missing.empty() || std::ranges::any_of(survey_.asked, is_mismatched)) return;
         add(Level::note, "endpoints-incomplete", missing,
             "not among your endpoints: when those that are fail, you have none",
-            "export GAVEL_ENDPOINTS=" + all);
+            survey_.cluster.empty() ? "export GAVEL_ENDPOINTS=" + all
+                                    : "Under [clusters." + survey_.cluster +
+                                          "] in config.toml: endpoints = \"" + all + '"');
     }
 
     void changes() {

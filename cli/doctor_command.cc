@@ -111,12 +111,14 @@ int doctor(const Context& context) {
             return context.fail(advice_on_mismatch);
         return context.fail("no member answers; is one running there? (gaveld, gavel playground)");
     }
+    survey.cluster = context.cluster;
     auto findings = diagnose(survey);
     if (is_passing(findings) || may_have_ended(survey)) {
         Client(context.endpoints).pause(passing);
         Survey later = take_survey(context.endpoints, doctor_patience);
         if (later.best() != nullptr) {
             survey = std::move(later);
+            survey.cluster = context.cluster;
             findings = diagnose(survey);
         }
     }

@@ -46,8 +46,9 @@ Result<Endpoint, Complaint> parse_endpoint(std::string_view text, bool is_secure
     if (text.starts_with("unix:") && !text.ends_with('/') && text.find('/') != std::string::npos) {
         return parse_socket(text);
     }
+    const bool may_mean_a_socket = text.starts_with('/') || text.starts_with("unix:");
     const Complaint complaint{"'" + std::string(text) + "' is not an endpoint such as " +
-                              std::string(default_endpoint)};
+                              std::string(may_mean_a_socket ? "unix:/PATH" : default_endpoint)};
     std::string_view rest = text;
     if (const auto scheme = rest.find("://"); scheme != std::string_view::npos) {
         is_secure = rest.substr(0, scheme) == "https";
@@ -76,6 +77,12 @@ Result<Endpoint, Complaint> parse_endpoint(std::string_view text, bool is_secure
     const bool odd = endpoint.host.find_first_of("/?#@[] \t\r\n") != std::string::npos;
     if (endpoint.host.empty() || odd) return complaint;
     return endpoint;
+}
+
+bool same_place(std::string_view one, std::string_view other) {
+    const auto a = parse_endpoint(one);
+    const auto b = parse_endpoint(other);
+    return a && b && a->is_at(*b);
 }
 
 std::vector<std::string> split_endpoints(std::string_view list) {

@@ -45,6 +45,9 @@ inline constexpr std::string_view default_endpoint = "http://127.0.0.1:7400";
 // (7400). `is_secure`: of one without a scheme.
 Result<Endpoint, Complaint> parse_endpoint(std::string_view text, bool is_secure = false);
 
+// Whether both are endpoints, and differ at most by their schemes.
+bool same_place(std::string_view one, std::string_view other);
+
 // The entries of a list with commas, without the blanks that people put around them.
 std::vector<std::string> split_endpoints(std::string_view list);
 

@@ -231,14 +231,14 @@ private:
             say_that_nothing_starts();
             return exit_lock_lost;
         }
-        const auto child =
-            Child::start({.command = options_.command,
-                          .environment = {{"GAVEL_LOCK_NAME", options_.name},
-                                          {"GAVEL_LOCK_TOKEN", std::to_string(token)},
-                                          {"GAVEL_SESSION", session_}},
-                          .signal_mask = waiting_signals_.mask_before(),
-                          .signal_when_parent_dies = signal_when_we_die(),
-                          .take_terminal = true});
+        const auto child = Child::start(
+            {.command = options_.command,
+             .environment = context_.for_command({{"GAVEL_LOCK_NAME", options_.name},
+                                                  {"GAVEL_LOCK_TOKEN", std::to_string(token)},
+                                                  {"GAVEL_SESSION", session_}}),
+             .signal_mask = waiting_signals_.mask_before(),
+             .signal_when_parent_dies = signal_when_we_die(),
+             .take_terminal = true});
         if (!child) {
             complaint_ =
                 "cannot run " + options_.command.front() + ": " + ::strerror(child.error().error);

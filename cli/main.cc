@@ -24,8 +24,7 @@ int main(int count, char** arguments) {
     std::ostream err(&for_messages);
     err.setf(std::ios::unitbuf);
     err.tie(&out);
-    const auto places =
-        gavel::cli::places_of(of("HOME"), of("XDG_CONFIG_HOME"), of("XDG_RUNTIME_DIR"));
+    const auto places = gavel::cli::places_of(of("HOME"), of("XDG_CONFIG_HOME"));
     const Surroundings surroundings{.out = out,
                                     .err = err,
                                     .out_is_terminal = ::isatty(STDOUT_FILENO) == 1,

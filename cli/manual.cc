@@ -42,7 +42,6 @@ constexpr std::array environment{
           "GAVEL_ENDPOINTS."},
     Entry{"XDG_CONFIG_HOME, HOME",
           "Where gavel/config.toml names clusters: in the first, else in .config of the second."},
-    Entry{"XDG_RUNTIME_DIR", "Where gavel/gaveld.sock is looked for, before /run."},
     Entry{"GAVEL_CA, GAVEL_CERT, GAVEL_CERT_KEY",
           "The files for https://, unless --ca, --cert and --cert-key are given. With any of them, "
           "an endpoint without a scheme is https://, and so is the default one."},

@@ -20,7 +20,7 @@ namespace fs = std::filesystem;
 
 constexpr std::size_t file_bytes_max = 64 << 10;
 // The parser calls itself for each part of a dotted name, and has no limit of its own.
-constexpr std::ptrdiff_t dots_in_a_line_max = 512;
+constexpr std::ptrdiff_t dots_max = 4'096;
 constexpr std::size_t shown_characters_max = 64;
 
 bool is_cluster_name(std::string_view name) {
@@ -29,12 +29,11 @@ bool is_cluster_name(std::string_view name) {
            lower(std::string(name)).find_first_not_of(allowed) == std::string::npos;
 }
 
-bool has_too_many_dots(std::string_view text) {
-    for (std::ptrdiff_t dots = 0; const char each : text) {
-        dots = each == '\n' ? 0 : dots + (each == '.' ? 1 : 0);
-        if (dots > dots_in_a_line_max) return true;
-    }
-    return false;
+Complaint complaint_of(const std::string& file, const toml::parse_error& error) {
+    const std::string what(error.description());
+    const bool lacks_quotes = what.ends_with("could not determine value type");
+    return {file + ':' + std::to_string(error.source().begin.line) + ": " +
+            (lacks_quotes ? "a text stands in plain quotes, as \"this\"" : what)};
 }
 
 // Turns the parsed file into clusters. Each complaint names the line.
@@ -112,17 +111,20 @@ private:
     }
 
     Result<std::vector<std::string>, Complaint> read_endpoints(const toml::node& node) const {
-        std::vector<std::string> endpoints = split_endpoints(node.value_or(std::string()));
+        std::vector<const toml::node*> texts;
         if (const toml::array* list = node.as_array()) {
-            for (const toml::node& each : *list) {
-                const auto entries = split_endpoints(each.value_or(std::string()));
-                if (entries.empty()) return at(each, "an endpoint is a text");
-                endpoints.insert(endpoints.end(), entries.begin(), entries.end());
-            }
+            for (const toml::node& each : *list) texts.push_back(&each);
         }
-        if (endpoints.empty()) return at(node, "endpoints is a list of one text or more");
-        for (const std::string& each : endpoints) {
-            if (const auto read = parse_endpoint(each); !read) return at(node, read.error().text);
+        if (texts.empty()) texts.push_back(&node);
+        std::vector<std::string> endpoints;
+        for (const toml::node* text : texts) {
+            const auto entries = split_endpoints(text->value_or(std::string()));
+            if (entries.empty()) return at(*text, "endpoints is a list of one text or more");
+            for (const std::string& each : entries) {
+                if (const auto read = parse_endpoint(each); !read)
+                    return at(*text, read.error().text);
+                endpoints.push_back(each);
+            }
         }
         return endpoints;
     }
@@ -142,9 +144,18 @@ private:
 
 Result<NamedClusters, Complaint> read_named_clusters(const std::string& file,
                                                      const std::string& home) {
-    // A home that cannot be entered is as none: sudo and su leave such a HOME behind.
+    // A home that cannot be entered is as none: sudo and su leave such a HOME behind. A folder of
+    // ours that cannot be entered may hide a default.
     std::error_code unknown;
-    if (!fs::exists(fs::symlink_status(file, unknown))) return NamedClusters{};
+    std::error_code absence;
+    const fs::path folder = fs::path(file).parent_path();
+    const bool has_folder = fs::exists(fs::symlink_status(folder, unknown));
+    if (!fs::exists(fs::symlink_status(file, absence))) {
+        const bool is_missing =
+            absence == std::errc::no_such_file_or_directory && fs::is_directory(folder, unknown);
+        if (!has_folder || is_missing) return NamedClusters{.absence = absence.message()};
+        return Complaint{"cannot read " + file + ": " + absence.message()};
+    }
     if (!fs::is_regular_file(file, unknown)) return Complaint{file + " is no regular file"};
     if (fs::file_size(file, unknown) > file_bytes_max) {
         return Complaint{file + " has more than " + size_text(file_bytes_max)};
@@ -154,12 +165,13 @@ Result<NamedClusters, Complaint> read_named_clusters(const std::string& file,
     if (!bytes) return complaint;
     const auto text = tls::as_utf8(*bytes);
     if (!text) return Complaint{file + " is neither UTF-8 nor UTF-16: save it as UTF-8"};
-    if (has_too_many_dots(*text)) return Complaint{file + " has a line with more than 512 dots"};
+    if (std::ranges::count(*text, '.') > dots_max) {
+        return Complaint{file + " has more than " + std::to_string(dots_max) + " dots"};
+    }
     try {
         return ClustersReader(file, home).read(toml::parse(*text));
     } catch (const toml::parse_error& error) {
-        return Complaint{file + ':' + std::to_string(error.source().begin.line) + ": " +
-                         std::string(error.description())};
+        return complaint_of(file, error);
     }
 }
 

@@ -19,6 +19,7 @@ struct NamedCluster {
 struct NamedClusters {
     std::map<std::string, NamedCluster> by_name{};
     std::string default_name{};  // One of them, or empty.
+    std::string absence{};       // Why there is no file. Empty: there is one.
 };
 
 // A file that is missing names no cluster. `home`: what "~/" stands for in the file's paths.

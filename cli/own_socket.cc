@@ -5,8 +5,6 @@
 
 #include <filesystem>
 
-#include "net/local_socket.h"
-
 namespace gavel::cli {
 namespace {
 
@@ -41,15 +39,12 @@ bool is_made_by_us(const fs::path& folder) {
 
 }  // namespace
 
-std::optional<std::string> find_own_socket(const std::vector<std::string>& runtime_folders) {
-    for (const std::string& each : runtime_folders) {
-        if (!each.starts_with('/')) continue;
-        std::error_code error;
-        const fs::path folder = fs::canonical(each, error) / "gavel";
-        const std::string path = folder / "gaveld.sock";
-        if (!error && is_made_by_us(folder) && net::is_listened_at(path)) return path;
-    }
-    return std::nullopt;
+std::optional<std::string> find_own_socket(const std::string& runtime_folder) {
+    std::error_code error;
+    const fs::path folder = fs::canonical(runtime_folder, error) / "gavel";
+    if (error || !is_made_by_us(folder)) return std::nullopt;
+    const fs::path path = folder / "gaveld.sock";
+    return fs::is_socket(fs::symlink_status(path, error)) ? std::optional(path) : std::nullopt;
 }
 
 }  // namespace gavel::cli

@@ -231,11 +231,15 @@ Survey take_survey(const std::vector<Endpoint>& endpoints, milliseconds patience
             }
         }
     }
-    const bool has_files = std::ranges::any_of(given, [](const Endpoint& each) {
-        return each.is_socket() && each.credentials && each.credentials->has_files();
+    // A socket has no scheme, so its member tells what the ports speak.
+    const bool is_secure =
+        std::ranges::any_of(given, &Endpoint::is_secure) ||
+        std::ranges::any_of(survey.asked, [](const Asked& each) {
+            return each.url.starts_with("unix:") && each.status.clients.mode != "off";
+        });
+    survey.is_by_socket_alone = std::ranges::all_of(given, [](const Endpoint& each) {
+        return each.is_socket() && !(each.credentials && each.credentials->has_files());
     });
-    const bool is_secure = has_files || std::ranges::any_of(given, &Endpoint::is_secure);
-    survey.is_by_socket_alone = !has_files && std::ranges::all_of(given, &Endpoint::is_socket);
     const auto ask_named = [&](const Endpoint& each) {
         return is_secure ? ask_securely(each, patience, interrupt_fd)
                          : ask_member(each, false, patience, interrupt_fd);

@@ -94,6 +94,12 @@ struct Asked {
 struct Survey {
     std::vector<Asked> asked{};
     bool is_by_socket_alone = false;  // No other endpoint was given, and no file of TLS.
+    std::string cluster{};            // Its name in config.toml, if any.
+
+    // It may be well: whoever comes by the socket has no certificate for the members' ports.
+    bool lacks_files_for(const Asked& one) const {
+        return is_by_socket_alone && !one.given && one.mismatch != Failure::Mismatch::none;
+    }
 
     // What the member knows that knows most: the leader if it answered, else the one furthest on.
     // Null: nobody answered.

@@ -7,37 +7,43 @@
 namespace gavel::cli {
 namespace {
 
-using Endpoints = Result<std::vector<Endpoint>, Complaint>;
+using Found = Result<Destination, Complaint>;
+
+Found destination_at(const std::vector<std::string>& texts, const TlsFiles& files,
+                     const std::string& cluster = {}) {
+    const auto endpoints = choose_endpoints(texts, {}, files);
+    if (!endpoints) return endpoints.error();
+    return Destination{*endpoints, cluster};
+}
 
 Complaint no_such_cluster(const std::string& name, const NamedClusters& all, const Places& places) {
     if (places.clusters_file.empty()) {
         return {"a named cluster needs HOME or XDG_CONFIG_HOME, to find gavel/config.toml"};
     }
+    if (!all.absence.empty()) return {"cannot read " + places.clusters_file + ": " + all.absence};
     std::string names;
     for (const auto& each : all.by_name) names += (names.empty() ? "" : ", ") + each.first;
     return {"there is no cluster '" + shorten(name, 64) + "' in " + places.clusters_file +
             (names.empty() ? "" : "; it has " + shorten(names, 200))};
 }
 
-Endpoints of_this_machine(const TlsFiles& files, const Places& places) {
+Found of_this_machine(const TlsFiles& files, const Places& places) {
     // Whoever gives a certificate wants to be known by it.
-    const auto socket = files.any() ? std::nullopt : find_own_socket(places.runtime_folders);
-    return socket ? choose_endpoints({"unix:" + *socket}, {}, files)
-                  : choose_endpoints({}, {}, files);
+    const auto socket = files.any() ? std::nullopt : find_own_socket(places.runtime_folder);
+    return socket ? destination_at({"unix:" + *socket}, files) : destination_at({}, files);
 }
 
 }  // namespace
 
-Places places_of(const std::string& home, const std::string& config_home,
-                 const std::string& runtime_folder) {
-    Places places{.home = home, .runtime_folders = {runtime_folder, "/run"}};
+Places places_of(const std::string& home, const std::string& config_home) {
+    Places places{.home = home, .runtime_folder = "/run"};
     // A relative path would let the working directory choose the cluster.
     if (home.starts_with('/')) places.clusters_file = home + "/.config/gavel/config.toml";
     if (config_home.starts_with('/')) places.clusters_file = config_home + "/gavel/config.toml";
     return places;
 }
 
-Endpoints find_endpoints(const Target& flags, const Target& variables, const Places& places) {
+Found find_destination(const Target& flags, const Target& variables, const Places& places) {
     const bool flags_decide = !flags.endpoints.empty() || !flags.cluster.empty();
     const Target& given = flags_decide ? flags : variables;
     if (!flags_decide && !given.endpoints.empty() && !given.cluster.empty()) {
@@ -45,7 +51,7 @@ Endpoints find_endpoints(const Target& flags, const Target& variables, const Pla
     }
     const TlsFiles files = choose_tls_files(flags.tls, variables.tls);
     if (given.cluster.empty() && !given.endpoints.empty()) {
-        return choose_endpoints(given.endpoints, {}, files);
+        return destination_at(given.endpoints, files);
     }
 
     const auto all = read_named_clusters(places.clusters_file, places.home);
@@ -56,8 +62,8 @@ Endpoints find_endpoints(const Target& flags, const Target& variables, const Pla
     if (found == all->by_name.end()) return no_such_cluster(name, *all, places);
     // The files that the variables name may be another cluster's.
     const NamedCluster& cluster = found->second;
-    return choose_endpoints(given.endpoints.empty() ? cluster.endpoints : given.endpoints, {},
-                            choose_tls_files(flags.tls, cluster.tls));
+    return destination_at(given.endpoints.empty() ? cluster.endpoints : given.endpoints,
+                          choose_tls_files(flags.tls, cluster.tls), name);
 }
 
 }  // namespace gavel::cli

@@ -21,15 +21,18 @@ struct Target {
 struct Places {
     std::string clusters_file{};
     std::string home{};
-    std::vector<std::string> runtime_folders{};
+    std::string runtime_folder{};
 };
 
-// By HOME, XDG_CONFIG_HOME and XDG_RUNTIME_DIR.
-Places places_of(const std::string& home, const std::string& config_home,
-                 const std::string& runtime_folder);
+// By HOME and XDG_CONFIG_HOME.
+Places places_of(const std::string& home, const std::string& config_home);
 
-Result<std::vector<Endpoint>, Complaint> find_endpoints(const Target& flags,
-                                                        const Target& variables,
-                                                        const Places& places);
+struct Destination {
+    std::vector<Endpoint> endpoints{};
+    std::string cluster{};  // Empty: it is no named one.
+};
+
+Result<Destination, Complaint> find_destination(const Target& flags, const Target& variables,
+                                                const Places& places);
 
 }  // namespace gavel::cli

@@ -31,7 +31,13 @@ TopRow row_of(const KnownMember& member, const Survey& before, const Survey& now
               std::uint64_t furthest, std::chrono::milliseconds apart) {
     TopRow row{.id = member.id, .name = member.name, .role = "away"};
     const auto* asked = now.find(member.id);
-    if (asked == nullptr) return row;
+    if (asked == nullptr) {
+        const auto is_unasked = [&](const Asked& each) {
+            return now.lacks_files_for(each) && same_place(each.url, member.client_address);
+        };
+        if (std::ranges::any_of(now.asked, is_unasked)) row.role = "not-asked";
+        return row;
+    }
     row.answers = true;
     row.status = asked->status;
     row.role = asked->status.role;
@@ -86,7 +92,7 @@ TopView view_of(const Survey& before, const Survey& now, std::chrono::millisecon
     std::uint64_t furthest = 0;
     for (const auto& asked : now.asked) {
         if (!asked.answered()) {
-            view.errors.push_back(asked.error);
+            if (!now.lacks_files_for(asked)) view.errors.push_back(asked.error);
         } else if (asked.status.cluster != view.cluster) {
             view.errors.push_back(asked.url + " belongs to cluster " + asked.status.cluster);
         } else {

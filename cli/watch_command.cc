@@ -375,11 +375,12 @@ private:
 
     // Runs the command for one change and waits for its end; false when it did not succeed.
     bool run_command(const std::string& type, std::uint64_t revision, const nlohmann::json& data) {
-        const auto child = Child::start({.command = context_.command,
-                                         .environment = environment_of(type, revision, data),
-                                         .signal_mask = signals_.mask_before(),
-                                         .signal_when_parent_dies = SIGTERM,
-                                         .input = line_of(type, data) + '\n'});
+        const auto child =
+            Child::start({.command = context_.command,
+                          .environment = context_.for_command(environment_of(type, revision, data)),
+                          .signal_mask = signals_.mask_before(),
+                          .signal_when_parent_dies = SIGTERM,
+                          .input = line_of(type, data) + '\n'});
         if (!child) {
             fail("cannot run " + context_.command.front() + ": " + ::strerror(child.error().error));
             exit_code_ = child.error().exit_code();

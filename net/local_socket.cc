@@ -19,11 +19,13 @@ std::string clear_the_way(const std::string& path) {
     struct stat found {};
     if (::lstat(path.c_str(), &found) != 0) return {};
     if (!S_ISSOCK(found.st_mode)) return "something that is no socket has this name";
-    if (is_listened_at(path)) return "another process listens there";
-    // Whoever may not connect cannot tell whether the socket is dead.
     const auto tried = connect_at(path);
     if (tried) ::close(*tried);
-    if (!tried && tried.error() != std::errc::connection_refused) return tried.error().message();
+    if (tried || tried.error() == std::errc::resource_unavailable_try_again) {
+        return "another process listens there";
+    }
+    // Whoever may not connect cannot tell whether the socket is dead.
+    if (tried.error() != std::errc::connection_refused) return tried.error().message();
     return ::unlink(path.c_str()) == 0 ? "" : last_error().message();
 }
 
@@ -39,12 +41,6 @@ Result<int, std::error_code> connect_at(const std::string& path) {
     const std::error_code error = last_error();
     ::close(descriptor);
     return error;
-}
-
-bool is_listened_at(const std::string& path) {
-    const auto tried = connect_at(path);
-    if (tried) ::close(*tried);
-    return tried || tried.error() == std::errc::resource_unavailable_try_again;
 }
 
 Result<std::unique_ptr<LocalListener>, ConfigError> LocalListener::open(boost::asio::io_context& io,

@@ -19,7 +19,6 @@ inline constexpr std::size_t socket_path_bytes_max = sizeof(sockaddr_un::sun_pat
 
 // Gives a descriptor, and never waits. A listener whose queue is full gives EAGAIN.
 Result<int, std::error_code> connect_at(const std::string& path);
-bool is_listened_at(const std::string& path);
 
 // Owns the socket's file. Every user who reaches its folder may connect.
 class LocalListener {

@@ -421,7 +421,7 @@ private:
     }
 
     DoorRules door_rules() const {
-        return {stream_.is_on_loopback(), services.options.hosts, services.options.origins};
+        return {stream_.is_for_this_machine(), services.options.hosts, services.options.origins};
     }
 
     void fail(const Problem& problem) {

@@ -78,9 +78,10 @@ std::optional<Problem> refuse(const Request& request, const DoorRules& rules) {
         return Problem{ProblemCode::malformed_request, "there is more than one Host"};
     }
     if (rules.loopback && host != nullptr && !is_host_allowed(*host, rules.hosts)) {
-        return Problem{ProblemCode::host_not_allowed,
-                       "this listener is on loopback and serves IP addresses, localhost and the "
-                       "configured host names only"};
+        return Problem{
+            ProblemCode::host_not_allowed,
+            "this listener is for this machine and serves IP addresses, localhost and the "
+            "configured host names only"};
     }
     const auto* origin = request.header("origin");
     if (origin != nullptr && is_write(request.method) &&

@@ -74,10 +74,12 @@ void OutputProgress::end_write(std::size_t count) {
 }
 
 OutputProgress::Made OutputProgress::look(std::size_t unacknowledged) {
-    // With TLS the kernel holds more bytes than were written.
+    // With TLS the kernel holds more bytes than were written. Of a Unix socket it tells the memory,
+    // which is many times the bytes of small events.
+    const bool has_fallen = unacknowledged < std::exchange(unacknowledged_, unacknowledged);
     const std::uint64_t given = written_ + writing_;
     const std::uint64_t taken = given - std::min<std::uint64_t>(given, unacknowledged);
-    const Made made{.any = std::exchange(taken_, taken) != taken,
+    const Made made{.any = std::exchange(taken_, taken) != taken || has_fallen,
                     .a_stride = taken >= last_stride_ + stride_bytes};
     if (made.a_stride) last_stride_ = taken;
     return made;

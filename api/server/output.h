@@ -79,9 +79,10 @@ public:
 
 private:
     bool is_writing_{};
-    std::size_t writing_{};    // Bytes of the write under way that the kernel has.
-    std::uint64_t written_{};  // Those of all writes before it.
-    std::uint64_t taken_{};    // By the client, at the last look.
+    std::size_t writing_{};         // Bytes of the write under way that the kernel has.
+    std::uint64_t written_{};       // Those of all writes before it.
+    std::uint64_t taken_{};         // By the client, at the last look.
+    std::size_t unacknowledged_{};  // At that look.
     std::uint64_t last_stride_{};
 };
 

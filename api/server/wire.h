@@ -17,7 +17,8 @@ class Wire : public tls::Stream<Worker::Socket> {
 public:
     Wire(Worker::Socket socket, Arrival arrival, const TlsOptions& options, Metrics& metrics);
 
-    bool is_on_loopback() const { return arrival_.by == Arrival::By::loopback; }
+    // A port may be forwarded to the socket, so web pages can reach it as they reach loopback.
+    bool is_for_this_machine() const { return arrival_.by != Arrival::By::network; }
     bool may_speak_tls() const { return options_.mode != TlsMode::off && !is_by_socket(); }
     void shake_hands(std::function<void(bool is_shaken)> done);
 

@@ -206,6 +206,7 @@ void Worker::sweep() {
 
 void Worker::adopt(Socket socket, Arrival arrival) {
     auto place = shared_->connections.take();
+    if (!place && arrival.is_of_an_operator) place = shared_->spare_connections.take();
     auto connection =
         make_connection(shared_from_this(), std::move(socket), arrival, std::move(place));
     ++open_;

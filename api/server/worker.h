@@ -48,6 +48,7 @@ struct ServerShared {
     Places watches;
     Places backups;
     Places connections;
+    Places spare_connections{16};  // For operators at the Unix socket, when all others are taken.
     Budget bodies{options.bodies_bytes_max};
     Budget answers{options.answers_bytes_max};
     SchemaBook schemas;

@@ -4,6 +4,7 @@ import os
 import socket
 import stat
 import subprocess
+from contextlib import ExitStack
 from pathlib import Path
 
 from asking import await_that
@@ -16,16 +17,13 @@ NO_FILES = {'GAVEL_CA': '', 'GAVEL_CERT': ''}
 
 
 def give_socket(member: Member) -> Path:
-    """Where gavel finds it if the member's volume is XDG_RUNTIME_DIR."""
-    path = member.volume / 'gavel/gaveld.sock'
-    member.volume.chmod(0o755)
-    path.parent.mkdir(0o755)
+    path = member.volume / 'gaveld.sock'
     set_option(member, 'socket', path)
     return path
 
 
 def at_home(cluster: Secured, line: str) -> subprocess.CompletedProcess[str]:
-    return cluster.gavel(f'--endpoint unix:{cluster.members[0].volume}/gavel/gaveld.sock {line}', **NO_FILES)
+    return cluster.gavel(f'--endpoint unix:{cluster.members[0].volume}/gaveld.sock {line}', **NO_FILES)
 
 
 def dial(path: Path) -> socket.socket:
@@ -44,8 +42,9 @@ def test_the_own_user_needs_no_certificate(run: Run) -> None:
             assert (ran := at_home(cluster, line)).returncode == 0, ran
         assert cluster.members[2].ask('GET', '/v1/config/a').body == b'1'
         assert json.loads(at_home(cluster, 'status -o json').stdout)[0]['endpoint'] == f'unix:{path}'
-        curl = ['curl', '-sf', '--unix-socket', str(path), 'http://any.name/v1/config/a']
+        curl = ['curl', '-sf', '--unix-socket', str(path), 'http://localhost/v1/config/a']
         assert subprocess.check_output(curl, timeout=30) == b'1'
+        assert subprocess.run([*curl, '-H', 'Host: rebound.example'], timeout=30).returncode == 22
         assert stat.S_IMODE(path.stat().st_mode) == 0o666
 
 
@@ -56,6 +55,9 @@ def test_the_doctor_says_whom_it_cannot_ask(run: Run) -> None:
         cluster.start()
         await_that('two are not asked', lambda: (ran := at_home(cluster, 'doctor -o value')).returncode == 0
                    and ran.stdout.split() == ['not-asked'] * 2)
+        assert f'--endpoint unix:{path}' in at_home(cluster, 'doctor').stdout
+        top = at_home(cluster, 'top --once --interval 100ms').stdout
+        assert top.count('not-asked') == 2 and 'away' not in top, top
         assert 'not-asked' not in cluster.gavel(f'doctor -o value --endpoint unix:{path}').stdout
         wrong = cluster.gavel(f'doctor -o value --endpoint unix:{path} --ca {cluster.client_ca.file}')
         assert wrong.returncode == 1 and 'tls-mismatch' in wrong.stdout, wrong
@@ -88,7 +90,24 @@ def test_it_is_not_named_as_a_plain_client(run: Run) -> None:
         give_socket(cluster.members[0])
         cluster.start()
         assert at_home(cluster, 'put a 1').returncode == 0
+        assert '1 member' in at_home(cluster, 'doctor').stdout
         assert cluster.members[0].has_alarm('nobody uses one')
+
+
+def test_the_own_user_gets_in_when_all_connections_are_taken(run: Run) -> None:
+    with Secured(run, 1, ['--max-connections=8']) as cluster, ExitStack() as held:
+        member = cluster.members[0]
+        give_socket(member)
+        cluster.start()
+
+        def is_full() -> bool:
+            held.enter_context(socket.create_connection(('127.0.0.1', member.port)))
+            return member.ask('GET', '/livez').status == 503
+
+        await_that('the port is full', is_full)
+        for _ in range(4):
+            is_full()
+        assert (ran := at_home(cluster, 'put a 1')).returncode == 0, ran
 
 
 def test_only_a_dead_socket_is_replaced(run: Run) -> None:

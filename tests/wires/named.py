@@ -32,13 +32,18 @@ def test_each_cluster_is_asked_with_its_own_files(run: Run) -> None:
         for line in 'put where lab', '--cluster prod put where prod':
             assert (ran := gavel(line)).returncode == 0, ran
         assert plain.members[0].ask('GET', '/v1/config/where').body == b'lab'
+        assert '[clusters.prod]' in gavel(f'doctor --cluster prod --endpoint {endpoints[2]}').stdout
         secure.members[0].kill()
-        assert gavel('lock one -- gavel get where', GAVEL_CLUSTER='prod').stdout.strip() == 'prod'
+        assert gavel('get where', GAVEL_CLUSTER='prod').stdout.strip() == 'prod'
+        assert gavel('--cluster prod lock one -- gavel get where').stdout.strip() == 'prod'
+        # The command fails, which ends the watch.
+        (job := plain.folder / 'job').write_text('gavel get where; exit 3')
+        assert gavel(f'--cluster prod watch where --snapshot --exec sh {job}').stdout.strip() == 'prod'
         assert gavel(f'get where --cluster prod --endpoint {endpoints[2]}').stdout.strip() == 'prod'
         assert gavel('__complete fish --cluster p').stdout == f'prod\t{endpoints[0]}\n'
         assert gavel('__complete fish --cluster prod get w').stdout == 'where\n'
 
         (folder / 'config.toml').write_text('default =')
         assert (ran := gavel('get where')).returncode == 2 and 'config.toml:1: ' in ran.stderr, ran
-        for line in f'cert show {secure.tester}', 'completion bash':
+        for line in f'cert show {secure.tester}', 'completion bash', 'version':
             assert (ran := gavel(line)).returncode == 0, ran

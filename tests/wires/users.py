@@ -4,10 +4,8 @@ import shutil
 import subprocess
 from pathlib import Path
 
-from asking import await_that
-from local import give_socket
 from parts import Run
-from secured import Secured, set_option
+from secured import Secured
 
 SERVICE, OTHER, NOBODY = 61_001, 61_002, 65_534
 FOLDER = Path('/run/gavel')
@@ -65,24 +63,31 @@ def test_everybody_passes_where_the_port_serves_everybody(run: Run) -> None:
 
 def test_a_socket_that_another_user_could_have_made_is_passed_over(run: Run) -> None:
     with Secured(run, 1) as cluster:
-        member = cluster.members[0]
-        path = give_socket(member)
         prepare(cluster, SERVICE)
         cluster.start()
 
-        def finds(user: int, place: Path = FOLDER / 'gaveld.sock') -> bool:
-            told = gavel(cluster, user, 'status', XDG_RUNTIME_DIR=str(member.volume))
-            assert f'unix:{place}' in told or 'http://127.0.0.1:7400' in told, told
-            return f'unix:{place}' in told
+        def asks_the_socket() -> bool:
+            told = gavel(cluster, OTHER, 'status')
+            assert f'unix:{FOLDER}' in told or 'http://127.0.0.1:7400' in told, told
+            return f'unix:{FOLDER}' in told
 
-        assert [finds(user, path) for user in (SERVICE, 0, OTHER)] == [True, False, False]
-        cluster.stop()
-        set_option(member, 'socket')
-        cluster.start()
-        assert finds(OTHER)
+        assert asks_the_socket()
         for folder, mode in (FOLDER, 0o775), (FOLDER, 0o1777), (FOLDER.parent, 0o1777):
             folder.chmod(mode)
-            assert not finds(OTHER), (folder, mode)
+            assert not asks_the_socket(), (folder, mode)
             folder.chmod(0o755)
-        member.kill()
-        await_that('the dead socket is passed over', lambda: not finds(OTHER))
+        os.chown(FOLDER.parent, SERVICE, SERVICE)
+        assert not asks_the_socket()
+        os.chown(FOLDER.parent, 0, 0)
+        cluster.members[0].kill()
+        assert asks_the_socket()
+
+
+def test_a_closed_folder_of_clusters_is_an_error_and_a_closed_home_is_none(run: Run) -> None:
+    with Secured(run, 1) as cluster:
+        prepare(cluster, SERVICE)
+        cluster.start()
+        (folder := cluster.folder / 'home/gavel').mkdir(0o700, parents=True)
+        for mode, words in (0o755, 'config.toml: Permission denied'), (0o700, f'unix:{FOLDER}'):
+            folder.parent.chmod(mode)
+            assert words in gavel(cluster, OTHER, 'status', XDG_CONFIG_HOME=str(folder.parent))

@@ -25,10 +25,10 @@ cert-key = "me.key"
 // The endpoints with blanks between, or the complaint.
 std::string chosen_by(const std::string& text, const Target& flags, const Target& variables = {}) {
     const test::ScratchFile file(text);
-    const auto found = find_endpoints(flags, variables, {.clusters_file = file.path()});
+    const auto found = find_destination(flags, variables, {.clusters_file = file.path()});
     if (!found) return found.error().text;
     std::string all;
-    for (const Endpoint& each : *found) all += (all.empty() ? "" : " ") + each.url();
+    for (const Endpoint& each : found->endpoints) all += (all.empty() ? "" : " ") + each.url();
     return all;
 }
 
@@ -60,13 +60,13 @@ TEST(Target, AnEndpointNeedsNoSoundFile) {
 
 TEST(Target, AnUnknownNameListsTheKnownOnes) {
     EXPECT_THAT(chosen_by(two_clusters, {.cluster = "Prod"}), HasSubstr("; it has lab, prod"));
-    EXPECT_THAT(find_endpoints({.cluster = "a"}, {}, {}).error().text, HasSubstr("needs HOME"));
+    EXPECT_THAT(find_destination({.cluster = "a"}, {}, {}).error().text, HasSubstr("needs HOME"));
 }
 
 TEST(Target, TheWorkingDirectoryChoosesNoFile) {
-    EXPECT_EQ(places_of("/h", "/c", "").clusters_file, "/c/gavel/config.toml");
-    EXPECT_EQ(places_of("/h", "c", "").clusters_file, "/h/.config/gavel/config.toml");
-    EXPECT_EQ(places_of("h", "", "").clusters_file, "");
+    EXPECT_EQ(places_of("/h", "/c").clusters_file, "/c/gavel/config.toml");
+    EXPECT_EQ(places_of("/h", "c").clusters_file, "/h/.config/gavel/config.toml");
+    EXPECT_EQ(places_of("h", "").clusters_file, "");
 }
 
 TEST(NamedClusters, PathsCountFromTheFileAndFromHome) {
@@ -101,9 +101,12 @@ TEST(NamedClusters, AMistakeIsNamedWithItsLine) {
              {"[clusters.'a b']", ":1: a cluster's name is"},
              {"[clusters.a]", ":1: this cluster has no endpoints"},
              {"[clusters.a]\nendpoints = []", ":2: endpoints is a list"},
-             {"[clusters.a]\nendpoints = [7400]", ":2: an endpoint is a text"},
+             {"[clusters.a]\nendpoints = [7400]", ":2: endpoints is a list"},
+             {"[clusters.a]\nendpoints = ['h',\n'/s']",
+              ":3: '/s' is not an endpoint such as unix:"},
+             {"default = lab", ":1: a text stands in plain quotes"},
              {"[clusters.a]\nendpoints = 'ftp://h'", ":2: 'ftp://h' is not an endpoint"},
-             {std::string(513, '.'), "more than 512 dots"},
+             {std::string(4'097, '.'), "more than 4096 dots"},
              {std::string((64 << 10) + 1, '\n'), "more than 64"}}) {
         EXPECT_THAT(chosen_by(text, {}), HasSubstr(words));
     }
