@@ -12,8 +12,6 @@
 namespace gavel::tls {
 namespace {
 
-constexpr std::size_t path_length_max = 16;
-
 void free_stack(STACK_OF(X509) * stack) { sk_X509_free(stack); }
 
 // Public CAs no longer allow a server's certificate to call, and a member does both.
@@ -53,6 +51,34 @@ Distrust distrust_of(int code, int depth) {
     }
 }
 
+// By name and key alone: a root that is issued anew has another serial than its CAs remember.
+bool has_signed(const Certificate& authority, const Certificate& below) {
+    EVP_PKEY* key = X509_get0_pubkey(authority.native());
+    return X509_NAME_cmp(X509_get_subject_name(authority.native()),
+                         X509_get_issuer_name(below.native())) == 0 &&
+           key != nullptr && X509_verify(below.native(), key) == 1;
+}
+
+// A CA may have several certificates for its key, and the path ends at the first CA that is
+// trusted. So this adds the other certificates of its CAs, and the CAs above.
+Chain with_all_behind(Chain path, const std::vector<Certificate>& known) {
+    const std::size_t verified = path.size();
+    const auto is_new = [&](const Certificate& one) {
+        return std::ranges::none_of(path, [&](const Certificate& other) {
+            return X509_cmp(one.native(), other.native()) == 0;
+        });
+    };
+    for (std::size_t at = 0; at < path.size(); ++at) {
+        const Certificate each = path[at];
+        for (const Certificate& other : known) {
+            if (!is_new(other)) continue;
+            const bool is_twin = at > 0 && other.has_key_of(each);
+            if (is_twin || (at + 1 >= verified && has_signed(other, each))) path.push_back(other);
+        }
+    }
+    return path;
+}
+
 }  // namespace
 
 Distrust revoked() { return {X509_V_ERR_CERT_REVOKED, "is revoked"}; }
@@ -75,23 +101,25 @@ Trust::Trust(std::vector<Certificate> authorities, std::vector<RevocationList> l
 }
 
 Result<Chain, Distrust> Trust::judge(const Chain& chain, Dates dates, const Trust* other) const {
-    // A CA may be revoked and stand in the file a second time, issued anew for the same key.
-    const auto judge_in = [&](std::size_t store) -> Result<Chain, Distrust> {
-        auto found = path_in(stores_[store].get(), chain, dates);
-        if (found && is_revoked(*found, other)) return revoked();
-        return found;
-    };
-    auto path = judge_in(0);
-    for (std::size_t at = 1; !path && at < stores_.size(); ++at) {
-        auto next = judge_in(at);
-        if (next || next.error().code == X509_V_ERR_CERT_REVOKED ||
-            path.error().code == X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT) {
-            path = std::move(next);
-        }
-    }
+    // Without dates OpenSSL may choose an expired CA, and so another path than a handshake.
+    auto path = path_of(chain, Dates::count);
+    if (!path && dates == Dates::are_ignored) path = path_of(chain, dates);
+    if (!path) return path;
     const auto is_its = [&](const std::string& name) { return chain.front().has_name(name); };
-    if (path && !rules_.names.empty() && std::ranges::none_of(rules_.names, is_its)) {
+    if (!rules_.names.empty() && std::ranges::none_of(rules_.names, is_its)) {
         return Distrust{X509_V_ERR_CERT_REJECTED, "has none of the names that are listed here"};
+    }
+    if (is_revoked(*path, other)) return revoked();
+    return path;
+}
+
+Result<Chain, Distrust> Trust::path_of(const Chain& chain, Dates dates) const {
+    auto path = path_in(stores_.front().get(), chain, dates);
+    for (std::size_t at = 1; !path && at < stores_.size(); ++at) {
+        auto other = path_in(stores_[at].get(), chain, dates);
+        if (other || path.error().code == X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT) {
+            path = std::move(other);
+        }
     }
     return path;
 }
@@ -133,27 +161,20 @@ Result<Chain, Distrust> Trust::path_in(X509_STORE* store, const Chain& chain, Da
 }
 
 // OpenSSL's own check refuses everybody once a list is overdue, or when a CA has none.
-bool Trust::revokes(Chain path, const std::vector<Certificate>& known) const {
+bool Trust::revokes(const Chain& path, const std::vector<Certificate>& known) const {
     if (lists_.empty()) return false;
-    // The path ends at the first CA that is trusted, and the file may hold those above it, too.
-    for (std::size_t at = 0; at < path.size(); ++at) {
-        const Certificate each = path[at];
-        if (at + 1 == path.size()) {
-            if (X509_self_signed(each.native(), 0) == 1) return false;
-            const auto above = std::ranges::find_if(
-                known, [&](const Certificate& other) { return each.is_signed_by(other); });
-            // CAs may sign each other in a ring.
-            if (above != known.end() && path.size() < path_length_max) path.push_back(*above);
-        }
-        const auto takes_it_back = [&](const RevocationList& list) {
-            if (!list.holds(each)) return false;
-            // Without the CA above, the list counts unless it is that of a namesake.
-            return at + 1 < path.size() ? list.is_signed_by(path[at + 1])
-                                        : !list.is_signed_by_any(known);
-        };
-        if (std::ranges::any_of(lists_, takes_it_back)) return true;
-    }
-    return false;
+    const Chain all = with_all_behind(path, known);
+    const auto takes_back = [&](const RevocationList& list, const Certificate& each) {
+        if (!list.holds(each) || X509_self_signed(each.native(), 0) == 1) return false;
+        const auto above = std::ranges::find_if(
+            all, [&](const Certificate& other) { return has_signed(other, each); });
+        // Without the CA above, the list counts unless it is that of a namesake.
+        return above != all.end() ? list.is_signed_by(*above) : !list.is_signed_by_any(known);
+    };
+    return std::ranges::any_of(all, [&](const Certificate& each) {
+        return std::ranges::any_of(lists_,
+                                   [&](const auto& list) { return takes_back(list, each); });
+    });
 }
 
 }  // namespace gavel::tls

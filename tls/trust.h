@@ -47,14 +47,16 @@ public:
     // of `other` count, too.
     Result<Chain, Distrust> judge(const Chain& chain, Dates dates,
                                   const Trust* other = nullptr) const;
-    // Whether a list takes back a certificate of that path, or one of the `known` CAs above it.
-    bool revokes(Chain path, const std::vector<Certificate>& known) const;
+    // Whether a list takes back a certificate of that path, or one of the `known` CAs that is
+    // above it or has the key of one of its CAs.
+    bool revokes(const Chain& path, const std::vector<Certificate>& known) const;
 
     const std::vector<Certificate>& authorities() const { return authorities_; }
     const std::vector<RevocationList>& lists() const { return lists_; }
     const TrustRules& rules() const { return rules_; }
 
 private:
+    Result<Chain, Distrust> path_of(const Chain& chain, Dates dates) const;
     bool is_revoked(const Chain& path, const Trust* other) const;
     Result<Chain, Distrust> path_in(X509_STORE* store, const Chain& chain, Dates dates) const;
 

@@ -23,12 +23,31 @@ bool is_signed(const tls::RevocationList& list, const tls::Certificate& authorit
     return list.claims_to_be_of(authority) && list.is_signed_by(authority);
 }
 
-// A member whose dates are wrong already has to start, and to take other files.
+// A member whose dates are wrong already has to start, and to take other files. And an operator may
+// end a grace.
 Dates dates_that_count(const Ports& next, const Ports& before) {
     const bool is_current =
-        before.peers && before.peers->trust->rules().grace == next.peers->trust->rules().grace &&
+        before.peers && before.peers->trust->rules().grace <= next.peers->trust->rules().grace &&
         before.verdict_on(before.peers->proof->chain, Dates::count);
     return is_current ? Dates::count : Dates::are_ignored;
+}
+
+std::vector<tls::RevocationList> fresh_lists(const tls::Trust& trust, const Ports& before) {
+    std::vector<tls::RevocationList> fresh = trust.lists();
+    for (const tls::Trust* old : before.trusts()) {
+        for (const tls::RevocationList& list : old->lists()) std::erase(fresh, list);
+    }
+    return fresh;
+}
+
+// A list that revokes the member's own certificate is taken, because the key may be stolen. A CA
+// file that has this effect alone is a mistake.
+bool may_revoke_the_member(const Ports& next, const Ports& before) {
+    const auto brings_a_list = [&](const tls::Trust* each) {
+        return !fresh_lists(*each, before).empty();
+    };
+    return !before.peers || std::ranges::any_of(next.trusts(), brings_a_list) ||
+           !before.verdict_on(before.peers->proof->chain, Dates::are_ignored);
 }
 
 }  // namespace
@@ -70,13 +89,15 @@ std::optional<ConfigError> lets_clients_pass_for_members(const Ports& next) {
         "members' certificates in --peer-names, or give members a CA of their own"};
 }
 
-// The others have the same CAs as a rule, and would refuse this member. A list that revokes its
-// certificate is taken all the same, because the key may be stolen.
+// The others have the same CAs as a rule, and would refuse this member.
 std::optional<ConfigError> passes_for_no_member(const Ports& next, const Ports& before) {
     if (!next.peers) return std::nullopt;
     const tls::Setup& setup = next.peers->setup;
     const auto verdict = next.verdict_on(next.peers->proof->chain, dates_that_count(next, before));
-    if (verdict || verdict.error().code == X509_V_ERR_CERT_REVOKED) return std::nullopt;
+    if (verdict) return std::nullopt;
+    if (verdict.error().code == X509_V_ERR_CERT_REVOKED && may_revoke_the_member(next, before)) {
+        return std::nullopt;
+    }
     const std::string& what = verdict.error().what;
     if (verdict.error().code != X509_V_ERR_CERT_REJECTED) {
         return trouble_with(setup.certificate,
@@ -92,11 +113,7 @@ std::optional<ConfigError> brings_a_forged_list(const Ports& next, const Ports& 
     auto signers = authorities_of(before.trusts());
     signers.insert(signers.end(), authorities.begin(), authorities.end());
     for (const tls::Trust* trust : next.trusts()) {
-        std::vector<tls::RevocationList> fresh = trust->lists();
-        for (const tls::Trust* old : before.trusts()) {
-            for (const tls::RevocationList& list : old->lists()) std::erase(fresh, list);
-        }
-        for (const tls::RevocationList& list : fresh) {
+        for (const tls::RevocationList& list : fresh_lists(*trust, before)) {
             const auto is_deceived = [&](const tls::Certificate& authority) {
                 return list.claims_to_be_of(authority) &&
                        std::ranges::none_of(trust->lists(), [&](const tls::RevocationList& other) {

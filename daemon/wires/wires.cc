@@ -144,9 +144,10 @@ std::optional<ConfigError> Wires::veto_for_clients(const tls::Credentials& crede
     }
     // Nothing tells which CAs the clients trust, unless this is the member's one certificate.
     if (!next.peers || file.path != next.peers->setup.certificate.path) return std::nullopt;
-    const auto verdict = next.verdict_on(chain, undated);
-    if (!verdict) return trouble_with(file, verdict.error().what);
-    return std::nullopt;
+    const auto as_member = std::make_shared<tls::Credentials>(*next.peers);
+    as_member->proof = credentials.proof;
+    as_member->setup.certificate = file;
+    return passes_for_no_member({.clients = next.clients, .peers = as_member}, in_force());
 }
 
 std::optional<ConfigError> Wires::veto_for_renewal(const Ports& next) const {

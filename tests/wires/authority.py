@@ -69,6 +69,15 @@ class Authority:
         replace(both, both.with_suffix('.crt'), *self.chain, both.with_suffix('.key'))
         return both
 
+    def certify(self, below: 'Authority', begins: int, ends: int, extension: str = '') -> Path:
+        """One more certificate for that CA's name and key."""
+        self.signed += 1
+        (self.folder / 'extensions').write_text(f'basicConstraints=critical,CA:TRUE\n{extension}\n')
+        self.openssl(f'x509 -x509toreq -in {below.file} -signkey {below.folder}/ca.key -out request')
+        self.openssl(f'ca -config ca.cnf -batch -notext -in request -out signed-{self.signed}.crt '
+                     f'-extfile extensions -startdate {date_in(begins)} -enddate {date_in(ends)}')
+        return self.folder / f'signed-{self.signed}.crt'
+
     def redated(self, begins: int, ends: int) -> Path:
         """A root's own certificate with other dates."""
         self.signed += 1

@@ -218,7 +218,33 @@ def test_an_expired_ca_vouches_for_no_renewal_and_hides_no_end(run: Run) -> None
         cluster.secure()
         member, old = cluster.members[0], Authority(cluster.folder / 'old')
         give(member, 'peer-ca', old.redated(-9 * DAY, -DAY), cluster.member_ca.redated(-300 * DAY, DAY))
+        set_option(member, 'peer-cert', file_of(member, 'tls-cert'))
         cluster.start()
         assert member.has_alarm('has expired on') and member.has_alarm('ends on')
-        replace(file_of(member, 'peer-cert'), old.sign('n1'))
-        await_that('it alarms', lambda: member.has_alarm('not in force: --peer-cert'))
+        replace(file_of(member, 'tls-cert'), old.sign('n1', LOOPBACK))
+        await_that('both ports refuse it', lambda: member.has_alarm('not in force: --peer-cert')
+                   and member.has_alarm('not in force: --tls-cert'))
+
+
+def test_a_longer_grace_puts_no_refused_file_in_force(run: Run) -> None:
+    with Secured(run, 1) as cluster:
+        cluster.secure()
+        member, config = cluster.members[0], cluster.folder / 'config.toml'
+        config.touch()
+        set_option(member, 'config', config)
+        cluster.start()
+        replace(file_of(member, 'peer-ca'), cluster.member_ca.redated(DAY, 900 * DAY))
+        config.write_text('peer-cert-grace = "72h"')
+        member.send(signal.SIGHUP)
+        await_log(member, 'reloaded')
+        assert member.has_alarm(NOT_IN_FORCE)
+
+
+def test_an_expired_way_to_an_old_root_stops_no_start(run: Run) -> None:
+    with Secured(run, 1) as cluster:
+        cluster.secure()
+        middle = Authority(cluster.folder / 'middle', parent=cluster.member_ca)
+        middle.chain.insert(0, Authority(cluster.folder / 'old').certify(middle, -9 * DAY, -DAY))
+        give(cluster.members[0], 'peer-cert', middle.sign('n1'))
+        cluster.start()
+        assert not cluster.members[0].has_alarm('comes from no CA')

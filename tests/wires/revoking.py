@@ -1,12 +1,14 @@
 """What a revocation list reaches, and what it does not."""
 import signal
 import ssl
+from itertools import permutations
 from pathlib import Path
 
 from asking import await_that
 from authority import DAY, Authority, replace
+from clients import STREAM, read_until
 from parts import Run
-from secured import LOOPBACK, Secured, expect_refused_start, file_of, give, renew, set_option
+from secured import LOOPBACK, Secured, expect_refused_start, file_of, give, read_all, renew, set_option
 
 
 def passes(cluster: Secured, certificate: Path) -> bool:
@@ -138,18 +140,60 @@ def test_a_list_reaches_the_cas_of_the_other_port(run: Run) -> None:
         assert not passes(cluster, low.sign('client'))
 
 
-def test_a_ca_that_is_issued_anew_counts_beside_its_revoked_self(run: Run) -> None:
+def test_no_other_certificate_of_a_ca_hides_its_revocation(run: Run) -> None:
     with Secured(run, 1) as cluster:
         cluster.secure()
         member, root = cluster.members[0], cluster.client_ca
         middle = Authority(cluster.folder / 'middle', parent=root)
-        root.openssl('ca -config ca.cnf -batch -notext -in request -out anew.crt -days 950')
-        give(member, 'tls-client-ca', root.file, middle.file, root.folder / 'anew.crt')
+        twin, low = root.certify(middle, -9 * DAY, -DAY), Authority(cluster.folder / 'low', parent=middle)
         give(member, 'tls-client-crl', root.revoke(middle.file))
         cluster.start()
+        for files in permutations([twin, middle.file]):
+            renew(member, 'tls-client-ca', root.file, *files, low.file)
+            assert not passes(cluster, middle.sign('client')) and not passes(cluster, low.sign('client'))
+
+
+def test_an_expired_ca_in_its_chain_keeps_no_revoked_client_in(run: Run) -> None:
+    with Secured(run, 1) as cluster:
+        cluster.secure()
+        member, root = cluster.members[0], cluster.client_ca
+        middle = Authority(cluster.folder / 'middle', parent=root)
+        middle.chain.insert(0, root.certify(middle, -9 * DAY, -DAY))
+        give(member, 'tls-client-crl', root.revoke())
+        cluster.start()
+        with cluster.dial(cluster.context(middle.sign('client'))) as thief:
+            thief.sendall(STREAM)
+            read_until(thief, b' 200 ')
+            renew(member, 'tls-client-crl', root.revoke(middle.file))
+            thief.settimeout(10)  # Sooner than a bookmark comes.
+            read_all(thief)
+
+
+def test_a_root_that_is_issued_anew_keeps_its_revocations(run: Run) -> None:
+    with Secured(run, 1) as cluster:
+        cluster.secure()
+        member, root = cluster.members[0], cluster.client_ca
+        middle = Authority(cluster.folder / 'middle', parent=root)
+        bound = root.certify(middle, -DAY, 99 * DAY, 'authorityKeyIdentifier=keyid,issuer:always')
+        give(member, 'tls-client-ca', root.redated(-DAY, 900 * DAY), bound)
+        give(member, 'tls-client-crl', root.revoke())
+        cluster.start()
         assert passes(cluster, certificate := middle.sign('client'))
-        renew(member, 'tls-client-crl', root.revoke(root.folder / 'anew.crt'))
+        renew(member, 'tls-client-crl', root.revoke(bound))
         assert not passes(cluster, certificate)
+
+
+def test_a_ca_file_alone_does_not_revoke_the_member(run: Run) -> None:
+    with Secured(run, 1) as cluster:
+        cluster.secure()
+        member, root = cluster.members[0], cluster.member_ca
+        middle = Authority(cluster.folder / 'middle', parent=root)
+        superseded = root.certify(middle, -DAY, 99 * DAY)
+        give(member, 'peer-cert', middle.sign('n1'))
+        give(member, 'peer-crl', root.revoke(superseded))
+        cluster.start()
+        replace(file_of(member, 'peer-ca'), root.file, superseded)
+        await_that('it alarms', lambda: member.has_alarm('not in force: --peer-cert'))
 
 
 def test_the_list_of_a_namesake_does_not_cover_a_forged_one(run: Run) -> None:
