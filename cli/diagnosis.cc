@@ -103,7 +103,7 @@ private:
                 without += (without.empty() ? "" : ", ") + called(asked);
             }
         }
-        if (leaders == std::set<std::uint64_t>{0}) {
+        if (leaders == std::set<std::uint64_t>{0} && !survey_.is_partial()) {
             add(Level::problem, "no-leader", "", "nobody leads: no writes, no linearizable reads",
                 "An election takes a second. If it does not end, a majority of the voters is down "
                 "or cut off: bring them back. If they are lost for good: gaveld recover.");
@@ -153,9 +153,8 @@ private:
             if (survey_.lacks_files_for(asked)) {
                 if (answers) continue;
                 add(Level::note, "not-asked", member != nullptr ? called(*member) : asked.url,
-                    "the socket leads to one member, and this one needs certificates",
-                    "To see its alarms, give --ca, --cert and --endpoint " +
-                        survey_.asked.front().url);
+                    "the socket leads to one member, and this one speaks TLS",
+                    "To ask it, give --ca, --cert and --endpoint " + survey_.asked.front().url);
                 continue;
             }
             if (is_mismatched(asked)) {
@@ -367,10 +366,12 @@ private:
                     "it tells clients that it is at " + member.client_address,
                     "Set its --advertise to an address that clients on other machines reach.");
             }
-            const Asked* found = survey_.find(member.id);
-            const bool is_there = found != nullptr && same_place(found->url, member.client_address);
-            const bool is_secure = is_there && found->url.starts_with("https://");
-            all += (all.empty() ? "" : ",") + (is_secure ? found->url : member.client_address);
+            const auto secure = std::ranges::find_if(survey_.asked, [&](const Asked& asked) {
+                return asked.answered() && asked.url.starts_with("https://") &&
+                       same_place(asked.url, member.client_address);
+            });
+            all += (all.empty() ? "" : ",") +
+                   (secure != survey_.asked.end() ? secure->url : member.client_address);
             const bool is_given = std::ranges::any_of(survey_.asked, [&](const Asked& asked) {
                 const bool here = asked.answered() && asked.status.id == member.id &&
                                   asked.status.cluster == best_->status.cluster;
@@ -425,7 +426,7 @@ Margin margin_of(const Survey& survey) {
     for (const auto& member : best->members) {
         if (!member.voter) continue;
         ++margin.voters;
-        const bool answers = survey.find(member.id) != nullptr;
+        const bool answers = survey.find(member.id) != nullptr || survey.cannot_ask(member);
         if (answers || is_heard(member) || member.id == best->status.id) ++margin.alive;
     }
     margin.quorum = margin.voters / 2 + 1;

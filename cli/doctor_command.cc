@@ -25,7 +25,7 @@ constexpr int exit_problems = 1;
 std::string summary(const Survey& survey) {
     const Asked& best = *survey.best();
     const Margin margin = margin_of(survey);
-    std::string leader = "nobody leads";
+    std::string leader = survey.is_partial() ? "no leader is known" : "nobody leads";
     for (const auto& member : best.members) {
         if (member.id == best.status.leader) leader = member.name + " leads";
     }

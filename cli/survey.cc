@@ -211,6 +211,16 @@ const Asked* Survey::find(std::uint64_t member) const {
     return found == asked.end() ? nullptr : &*found;
 }
 
+bool Survey::cannot_ask(const KnownMember& member) const {
+    return std::ranges::any_of(asked, [&](const Asked& each) {
+        return lacks_files_for(each) && same_place(each.url, member.client_address);
+    });
+}
+
+bool Survey::is_partial() const {
+    return std::ranges::any_of(asked, [&](const Asked& each) { return lacks_files_for(each); });
+}
+
 Survey take_survey(const std::vector<Endpoint>& endpoints, milliseconds patience,
                    int interrupt_fd) {
     Survey survey;
@@ -220,9 +230,14 @@ Survey take_survey(const std::vector<Endpoint>& endpoints, milliseconds patience
         given, [&](const Endpoint& each) { return ask_member(each, true, patience, interrupt_fd); },
         survey.asked);
 
+    survey.is_by_socket_alone = std::ranges::all_of(given, [](const Endpoint& each) {
+        return each.is_socket() && !(each.credentials && each.credentials->has_files());
+    });
     std::vector<Endpoint> named;
     for (const auto& each : survey.asked) {
+        const bool would_refuse = survey.is_by_socket_alone && each.status.clients.mode != "off";
         for (const auto& member : each.members) {
+            if (would_refuse && member.id == each.status.id) continue;
             auto endpoint = parse_endpoint(member.client_address);
             // A server does not send this tool to the sockets of the caller's machine.
             if (!member.client_address.empty() && endpoint && !endpoint->is_socket()) {
@@ -237,9 +252,6 @@ Survey take_survey(const std::vector<Endpoint>& endpoints, milliseconds patience
         std::ranges::any_of(survey.asked, [](const Asked& each) {
             return each.url.starts_with("unix:") && each.status.clients.mode != "off";
         });
-    survey.is_by_socket_alone = std::ranges::all_of(given, [](const Endpoint& each) {
-        return each.is_socket() && !(each.credentials && each.credentials->has_files());
-    });
     const auto ask_named = [&](const Endpoint& each) {
         return is_secure ? ask_securely(each, patience, interrupt_fd)
                          : ask_member(each, false, patience, interrupt_fd);

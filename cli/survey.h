@@ -100,6 +100,9 @@ struct Survey {
     bool lacks_files_for(const Asked& one) const {
         return is_by_socket_alone && !one.given && one.mismatch != Failure::Mismatch::none;
     }
+    bool cannot_ask(const KnownMember& member) const;
+    // Members that it cannot ask may have a leader among them.
+    bool is_partial() const;
 
     // What the member knows that knows most: the leader if it answered, else the one furthest on.
     // Null: nobody answered.

@@ -32,10 +32,7 @@ TopRow row_of(const KnownMember& member, const Survey& before, const Survey& now
     TopRow row{.id = member.id, .name = member.name, .role = "away"};
     const auto* asked = now.find(member.id);
     if (asked == nullptr) {
-        const auto is_unasked = [&](const Asked& each) {
-            return now.lacks_files_for(each) && same_place(each.url, member.client_address);
-        };
-        if (std::ranges::any_of(now.asked, is_unasked)) row.role = "not-asked";
+        if (now.cannot_ask(member)) row.role = "not-asked";
         return row;
     }
     row.answers = true;
@@ -89,6 +86,7 @@ TopView view_of(const Survey& before, const Survey& now, std::chrono::millisecon
                  .sessions = best->status.sessions,
                  .keys = best->status.keys,
                  .key_bytes = best->status.key_bytes};
+    view.is_partial = now.is_partial();
     std::uint64_t furthest = 0;
     for (const auto& asked : now.asked) {
         if (!asked.answered()) {
@@ -117,7 +115,8 @@ Tone tone_of_line(const std::string& line) {
 
 std::vector<std::string> draw(const TopView& view, std::size_t columns, std::size_t lines) {
     std::vector<std::string> drawn;
-    const std::string leads = view.leader.empty() ? "nobody leads" : view.leader + " leads";
+    const std::string leaderless = view.is_partial ? "no leader is known" : "nobody leads";
+    const std::string leads = view.leader.empty() ? leaderless : view.leader + " leads";
     drawn.push_back(
         "cluster " + view.cluster + "  " + leads + "  epoch " + std::to_string(view.epoch) + "  " +
         std::to_string(view.voters) + (view.voters == 1 ? " voter, " : " voters, ") +

@@ -30,7 +30,8 @@ struct TopRow {
 
 struct TopView {
     std::string cluster{};
-    std::string leader{};  // Empty: nobody leads.
+    std::string leader{};     // Empty: nobody leads.
+    bool is_partial = false;  // Then a member that is not asked may lead.
     std::uint64_t epoch = 0;
     std::size_t voters = 0;
     long tolerated = 0;

@@ -224,7 +224,8 @@ std::string render_config(const Options& options, const GivenTexts& given, const
         // A member that joins or has its directory gets these from there, not from the default.
         const bool is_open =
             found == given.end() && (setting.name == "name" || setting.name == "alpha");
-        out << (text.empty() || is_open ? "# " : "") << std::left << std::setw(44)
+        const bool is_emptied = found != given.end() && found->second.text.empty();
+        out << ((text.empty() && !is_emptied) || is_open ? "# " : "") << std::left << std::setw(44)
             << setting.name + " = " + value << "  # "
             << (found == given.end() ? "default" : found->second.where) << '\n';
     }

@@ -58,7 +58,10 @@ Problem Wire::refusal() const {
 std::optional<Problem> Wire::admit(const Request& request) {
     if (options_.mode == TlsMode::off || is_probe(request)) return std::nullopt;
     if (is_of_a_stranger()) return refusal();
-    if (!told_at_ && !is_by_socket()) tell_of_caller();
+    // Of the socket's callers only those count whom `require` would cut off.
+    const bool counts =
+        !is_by_socket() || (options_.needs_certificate && !arrival_.is_of_an_operator);
+    if (!told_at_ && counts) tell_of_caller();
     return std::nullopt;
 }
 
@@ -67,6 +70,7 @@ void Wire::keep_caller_known(std::chrono::steady_clock::time_point now) {
 }
 
 std::string Wire::address() {
+    if (is_by_socket()) return "the Unix socket";
     error_code error;
     const auto any = socket().remote_endpoint(error);
     boost::asio::ip::tcp::endpoint from;

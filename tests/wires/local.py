@@ -65,6 +65,25 @@ def test_the_doctor_says_whom_it_cannot_ask(run: Run) -> None:
         assert 'member-unreachable' in at_home(cluster, 'doctor -o value').stdout
 
 
+def test_a_member_that_is_cut_off_does_not_speak_for_the_others(run: Run) -> None:
+    with Secured(run) as cluster:
+        cluster.secure()
+        alone, *others = cluster.members
+        give_socket(alone)
+        cluster.start()
+        await_that('it knows their addresses', lambda: all(
+            each.get('client_address') for each in alone.ask('GET', '/v1/members').json()['members']))
+        for member in others:
+            member.stop()
+            set_option(member, 'peer-names', 'n2,n3')
+            member.start()
+        assert all(each.serves() for each in others)
+        await_that('it has lost its leader', lambda: not alone.status()['leader_id'])
+        told = at_home(cluster, 'doctor').stdout
+        assert '(no-leader-known)' in told and 'recover' not in told and 'nobody leads' not in told, told
+        assert alone.metric('gavel_tls_handshakes_failed_total') == 0
+
+
 def test_streams_waits_and_large_values_pass(run: Run) -> None:
     with Secured(run, 1) as cluster:
         member = cluster.members[0]

@@ -61,6 +61,16 @@ def test_everybody_passes_where_the_port_serves_everybody(run: Run) -> None:
         assert 'https://127.0.0.1:7400' in gavel(cluster, 0, 'get a', GAVEL_CA=str(cluster.member_ca.file))
 
 
+def test_prefer_names_the_users_that_require_would_cut_off(run: Run) -> None:
+    with Secured(run, 1, ['--tls=prefer']) as cluster:
+        cluster.secure()
+        prepare(cluster, SERVICE)
+        cluster.start()
+        for user, words in (0, 'nobody uses one'), (OTHER, 'of the Unix socket'):
+            gavel(cluster, user, 'put a 1')
+            assert cluster.members[0].has_alarm(words)
+
+
 def test_a_socket_that_another_user_could_have_made_is_passed_over(run: Run) -> None:
     with Secured(run, 1) as cluster:
         prepare(cluster, SERVICE)

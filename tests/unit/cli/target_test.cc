@@ -24,7 +24,7 @@ cert-key = "me.key"
 
 // The endpoints with blanks between, or the complaint.
 std::string chosen_by(const std::string& text, const Target& flags, const Target& variables = {}) {
-    const test::ScratchFile file(text);
+    const gavel::test::ScratchFile file(text);
     const auto found = find_destination(flags, variables, {.clusters_file = file.path()});
     if (!found) return found.error().text;
     std::string all;
@@ -70,7 +70,7 @@ TEST(Target, TheWorkingDirectoryChoosesNoFile) {
 }
 
 TEST(NamedClusters, PathsCountFromTheFileAndFromHome) {
-    const test::ScratchFile file(two_clusters);
+    const gavel::test::ScratchFile file(two_clusters);
     const std::string path = file.path();
     const TlsFiles files = read_named_clusters(path, "/h")->by_name.at("prod").tls;
     EXPECT_EQ(files.authorities, "/ca.crt");

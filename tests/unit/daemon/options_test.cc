@@ -94,6 +94,8 @@ TEST(Options, HaveASocketInTheRuntimeDirectoryOfTheirOwnServiceOnly) {
     EXPECT_EQ(parse({}, environment)->options.socket, "/run/gavel/gaveld.sock");
     EXPECT_EQ(parse({"--socket", "/s"}, environment)->options.socket, "/s");
     EXPECT_EQ(parse({"--socket", ""}, environment)->options.socket, "");
+    EXPECT_THAT(*parse({"--socket", "", "--print-config"}, environment)->print,
+                HasSubstr("\nsocket = "));
     environment["RUNTIME_DIRECTORY"] = "/run/other";
     EXPECT_EQ(parse({}, environment)->options.socket, "");
     for (const std::string& path : {std::string("s"), '/' + std::string(107, 's')}) {
