@@ -10,6 +10,7 @@
 #include <string>
 #include <system_error>
 
+#include "base/address.h"
 #include "base/result.h"
 
 // Unix sockets, by their paths.

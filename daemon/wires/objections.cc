@@ -43,11 +43,12 @@ std::vector<tls::RevocationList> fresh_lists(const tls::Trust& trust, const Port
 // A list that revokes the member's own certificate is taken, because the key may be stolen. A CA
 // file that has this effect alone is a mistake.
 bool may_revoke_the_member(const Ports& next, const Ports& before) {
-    const auto brings_a_list = [&](const tls::Trust* each) {
-        return !fresh_lists(*each, before).empty();
-    };
-    return !before.peers || std::ranges::any_of(next.trusts(), brings_a_list) ||
-           !before.verdict_on(before.peers->proof->chain, Dates::are_ignored);
+    if (!before.peers) return true;
+    const auto path = before.verdict_on(before.peers->proof->chain, Dates::are_ignored);
+    const auto known = authorities_of(before.trusts());
+    return !path || std::ranges::any_of(next.trusts(), [&](const tls::Trust* each) {
+        return each->revokes(*path, known);
+    });
 }
 
 }  // namespace
@@ -65,6 +66,8 @@ Result<tls::Chain, tls::Distrust> Ports::verdict_on(const tls::Chain& chain, Dat
 }
 
 bool Ports::revoke(const tls::Chain& chain) const {
+    // A chain may carry a revoked CA that no handshake uses.
+    if (peers && verdict_on(chain, Dates::are_ignored)) return false;
     const auto all = trusts();
     auto known = authorities_of(all);
     known.insert(known.begin(), chain.begin() + 1, chain.end());

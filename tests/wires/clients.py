@@ -112,7 +112,8 @@ def test_a_revocation_ends_a_silent_watch_and_a_wait(run: Run) -> None:
         with cluster.dial(cluster.context(silent)) as first, cluster.dial(cluster.context(waiting)) as second:
             first.sendall(STREAM)
             second.sendall(b'GET /v1/watch?prefix=&wait=60s&since=%d' % after + HEAD + b'\r\n')
-            await_that('both wait', lambda: member.status()['watches'] == member.metric('gavel_http_waiting') == 1)
+            await_that('both wait',
+                       lambda: member.status()['watches'] == member.metric('gavel_http_waiting') == 1)
             renew(member, 'tls-client-crl', cluster.client_ca.revoke(silent))
             first.settimeout(10)
             read_all(first)

@@ -192,7 +192,10 @@ def test_a_ca_file_alone_does_not_revoke_the_member(run: Run) -> None:
         give(member, 'peer-cert', middle.sign('n1'))
         give(member, 'peer-crl', root.revoke(superseded))
         cluster.start()
-        replace(file_of(member, 'peer-ca'), root.file, superseded)
+        middle.chain.append(superseded)
+        renew(member, 'peer-cert', middle.sign('n1'))
+        # The list is issued again, with the same entries.
+        replace(file_of(member, 'peer-ca'), root.file, superseded, root.revoke(due=40 * DAY))
         await_that('it alarms', lambda: member.has_alarm('not in force: --peer-cert'))
 
 

@@ -71,7 +71,7 @@ TEST(Target, TheWorkingDirectoryChoosesNoFile) {
 
 TEST(NamedClusters, PathsCountFromTheFileAndFromHome) {
     const gavel::test::ScratchFile file(two_clusters);
-    const std::string path = file.path();
+    const std::string& path = file.path();
     const TlsFiles files = read_named_clusters(path, "/h")->by_name.at("prod").tls;
     EXPECT_EQ(files.authorities, "/ca.crt");
     EXPECT_EQ(files.certificate, "/h/me.crt");
