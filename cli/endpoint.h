@@ -19,8 +19,8 @@ struct Endpoint {
     std::string port{};
     bool is_secure{};
     std::shared_ptr<Credentials> credentials{};
-    std::string
-        socket{};  // The path of a Unix socket. Host and port then only fill the Host field.
+    // The path of a Unix socket. Host and port then only fill the Host field.
+    std::string socket{};
 
     bool is_socket() const { return !socket.empty(); }
 
