@@ -11,7 +11,7 @@ namespace {
 
 using Dates = tls::Trust::Dates;
 
-std::vector<tls::Certificate> authorities_of(const std::vector<const tls::Trust*>& trusts) {
+std::vector<tls::Certificate> all_authorities(const std::vector<const tls::Trust*>& trusts) {
     std::vector<tls::Certificate> all;
     for (const tls::Trust* each : trusts) {
         all.insert(all.end(), each->authorities().begin(), each->authorities().end());
@@ -45,7 +45,7 @@ std::vector<tls::RevocationList> fresh_lists(const tls::Trust& trust, const Port
 bool may_revoke_the_member(const Ports& next, const Ports& before) {
     if (!before.peers) return true;
     const auto path = before.verdict_on(before.peers->proof->chain, Dates::are_ignored);
-    const auto known = authorities_of(before.trusts());
+    const auto known = all_authorities(before.trusts());
     return !path || std::ranges::any_of(next.trusts(), [&](const tls::Trust* each) {
         return each->revokes(*path, known);
     });
@@ -69,7 +69,7 @@ bool Ports::revoke(const tls::Chain& chain) const {
     // A chain may carry a revoked CA that no handshake uses.
     if (peers && verdict_on(chain, Dates::are_ignored)) return false;
     const auto all = trusts();
-    auto known = authorities_of(all);
+    auto known = all_authorities(all);
     known.insert(known.begin(), chain.begin() + 1, chain.end());
     return std::ranges::any_of(
         all, [&](const tls::Trust* each) { return each->revokes({chain.front()}, known); });
@@ -111,9 +111,9 @@ std::optional<ConfigError> passes_for_no_member(const Ports& next, const Ports& 
 }
 
 std::optional<ConfigError> brings_a_forged_list(const Ports& next, const Ports& before) {
-    const auto authorities = authorities_of(next.trusts());
+    const auto authorities = all_authorities(next.trusts());
     // An old CA's list may come together with the file that takes that CA out.
-    auto signers = authorities_of(before.trusts());
+    auto signers = all_authorities(before.trusts());
     signers.insert(signers.end(), authorities.begin(), authorities.end());
     for (const tls::Trust* trust : next.trusts()) {
         for (const tls::RevocationList& list : fresh_lists(*trust, before)) {
@@ -133,7 +133,7 @@ std::optional<ConfigError> brings_a_forged_list(const Ports& next, const Ports& 
 }
 
 std::set<std::string> files_with_stray_lists(const Ports& ports) {
-    const auto authorities = authorities_of(ports.trusts());
+    const auto authorities = all_authorities(ports.trusts());
     std::set<std::string> files;
     for (const tls::Trust* trust : ports.trusts()) {
         for (const tls::RevocationList& list : trust->lists()) {
