@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "api/access/pass.h"
 #include "api/budget.h"
 #include "api/gateway.h"
 #include "api/http.h"
@@ -19,6 +20,8 @@ namespace gavel::api {
 class SchemaBook;
 class WatchHub;
 class Metrics;
+class Ledger;
+class SecondLook;
 
 using Task = std::function<void()>;
 
@@ -51,6 +54,8 @@ struct Services {
     const ServerOptions& options;
     SchemaBook& schemas;
     Budget& answers;
+    Ledger& ledger;
+    SecondLook& second_look;
 };
 
 // One request on its way to its answer. Kept alive by whoever owes the answer; touched on its HTTP
@@ -96,6 +101,7 @@ public:
     // While it is to wait for a change: what ends that wait. Goes with the answer or the
     // connection.
     std::shared_ptr<void> watching{};
+    Pass pass{};
     bool is_of_a_stranger{};  // A probe that lacks the TLS or the certificate that others need.
     std::size_t route{};      // Index in routes(), or routes().size() for none.
 };

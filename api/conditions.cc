@@ -25,9 +25,9 @@ bool needs_no_lock(const Call& call, const Route& route) {
 // Why a write is not done that has this field; empty: it is, or the field does not matter to it.
 std::string_view why_refused(const Header& field, const Call& call, const Route& route) {
     // Some of them only answers have: a program may send back what it read.
-    constexpr std::string_view known[] = {"gavel-author",          "gavel-reason",
-                                          "gavel-revision",        "gavel-version",
-                                          "gavel-create-revision", "gavel-leader"};
+    constexpr std::string_view known[] = {
+        "gavel-author",          "gavel-reason", "gavel-revision", "gavel-version",
+        "gavel-create-revision", "gavel-leader", "gavel-partial"};
     const std::string_view name = field.name;
     if (among(route.conditions, name)) return {};
     if (name == "gavel-lock") {
@@ -46,6 +46,8 @@ std::string_view why_refused(const Header& field, const Call& call, const Route&
     }
     if (name == "content-range") return "Content-Range: a value is put whole";
     if (name == "gavel-session") return "Gavel-Session is told by answers: ?session= asks for it";
+    if (name == "gavel-identity")
+        return "Gavel-Identity is told by answers: a token or certificate proves it";
     if (name == "gavel-levels" && route.handle == add_member) return {};
     if (name.starts_with("gavel-") && !among(known, name)) {
         return "there are Gavel-Lock, Gavel-Author and Gavel-Reason, and no others";

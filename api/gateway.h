@@ -56,6 +56,7 @@ struct Submission {
     // Of one that waits for a lock. Expired: nobody is there to be told any more, and the wait
     // takes no room. None: it is waited for in any case.
     std::optional<std::weak_ptr<void>> asker{};
+    statemachine::Caller caller{};
 };
 
 struct ReadOptions {
@@ -76,7 +77,7 @@ struct KeptAlive {
     // Of the leader who kept it: that gave every session its full time anew.
     statemachine::Revision leader_start{};
 };
-using KeepAliveResult = std::variant<KeptAlive, Failure>;
+using KeepAliveResult = std::variant<KeptAlive, Failure, statemachine::Denied>;
 
 // Who leads, and under which ballot.
 struct Led {
@@ -193,7 +194,8 @@ public:
     // wait is over: LockGranted, or LockHeld when it timed out, or SessionNotFound.
     virtual void submit(Submission submission, std::function<void(SubmitResult)> done) = 0;
     virtual void read(ReadOptions options, Query query) = 0;
-    virtual void keep_alive(statemachine::SessionId session, std::chrono::milliseconds timeout,
+    virtual void keep_alive(statemachine::SessionId session, statemachine::Caller caller,
+                            std::chrono::milliseconds timeout,
                             std::function<void(KeepAliveResult)> done) = 0;
     // Asks the leader about at most leases_max sessions. Those it does not know are missing, and
     // all are when no leader that a majority follows has answered within `patience`.
@@ -214,7 +216,8 @@ public:
     // From now on every change, in order, each revision whole, exactly once, is handed to `sink`
     // on the core thread, for as long as the returned object lives. A query that runs at applied
     // slot A is followed by exactly the changes above A. Null: the state went on without changes
-    // that anybody could be told of; what comes next does not follow what was seen.
+    // that anybody could be told of; what comes next does not follow what was seen. Empty: only
+    // access() has changed.
     using Changes = std::shared_ptr<const std::vector<statemachine::Ptr<statemachine::Change>>>;
     virtual std::shared_ptr<void> subscribe(std::function<void(Changes)> sink) = 0;
 
@@ -222,6 +225,10 @@ public:
     // Whoever is answered what a command became finds them as that command found them, or later.
     using Schemas = std::shared_ptr<const std::vector<statemachine::Ptr<statemachine::Schema>>>;
     virtual Schemas schemas() const = 0;
+
+    // Likewise, and never null. It is at least as new as every change, answer and query that was
+    // handed out.
+    virtual statemachine::Ptr<statemachine::AccessBook> access() const = 0;
 
     // For the common response headers; cheap, from any thread.
     virtual std::uint64_t applied() const = 0;

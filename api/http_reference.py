@@ -65,7 +65,7 @@ class Reference:
         lines = [f'### {method.upper()} {path}', '', operation['summary']]
         if 'description' in operation:
             lines += ['', operation['description'].strip()]
-        lines.append('')
+        lines += ['', f'Needs: {operation["x-needs"]}', '']
         parameters = parameters_of(item, operation)
         own = [each for each in parameters if each not in self.common]
         common = [f'`{self.resolve(each)["name"]}`' for each in parameters if each in self.common]

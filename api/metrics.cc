@@ -4,6 +4,7 @@
 #include <string>
 #include <string_view>
 
+#include "api/access/ledger.h"
 #include "api/resources/resources.h"
 #include "api/router.h"
 
@@ -11,9 +12,9 @@ namespace gavel::api {
 namespace {
 
 // Every status Gavel answers with; 0 stands for any other.
-constexpr std::array<unsigned, 28> known_statuses{200, 201, 202, 204, 304, 400, 403, 404, 405, 408,
-                                                  409, 410, 412, 413, 414, 415, 417, 421, 422, 429,
-                                                  431, 501, 503, 504, 505, 507, 100, 0};
+constexpr std::array<unsigned, 29> known_statuses{200, 201, 202, 204, 304, 400, 401, 403, 404, 405,
+                                                  408, 409, 410, 412, 413, 414, 415, 417, 421, 422,
+                                                  429, 431, 501, 503, 504, 505, 507, 100, 0};
 
 std::size_t position_of(unsigned status) {
     const auto at = std::find(known_statuses.begin(), known_statuses.end() - 1, status);
@@ -166,6 +167,16 @@ void write_http(Samples& samples, const Call& call) {
                    std::to_string(metrics.watches_overrun));
 }
 
+void write_access(Samples& samples, const Call& call) {
+    if (!call.pass.is_judged) return;
+    const Ledger& ledger = call.services.ledger;
+    samples.one("gavel_access_refusals_total", "counter",
+                "Requests refused for their proof, rights or identity's limits.", ledger.refusals);
+    samples.one("gavel_access_anonymous_requests_total", "counter",
+                "Requests served without an identity, apart from probes.",
+                ledger.anonymous_requests);
+}
+
 void write_tls(Samples& samples, const Call& call) {
     const auto& status = call.services.options.tls.status;
     if (!status) return;
@@ -223,6 +234,7 @@ void get_metrics(const CallPtr& call) {
         write_member(samples, status);
         write_http(samples, back);
         write_tls(samples, back);
+        write_access(samples, back);
         Response response;
         response.add("Content-Type", "text/plain; version=0.0.4; charset=utf-8");
         response.body = samples.take();

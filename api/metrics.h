@@ -43,7 +43,7 @@ public:
     std::atomic<std::uint64_t> watches_overrun{};
 
 private:
-    static constexpr std::size_t statuses = 28;
+    static constexpr std::size_t statuses = 29;
 
     std::vector<std::array<std::atomic<std::uint64_t>, statuses>> answers_;
     std::array<std::atomic<std::uint64_t>, bounds_us.size() + 1> durations_{};

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "api/access/access_options.h"
 #include "api/tls_options.h"
 #include "statemachine/limits.h"
 
@@ -70,6 +71,7 @@ struct ServerOptions {
     std::vector<std::string> origins{};
 
     TlsOptions tls{};
+    AccessOptions access{};
 
     // Called on an HTTP thread for each answer; it must not block. Empty: no log.
     std::function<void(const AccessRecord&)> access_log{};

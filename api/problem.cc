@@ -2,11 +2,13 @@
 
 #include <array>
 
+#include "api/access/words.h"
 #include "api/json/json.h"
 #include "api/numbers.h"
 #include "base/complete.h"
 #include "base/invariant.h"
 #include "statemachine/limits.h"
+#include "tls/token.h"
 
 namespace gavel::api {
 namespace {
@@ -25,6 +27,8 @@ constexpr std::array kinds{
     ProblemKind{Code::unsupported_mode, 400, "unsupported-mode", "Unsupported mode", false},
     ProblemKind{Code::value_not_json, 400, "value-not-json", "The value is not JSON", false},
     ProblemKind{Code::tls_required, 400, "tls-required", "This port speaks TLS", false},
+    ProblemKind{Code::unauthenticated, 401, "unauthenticated", "The proof does not count", false},
+    ProblemKind{Code::forbidden, 403, "forbidden", "The caller may not do that", false},
     ProblemKind{Code::certificate_required, 403, "certificate-required", "A certificate is needed",
                 false},
     ProblemKind{Code::origin_not_allowed, 403, "origin-not-allowed", "Origin not allowed", false},
@@ -34,6 +38,9 @@ constexpr std::array kinds{
     ProblemKind{Code::member_not_found, 404, "member-not-found", "No such member", false},
     ProblemKind{Code::quota_not_found, 404, "quota-not-found", "No such quota", false},
     ProblemKind{Code::schema_not_found, 404, "schema-not-found", "No such schema", false},
+    ProblemKind{Code::policy_not_found, 404, "policy-not-found", "No such policy", false},
+    ProblemKind{Code::identity_not_found, 404, "identity-not-found", "No such identity", false},
+    ProblemKind{Code::token_not_found, 404, "token-not-found", "No such token", false},
     ProblemKind{Code::method_not_allowed, 405, "method-not-allowed", "Method not allowed", false},
     ProblemKind{Code::request_timeout, 408, "request-timeout", "The request came too slowly", true},
     ProblemKind{Code::lock_held, 409, "lock-held", "The lock is held", true},
@@ -61,6 +68,8 @@ constexpr std::array kinds{
     ProblemKind{Code::future_revision, 409, "future-revision", "The revision is yet to come", true},
     ProblemKind{Code::schema_conflict, 409, "schema-conflict",
                 "Values that are there do not fit the schema", false},
+    ProblemKind{Code::access_refused, 409, "access-refused", "Not a possible change of access",
+                false},
     ProblemKind{Code::compacted, 410, "compacted", "That history is forgotten", false},
     ProblemKind{Code::other_cluster, 410, "other-cluster", "That history is another cluster's",
                 false},
@@ -93,6 +102,9 @@ constexpr std::array kinds{
     ProblemKind{Code::shutting_down, 503, "shutting-down", "The member is stopping", true},
     ProblemKind{Code::request_too_old, 503, "request-too-old", "The request came too late", true},
     ProblemKind{Code::not_ready, 503, "not-ready", "The member is not ready", true},
+    ProblemKind{Code::rights_changed, 503, "rights-changed", "The caller's rights have changed",
+                true},
+    ProblemKind{Code::audit_failed, 503, "audit-failed", "The audit cannot be written", true},
     ProblemKind{Code::timed_out, 504, "timed-out", "Not done in time", true},
     ProblemKind{Code::outcome_unknown, 504, "outcome-unknown", "The outcome is not known", false},
     ProblemKind{Code::http_version, 505, "http-version", "HTTP version not served", false},
@@ -270,7 +282,26 @@ Problem limit(statemachine::LimitReached::What what) {
         return Problem{code, "the cluster holds as many " + std::string(of) + " as it may",
                        ",\"limit\":\"" + std::string(limit) + '"'};
     };
+    const auto own = [](const std::string& limit, const std::string& of) {
+        return Problem{Code::limit_reached,
+                       "the caller's identity has as many " + of + " as it may",
+                       R"(,"limit":"identity_)" + limit + '"'};
+    };
     switch (what) {
+        case What::policies:
+            return problem(Code::limit_reached, "policies", "policies");
+        case What::identities:
+            return problem(Code::limit_reached, "identities", "identities");
+        case What::tokens:
+            return problem(Code::limit_reached, "tokens", "tokens");
+        case What::invitations:
+            return problem(Code::limit_reached, "invitations", "invitations");
+        case What::own_sessions:
+            return own("sessions", "sessions");
+        case What::own_idempotency_keys:
+            return own("idempotency_keys", "idempotency keys");
+        case What::own_waits:
+            return own("waits", "waits for locks");
         case What::sessions:
             return problem(Code::limit_reached, "sessions", "sessions");
         case What::locks:
@@ -404,7 +435,8 @@ Response to_response(const Problem& problem, std::string_view request_id) {
     response.fields = "Content-Type: application/problem+json\r\nCache-Control: no-store\r\n";
     if (kind.status == 503 || kind.status == 429) response.add("Retry-After", "1");
     response.fields += problem.fields;
-    response.body = json.take() + problem.members + '}';
+    // A problem may quote any part of its request.
+    response.body = tls::without_secrets(json.take() + problem.members + '}');
     return response;
 }
 
@@ -509,6 +541,8 @@ Problem to_problem(const statemachine::Outcome& outcome) {
                    },
                    [](const MembersRefused& no) { return refused(no); },
                    [](const RollBackRefused& no) { return refused(no); },
+                   [](const Denied& no) { return problem_of(no, {}); },
+                   [](const AccessRefused& no) { return problem_of(no); },
                    [](const Deadlock& no) { return deadlocked(no); },
                    [](const LockRefused& no) { return refused(no); },
                    [](const RequestTooOld&) {

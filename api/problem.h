@@ -23,6 +23,8 @@ enum class ProblemCode : std::uint8_t {
     unsupported_mode,
     value_not_json,
     tls_required,
+    unauthenticated,
+    forbidden,
     certificate_required,
     origin_not_allowed,
     not_found,
@@ -31,6 +33,9 @@ enum class ProblemCode : std::uint8_t {
     member_not_found,
     quota_not_found,
     schema_not_found,
+    policy_not_found,
+    identity_not_found,
+    token_not_found,
     method_not_allowed,
     request_timeout,
     lock_held,
@@ -51,6 +56,7 @@ enum class ProblemCode : std::uint8_t {
     upgrade_blocked,
     future_revision,
     schema_conflict,
+    access_refused,
     compacted,
     other_cluster,
     precondition_failed,
@@ -75,6 +81,8 @@ enum class ProblemCode : std::uint8_t {
     shutting_down,
     request_too_old,
     not_ready,
+    rights_changed,
+    audit_failed,
     timed_out,
     outcome_unknown,
     http_version,
@@ -102,6 +110,10 @@ struct ProblemKind {
 };
 // In the order of ProblemCode.
 std::span<const ProblemKind> problem_kinds();
+
+inline std::string_view slug(ProblemCode code) {
+    return problem_kinds()[static_cast<std::size_t>(code)].slug;
+}
 
 // `request_id` must be fit for JSON text.
 Response to_response(const Problem& problem, std::string_view request_id);

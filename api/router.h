@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include "api/access/route_right.h"
 #include "api/call.h"
 
 namespace gavel::api {
@@ -22,6 +23,7 @@ struct Route {
     std::span<const std::string_view> repeatable{};
     bool takes_body{};
     void (*handle)(const CallPtr& call){};
+    RouteRight right{};
     // The fields of a header that say what a write rests on, as far as this one takes them.
     std::span<const std::string_view> conditions{};
 

@@ -16,6 +16,7 @@
 #include "cli/options.h"
 #include "cli/text.h"
 #include "tls/pem.h"
+#include "tls/token.h"
 
 namespace gavel::cli {
 
@@ -31,8 +32,9 @@ struct GlobalOptions {
 
 // Where the next word that is not one of the global options stands.
 std::size_t find_word(const std::vector<std::string>& arguments, std::size_t from) {
-    constexpr std::array with_values{"--endpoint", "--cluster", "--ca",     "--cert",
-                                     "--cert-key", "-o",        "--output", "--color"};
+    constexpr std::array with_values{"--endpoint", "--cluster",  "--ca",
+                                     "--cert",     "--cert-key", "--token-file",
+                                     "-o",         "--output",   "--color"};
     std::size_t i = from;
     while (i < arguments.size() && arguments[i].starts_with('-')) {
         i += std::ranges::count(with_values, arguments[i]) > 0 ? 2 : 1;
@@ -59,6 +61,9 @@ void build(CLI::App& app, GlobalOptions& options, Action& action) {
         ->type_name("FILE");
     add_name(app, "--cert-key", options.target.tls.key,
              "Its key (GAVEL_CERT_KEY, else NAME.key beside NAME.crt, else in the same file)")
+        ->type_name("FILE");
+    add_name(app, "--token-file", options.target.tls.token,
+             "The access token to show (GAVEL_TOKEN_FILE)")
         ->type_name("FILE");
     add_choice(
         app, "-o,--output", {"table", "json", "jsonl", "value"},
@@ -91,6 +96,11 @@ void build(CLI::App& app, GlobalOptions& options, Action& action) {
     add_edit_command(app, action);
     add_backup_command(app, action);
     add_cert_commands(app, action);
+    add_access_commands(app, action);
+    add_policy_commands(app, action);
+    add_identity_commands(app, action);
+    add_token_commands(app, action);
+    add_login_command(app, action);
     add_doctor_command(app, action);
     add_top_command(app, action);
     add_completion_command(app, action);
@@ -137,7 +147,7 @@ std::optional<int> run_call(CLI::App& app, const std::vector<std::string>& argum
 
 // The other commands work however wrong the endpoints or the file of clusters are.
 bool asks_a_member(const CLI::App& app) {
-    constexpr std::array on_their_own{"cert", "completion", "playground", "version"};
+    constexpr std::array on_their_own{"cert", "completion", "login", "playground", "version"};
     return std::ranges::none_of(on_their_own,
                                 [&](const char* name) { return app.got_subcommand(name); });
 }
@@ -157,8 +167,8 @@ bool wants_color(Color color, bool is_terminal, bool no_color) {
 int usage_error(const Surroundings& surroundings, const std::string& complaint) {
     const bool color =
         wants_color(Color::automatic, surroundings.err_is_terminal, surroundings.no_color);
-    surroundings.err << painted("gavel:", Tone::bad, color) << ' ' << printable(complaint)
-                     << std::endl;
+    surroundings.err << painted("gavel:", Tone::bad, color) << ' '
+                     << printable(tls::without_secrets(complaint)) << std::endl;
     return exit_usage;
 }
 
@@ -235,8 +245,16 @@ int run_gavel(const std::vector<std::string>& arguments, const Surroundings& sur
         .held_session = surroundings.held_session,
         .author = surroundings.author,
         .find_author = surroundings.find_author,
-        .is_dumb = surroundings.is_dumb};
+        .is_dumb = surroundings.is_dumb,
+        .flags = options.target,
+        .variables = surroundings.target(),
+        .places = surroundings.places};
     const int code = action(context);
+    const auto credentials =
+        context.endpoints.empty() ? nullptr : context.endpoints.front().credentials;
+    if (credentials && credentials->was_told_a_part && !app.got_subcommand("lock")) {
+        context.say("this shows only what you may read");
+    }
     // Output that never arrived (a full disk) is not a success.
     context.out.flush();
     if (context.out || code >= exit_error) return code;

@@ -19,7 +19,7 @@ struct Surroundings {
     bool no_color = false;       // NO_COLOR, or a terminal that has none.
     std::string endpoints{};     // GAVEL_ENDPOINTS
     std::string cluster{};       // GAVEL_CLUSTER
-    TlsFiles tls{};              // GAVEL_CA, GAVEL_CERT, GAVEL_CERT_KEY
+    TlsFiles tls{};              // GAVEL_CA, GAVEL_CERT, GAVEL_CERT_KEY, GAVEL_TOKEN_FILE
     std::string held_lock{};     // GAVEL_LOCK_NAME, of a command that `gavel lock` runs.
     std::string held_token{};    // GAVEL_LOCK_TOKEN
     std::string held_session{};  // GAVEL_SESSION

@@ -58,6 +58,9 @@ BreakLookout::Sight BreakLookout::read_events(Client& client, std::chrono::milli
     while (std::chrono::steady_clock::now() < deadline) {
         const auto page =
             call_json(client, read_until(target + std::to_string(since_), each, deadline));
+        // It does not hold the lock any more, and may not read why.
+        is_broken_ = !page && page.error().code == "forbidden";
+        if (is_broken_) return Sight::a_break;
         // Where the history has dropped the oldest events, the others may still tell.
         const auto next = page ? revision_in(*page, "since")
                                : revision_in(parse_json(page.error().body), "oldest_revision");

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/invariant.h"
+#include "cli/credentials.h"
 #include "cli/text.h"
 #include "net/names.h"
 
@@ -66,6 +67,22 @@ Call with_key(const Call& call) {
                     [](const auto& header) { return header.first == "Idempotency-Key"; });
     if (call.needs_key && !has_key) keyed.headers.emplace_back("Idempotency-Key", random_id());
     return keyed;
+}
+
+// A token that was revoked while its request waited may have a successor in the file by now.
+template <class Send>
+Result<HttpResponse, HttpFailure> send_with_token(const Endpoint& endpoint, HttpRequest request,
+                                                  Send send) {
+    const auto secret = token_for(endpoint);
+    if (!secret) return HttpFailure{HttpFailure::Kind::bad_file, secret.error().text};
+    if (secret->token.empty()) return send(request);
+    request.headers.emplace_back("Authorization", "Bearer " + secret->token);
+    auto answer = send(request);
+    if (!answer || answer->status != 401) return answer;
+    const auto newer = token_for(endpoint);
+    if (!newer || newer->token == secret->token) return answer;
+    request.headers.back().second = "Bearer " + newer->token;
+    return send(request);
 }
 
 }  // namespace
@@ -147,7 +164,8 @@ Result<HttpResponse, Failure> Client::attempt(const Call& call) {
     const std::string request_id = random_id();
     HttpRequest request = request_of(with_key(call), request_id);
     look_up_all(request);
-    return judge(http_.send(endpoints_[present_], request), request_id);
+    const auto send = [this](const HttpRequest& proved) { return http_.send(present(), proved); };
+    return judge(send_with_token(present(), std::move(request), send), request_id);
 }
 
 Result<HttpResponse, Failure> Client::stream(
@@ -157,7 +175,9 @@ Result<HttpResponse, Failure> Client::stream(
     look_up_all(request);
     const auto deadline = Clock::now() + call.header_limit.value_or(call.attempt_limit);
     for (std::size_t since_late = endpoints_.size();; use_next_endpoint()) {
-        auto answer = http_.stream(endpoints_[present_], request, on_piece);
+        auto answer = send_with_token(present(), request, [&](const HttpRequest& proved) {
+            return http_.stream(present(), proved, on_piece);
+        });
         const auto is = [&](HttpFailure::Kind kind) {
             return !answer && answer.error().kind == kind;
         };
@@ -192,9 +212,15 @@ Result<HttpResponse, Failure> Client::judge(Result<HttpResponse, HttpFailure> an
         const bool is_of_the_cluster = !answer->header("gavel-revision").empty() &&
                                        failure.mismatch == Failure::Mismatch::none;
         if (is_of_the_cluster) foreign_.clear();
-        if (answer->status < 300) return *std::move(answer);
+        if (answer->status < 300) {
+            const auto& credentials = present().credentials;
+            if (credentials && !answer->header("gavel-partial").empty())
+                credentials->was_told_a_part = true;
+            return *std::move(answer);
+        }
         if (failure.request_id.empty()) failure.request_id = request_id;
-        failure.may_be_done = failure.status != 503 && (failure.retryable || failure.status >= 500);
+        failure.may_be_done = failure.status != 503 && failure.status != 429 &&
+                              (failure.retryable || failure.status >= 500);
         if (!failure.retryable && !is_of_the_cluster) {
             // Only when all endpoints say so is it the answer: that of proxies before the members.
             foreign_.insert(present_);

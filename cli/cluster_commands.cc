@@ -1,4 +1,5 @@
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <future>
 #include <nlohmann/json.hpp>
 #include <ostream>
@@ -26,6 +27,11 @@ std::string levels_known(const nlohmann::json& status) {
     return status.contains("newest_level") ? "1-" + text_of(status, "newest_level") : "1";
 }
 
+std::string access_in(const nlohmann::json& status) {
+    if (!status.contains("access")) return "off";
+    return text_of(status["access"], "narrowed") == "true" ? "on" : "open";
+}
+
 // Every endpoint is asked, for each member only knows itself.
 int status(const Context& context) {
     const auto ask = [](const Endpoint& endpoint) {
@@ -47,20 +53,17 @@ int status(const Context& context) {
         found.back()["endpoint"] = endpoint.url();
     }
     if (found.empty()) return exit_error;
-    print_list(context, found,
-               {column("ENDPOINT", "endpoint"),
-                column("MEMBER", "member_id"),
-                column("NAME", "name"),
-                column("ROLE", "role", tone_of_role),
-                column("LEADER", "leader_id"),
-                column("APPLIED", "applied"),
-                column("CHOSEN", "chosen"),
-                column("EPOCH", "epoch"),
-                column("VERSION", "version"),
-                {"LEVEL", level_in},
-                {"KNOWS", levels_known},
-                column("COMPARED", "compared")},
-               "role");
+    std::vector<Column> columns{
+        column("ENDPOINT", "endpoint"), column("MEMBER", "member_id"),
+        column("NAME", "name"),         column("ROLE", "role", tone_of_role),
+        column("LEADER", "leader_id"),  column("APPLIED", "applied"),
+        column("CHOSEN", "chosen"),     column("EPOCH", "epoch"),
+        column("VERSION", "version"),   {"LEVEL", level_in},
+        {"KNOWS", levels_known},        column("COMPARED", "compared")};
+    if (std::ranges::any_of(found, [](const auto& one) { return one.contains("access"); })) {
+        columns.push_back({"ACCESS", access_in});
+    }
+    print_list(context, found, columns, "role");
     return exit_success;
 }
 

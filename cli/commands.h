@@ -31,6 +31,12 @@ void add_completion_command(CLI::App& app, Action& action);
 void add_edit_command(CLI::App& app, Action& action);
 void add_backup_command(CLI::App& app, Action& action);
 void add_cert_commands(CLI::App& app, Action& action);
+void add_access_commands(CLI::App& app, Action& action);
+void add_policy_commands(CLI::App& app, Action& action);
+void add_identity_commands(CLI::App& app, Action& action);
+void add_token_commands(CLI::App& app, Action& action);
+void add_invite_command(CLI::App& members, Action& action);
+void add_login_command(CLI::App& app, Action& action);
 void add_doctor_command(CLI::App& app, Action& action);
 void add_top_command(CLI::App& app, Action& action);
 

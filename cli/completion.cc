@@ -86,6 +86,7 @@ private:
         if (option.flags.back() == "--ca") target_.tls.authorities = value;
         if (option.flags.back() == "--cert") target_.tls.certificate = value;
         if (option.flags.back() == "--cert-key") target_.tls.key = value;
+        if (option.flags.back() == "--token-file") target_.tls.token = value;
     }
 
     const Parameter* argument() const {
@@ -147,6 +148,10 @@ Kind source_of(const CommandNode& command, const Parameter& parameter) {
     const bool of_locks = command.path == "lock" || command.path.starts_with("locks");
     if (value == "FILE" || value == "DIR" || flag == "--file") return Kind::file;
     if (value == "CLUSTER") return Kind::clusters;
+    if (value == "IDENTITY") return Kind::identities;
+    if (value == "POLICY") return Kind::policies;
+    if (value == "ID" && command.path.starts_with("token")) return Kind::tokens;
+    if (value == "RULE") return Kind::nothing;
     if (value == "SESSION" || flag == "--session") return Kind::sessions;
     if (value == "ID" && command.path.starts_with("session")) return Kind::sessions;
     if (value == "MEMBER" || value == "MEMBERS" || flag == "--member") return Kind::members;

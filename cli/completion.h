@@ -17,6 +17,9 @@ struct Completion {
         locks,
         sessions,
         members,
+        identities,
+        policies,
+        tokens,
         clusters,  // Of config.toml.
         file,
         command,  // A command of the user's, whose words begin at `command_from`.

@@ -97,6 +97,20 @@ Candidates names_of(const Completion& wanted, const std::vector<Endpoint>& endpo
                 return Candidate{text_of(item, "name"), text_of(item, "role")};
             });
             break;
+        case Kind::identities:
+        case Kind::policies:
+        case Kind::tokens: {
+            const char* table = wanted.kind == Kind::identities ? "identities"
+                                : wanted.kind == Kind::policies ? "policies"
+                                                                : "tokens";
+            take(std::string("/v1/access/") + table +
+                     "?consistency=stale&limit=" + std::to_string(names_max),
+                 table, [](const nlohmann::json& item) {
+                     return Candidate{text_of(item, item.contains("id") ? "id" : "name"),
+                                      text_of(item, "identity")};
+                 });
+            break;
+        }
         default:
             return wanted.candidates;
     }

@@ -4,6 +4,7 @@
 
 #include "cli/exit_code.h"
 #include "cli/text.h"
+#include "tls/token.h"
 
 namespace gavel::cli {
 
@@ -12,7 +13,8 @@ void Context::say(const std::string& message, Tone tone) const {
 }
 
 std::string Context::line_for(const std::string& message, Tone tone) const {
-    return painted("gavel:", tone, err_color) + ' ' + printable(message) + '\n';
+    return painted("gavel:", tone, err_color) + ' ' + printable(tls::without_secrets(message)) +
+           '\n';
 }
 
 int Context::fail(const Failure& failure) const { return fail(describe(failure)); }

@@ -7,6 +7,7 @@
 
 #include "cli/endpoint.h"
 #include "cli/failure.h"
+#include "cli/target.h"
 #include "cli/tone.h"
 
 namespace gavel::cli {
@@ -32,6 +33,10 @@ struct Context {
     std::string author{};                    // Of changes, unless another one is named.
     std::string (*find_author)() = nullptr;  // Where that is empty.
     bool is_dumb = false;                    // The terminal cannot move its cursor.
+    // What the endpoints were found by.
+    Target flags{};
+    Target variables{};
+    Places places{};
 
     // The environment that the command gets beside ours.
     std::map<std::string, std::string> for_command(std::map<std::string, std::string> own) const {

@@ -22,6 +22,7 @@ std::string key_beside(const std::string& certificate) {
 TlsFiles choose_tls_files(const TlsFiles& flags, const TlsFiles& environment) {
     TlsFiles files = flags;
     if (files.authorities.empty()) files.authorities = environment.authorities;
+    if (files.token.empty()) files.token = environment.token;
     if (!files.certificate.empty()) return files;
     files.certificate = environment.certificate;
     if (files.key.empty()) files.key = environment.key;
@@ -56,6 +57,17 @@ Result<std::shared_ptr<const tls::Keyring>, Complaint> Credentials::keyring() {
 Result<std::shared_ptr<const tls::Keyring>, Complaint> keyring_for(const Endpoint& endpoint) {
     if (!endpoint.is_secure) return {};
     return endpoint.credentials ? endpoint.credentials->keyring() : Credentials({}).keyring();
+}
+
+Result<TokenFile::Secret, Complaint> token_for(const Endpoint& endpoint) {
+    if (!endpoint.credentials || !endpoint.credentials->token().is_given())
+        return TokenFile::Secret{};
+    if (!endpoint.is_secure && (!endpoint.is_on_this_machine() || endpoint.is_hearsay)) {
+        return Complaint{
+            endpoint.url() +
+            " is not asked: a token goes over plain HTTP only to this machine; use https://"};
+    }
+    return endpoint.credentials->token().read();
 }
 
 Result<std::vector<Endpoint>, Complaint> choose_endpoints(const std::vector<std::string>& flags,

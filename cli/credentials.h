@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <string>
 #include <vector>
@@ -7,6 +8,7 @@
 #include "base/result.h"
 #include "cli/complaint.h"
 #include "cli/endpoint.h"
+#include "cli/token_file.h"
 
 namespace gavel::tls {
 class Keyring;
@@ -14,12 +16,14 @@ class Keyring;
 
 namespace gavel::cli {
 
-// The files with which the tool speaks TLS. An empty path was not given.
+// The files with which the tool speaks TLS and proves who calls. An empty path was not given.
 struct TlsFiles {
     std::string authorities{};
     std::string certificate{};
     std::string key{};
+    std::string token{};
 
+    // Of TLS.
     bool any() const { return !authorities.empty() || !certificate.empty() || !key.empty(); }
 };
 
@@ -35,15 +39,23 @@ public:
 
     bool has_files() const { return files_.any(); }
     Result<std::shared_ptr<const tls::Keyring>, Complaint> keyring();
+    TokenFile& token() { return token_; }
+
+    // Some answer has left out what the caller may not read.
+    std::atomic<bool> was_told_a_part{};
 
 private:
     struct Kept;
     TlsFiles files_;
     std::unique_ptr<Kept> kept_;
+    TokenFile token_{files_.token};
 };
 
 // Null: the endpoint is plain. One without credentials is checked by the system's CAs.
 Result<std::shared_ptr<const tls::Keyring>, Complaint> keyring_for(const Endpoint& endpoint);
+
+// Empty: there is none for that endpoint. A token never crosses a network in plain.
+Result<TokenFile::Secret, Complaint> token_for(const Endpoint& endpoint);
 
 // As choose_endpoints(). With any file, an endpoint without a scheme is https.
 Result<std::vector<Endpoint>, Complaint> choose_endpoints(const std::vector<std::string>& flags,

@@ -63,6 +63,7 @@ public:
             if (asked.answered() && is_first(asked)) one_member(asked);
         }
         alarms();
+        anonymous();
         versions();
         levels();
         for (Finding& each : diagnose_wires(survey_)) found_.push_back(std::move(each));
@@ -248,7 +249,7 @@ private:
             if (!asked.answered() || !is_first(asked)) continue;
             for (const auto& alarm : asked.status.alarms) {
                 if (alarm.ends_with("run gavel upgrade")) continue;  // No problem: see levels().
-                if (is_alarm_of_plain(alarm)) continue;
+                if (is_alarm_of_plain(alarm) || alarm.starts_with("anonymous may still")) continue;
                 auto& members = who[alarm];
                 members += (members.empty() ? "" : ", ") + called(asked);
             }
@@ -385,6 +386,23 @@ private:
             survey_.cluster.empty() ? "export GAVEL_ENDPOINTS=" + all
                                     : "Under [clusters." + survey_.cluster +
                                           "] in config.toml: endpoints = \"" + all + '"');
+    }
+
+    void anonymous() {
+        if (!best_->status.access.is_on || best_->status.access.is_narrowed) return;
+        std::set<std::string> addresses;
+        for (const auto& asked : survey_.asked) {
+            const auto& own = asked.status.access.anonymous_addresses;
+            addresses.insert(own.begin(), own.end());
+        }
+        std::string callers;
+        for (const auto& address : addresses) callers += (callers.empty() ? "" : ", ") + address;
+        add(Level::warning, "anonymous-open", "",
+            "anonymous may still do everything; " +
+                (callers.empty() ? "nobody" : shorten(callers, 200)) +
+                " came without an identity in the last 10 minutes",
+            "Give each client a token or certificate, then: gavel identity set anonymous "
+            "--no-policies");
     }
 
     void changes() {

@@ -21,8 +21,11 @@ struct Endpoint {
     std::shared_ptr<Credentials> credentials{};
     // The path of a Unix socket. Host and port then only fill the Host field.
     std::string socket{};
+    // A member on another machine has named it: if it is on loopback, then on that machine's.
+    bool is_hearsay{};
 
     bool is_socket() const { return !socket.empty(); }
+    bool is_on_this_machine() const { return is_socket() || is_loopback(address()); }
 
     // As a person would type it: "http://127.0.0.1:7400".
     std::string url() const;

@@ -17,6 +17,9 @@ std::string text_member(const nlohmann::json& object, const char* name) {
 // Whether it is trouble of one member or of a moment. That a lock is held or a limit reached may
 // pass as well, but it is the cluster's answer, which no other member betters.
 bool may_pass(const Failure& failure, const nlohmann::json& problem) {
+    if (failure.status == 429 && problem.is_object() &&
+        text_member(problem, "limit") == "identity_rate")
+        return true;
     if (failure.status < 500 && failure.status != 408) return false;
     // No call of ours does harm when it is sent twice (see Call).
     if (failure.code == "outcome-unknown") return true;

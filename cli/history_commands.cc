@@ -1,10 +1,12 @@
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <ostream>
 
 #include "base/hex.h"
+#include "cli/access/access_call.h"
 #include "cli/api_call.h"
 #include "cli/author.h"
 #include "cli/commands.h"
@@ -32,12 +34,27 @@ int history(const Context& context, const std::string& key, std::optional<std::u
     const Column value{"VALUE", [](const nlohmann::json& item) {
                            return value_cell(item, value_columns_in_table);
                        }};
-    print_list(
-        context, *changes,
-        {column("REVISION", "revision"), column("CHANGE", "kind"), column("VERSION", "version"),
-         column("TIME", "time"), column("AUTHOR", "author"), column("REASON", "reason"), value},
-        "revision");
+    std::vector<Column> columns{column("REVISION", "revision"),
+                                column("CHANGE", "kind"),
+                                column("VERSION", "version"),
+                                column("TIME", "time"),
+                                column("AUTHOR", "author"),
+                                column("REASON", "reason"),
+                                value};
+    if (std::ranges::any_of(*changes, [](const auto& one) { return one.contains("identity"); })) {
+        columns.insert(columns.begin() + 4, column("IDENTITY", "identity"));
+    }
+    print_list(context, *changes, columns, "revision");
     return exit_success;
+}
+
+int erase_history(const Context& context, const std::string& key) {
+    Client client(context.endpoints);
+    const auto answer =
+        call_json(client, {.method = "DELETE", .target = history_target(key), .needs_key = true});
+    if (!answer) return context.fail(answer.error());
+    return tell_change(context, *answer,
+                       "erased the old values of " + key + " (" + text_of(*answer, "erased") + ')');
 }
 
 struct DiffOptions {
@@ -163,13 +180,19 @@ void add_history(CLI::App& app, Action& action) {
     struct Options {
         std::string key{};
         std::optional<std::uint64_t> limit{};
+        bool erases{};
     };
     auto options = std::make_shared<Options>();
     auto* command = app.add_subcommand("history", "List the changes of a key, newest first");
     command->add_option("KEY", options->key, "The key")->required();
-    add_number(*command, "--limit", options->limit, "No more than this many", 1);
+    auto* limit = add_number(*command, "--limit", options->limit, "No more than this many", 1);
+    command
+        ->add_flag("--erase", options->erases,
+                   "Forget all its values but the present one, for good")
+        ->excludes(limit);
     command->callback([&action, options] {
         action = [options](Context& context) {
+            if (options->erases) return erase_history(context, options->key);
             return history(context, options->key, options->limit);
         };
     });

@@ -25,21 +25,22 @@ int main(int count, char** arguments) {
     err.setf(std::ios::unitbuf);
     err.tie(&out);
     const auto places = gavel::cli::places_of(of("HOME"), of("XDG_CONFIG_HOME"));
-    const Surroundings surroundings{.out = out,
-                                    .err = err,
-                                    .out_is_terminal = ::isatty(STDOUT_FILENO) == 1,
-                                    .err_is_terminal = ::isatty(STDERR_FILENO) == 1,
-                                    .no_color = !of("NO_COLOR").empty() || of("TERM") == "dumb",
-                                    .endpoints = of("GAVEL_ENDPOINTS"),
-                                    .cluster = of("GAVEL_CLUSTER"),
-                                    .tls = {of("GAVEL_CA"), of("GAVEL_CERT"), of("GAVEL_CERT_KEY")},
-                                    .held_lock = of("GAVEL_LOCK_NAME"),
-                                    .held_token = of("GAVEL_LOCK_TOKEN"),
-                                    .held_session = of("GAVEL_SESSION"),
-                                    .author = of("GAVEL_AUTHOR"),
-                                    .find_author = gavel::cli::author_of_this_process,
-                                    .is_dumb = of("TERM") == "dumb",
-                                    .places = places};
+    const Surroundings surroundings{
+        .out = out,
+        .err = err,
+        .out_is_terminal = ::isatty(STDOUT_FILENO) == 1,
+        .err_is_terminal = ::isatty(STDERR_FILENO) == 1,
+        .no_color = !of("NO_COLOR").empty() || of("TERM") == "dumb",
+        .endpoints = of("GAVEL_ENDPOINTS"),
+        .cluster = of("GAVEL_CLUSTER"),
+        .tls = {of("GAVEL_CA"), of("GAVEL_CERT"), of("GAVEL_CERT_KEY"), of("GAVEL_TOKEN_FILE")},
+        .held_lock = of("GAVEL_LOCK_NAME"),
+        .held_token = of("GAVEL_LOCK_TOKEN"),
+        .held_session = of("GAVEL_SESSION"),
+        .author = of("GAVEL_AUTHOR"),
+        .find_author = gavel::cli::author_of_this_process,
+        .is_dumb = of("TERM") == "dumb",
+        .places = places};
     try {
         const int code = gavel::cli::run_gavel({arguments + 1, arguments + count}, surroundings);
         out.flush();

@@ -45,6 +45,9 @@ constexpr std::array environment{
     Entry{"GAVEL_CA, GAVEL_CERT, GAVEL_CERT_KEY",
           "The files for https://, unless --ca, --cert and --cert-key are given. With any of them, "
           "an endpoint without a scheme is https://, and so is the default one."},
+    Entry{"GAVEL_TOKEN_FILE",
+          "The file with the access token, unless --token-file is given. It is read again for each "
+          "request."},
     Entry{"GAVEL_LOCK_NAME, GAVEL_LOCK_TOKEN",
           "The lock that --guard is about; gavel lock sets them for the command that it runs."},
     Entry{"GAVEL_AUTHOR",

@@ -459,6 +459,7 @@ void add_member_commands(CLI::App& app, Action& action) {
     group->require_subcommand(1);
     group->add_subcommand("ls", "List the members")->callback([&action] { action = list_members; });
     add_add(*group, action);
+    add_invite_command(*group, action);
     add_change(*group, action, "promote", "Give a learner that has caught up a vote",
                {.method = "POST", .target = "/promote"}, "promoted");
     add_change(*group, action, "demote", "Make a voter a learner",

@@ -5,13 +5,16 @@
 #include <algorithm>
 #include <filesystem>
 #include <optional>
+#include <sstream>
 #include <string_view>
 #include <utility>
 
+#include "cli/atomic_file.h"
 #include "cli/input.h"
 #include "cli/text.h"
 #include "tls/pem.h"
 #include "tls/saved_text.h"
+#include "tls/token.h"
 
 namespace gavel::cli {
 namespace {
@@ -22,12 +25,6 @@ constexpr std::size_t file_bytes_max = 64 << 10;
 // The parser calls itself for each part of a dotted name, and has no limit of its own.
 constexpr std::ptrdiff_t dots_max = 4'096;
 constexpr std::size_t shown_characters_max = 64;
-
-bool is_cluster_name(std::string_view name) {
-    constexpr std::string_view allowed = "abcdefghijklmnopqrstuvwxyz0123456789-_";
-    return !name.empty() && name.size() < shown_characters_max && !name.starts_with('-') &&
-           lower(std::string(name)).find_first_not_of(allowed) == std::string::npos;
-}
 
 Complaint complaint_of(const std::string& file, const toml::parse_error& error) {
     const std::string what(error.description());
@@ -53,6 +50,10 @@ public:
                 }
                 auto cluster = read_cluster(node);
                 if (!cluster) return cluster.error();
+                std::error_code unknown;
+                const std::string kept = token_file_of(file_, std::string(name.str()));
+                if (cluster->tls.token.empty() && fs::exists(kept, unknown))
+                    cluster->tls.token = kept;
                 found.by_name.emplace(name.str(), *std::move(cluster));
             }
         }
@@ -87,13 +88,15 @@ private:
     Result<NamedCluster, Complaint> read_cluster(const toml::node& node) const {
         const toml::table* table = node.as_table();
         if (table == nullptr) return at(node, "write [clusters.NAME]");
-        if (auto wrong = find_unknown(*table, {"endpoints", "ca", "cert", "cert-key"})) {
+        if (auto wrong =
+                find_unknown(*table, {"endpoints", "ca", "cert", "cert-key", "token-file"})) {
             return *std::move(wrong);
         }
         NamedCluster cluster;
         for (const auto& [key, path] : {std::pair("ca", &cluster.tls.authorities),
                                         {"cert", &cluster.tls.certificate},
-                                        {"cert-key", &cluster.tls.key}}) {
+                                        {"cert-key", &cluster.tls.key},
+                                        {"token-file", &cluster.tls.token}}) {
             const toml::node* given = table->get(key);
             if (given == nullptr) continue;
             *path = path_of(given->value_or(std::string()));
@@ -131,7 +134,9 @@ private:
 
     // Empty: the text is no file's name. A complaint would print a key that was pasted here.
     std::string path_of(const std::string& text) const {
-        if (text.empty() || tls::holds_pem(text) || text.find('\0') != std::string::npos) return {};
+        if (text.empty() || tls::holds_pem(text) || tls::without_secrets(text) != text ||
+            text.find('\0') != std::string::npos)
+            return {};
         if (text.starts_with("~/") && !home_.empty()) return home_ + text.substr(1);
         return fs::path(file_).parent_path() / text;
     }
@@ -141,6 +146,48 @@ private:
 };
 
 }  // namespace
+
+bool is_cluster_name(std::string_view name) {
+    constexpr std::string_view allowed = "abcdefghijklmnopqrstuvwxyz0123456789-_";
+    return !name.empty() && name.size() < shown_characters_max && !name.starts_with('-') &&
+           lower(std::string(name)).find_first_not_of(allowed) == std::string::npos;
+}
+
+std::string token_file_of(const std::string& file, const std::string& cluster) {
+    return fs::path(file).parent_path() / "tokens" / cluster;
+}
+
+std::optional<Complaint> add_named_cluster(const std::string& file, const std::string& home,
+                                           const std::string& name, const NamedCluster& cluster) {
+    Complaint complaint;
+    std::error_code unknown;
+    const auto bytes = fs::exists(file, unknown) ? read_input(file, complaint) : std::string();
+    if (!bytes) return complaint;
+    toml::table table;
+    toml::array endpoints;
+    for (const auto& endpoint : cluster.endpoints) endpoints.push_back(endpoint);
+    table.insert("endpoints", std::move(endpoints));
+    for (const auto& [key, path] : {std::pair("ca", cluster.tls.authorities),
+                                    {"cert", cluster.tls.certificate},
+                                    {"cert-key", cluster.tls.key}}) {
+        if (!path.empty()) table.insert(key, fs::absolute(path, unknown).string());
+    }
+    std::ostringstream text;
+    text << tls::as_utf8(*bytes).value_or("") << (bytes->empty() ? "" : "\n") << "[clusters."
+         << name << "]\n"
+         << table << '\n';
+    // A file that has all clusters in one inline table takes no further one.
+    try {
+        if (auto read = ClustersReader(file, home).read(toml::parse(text.str())); !read)
+            return read.error();
+    } catch (const toml::parse_error&) {
+        return Complaint{"cannot add [clusters." + name + "] to " + file + ": add it by hand"};
+    }
+    auto written = AtomicFile::make(file);
+    if (!written) return written.error();
+    if (auto failed = written->write(text.str())) return failed;
+    return written->finish();
+}
 
 Result<NamedClusters, Complaint> read_named_clusters(const std::string& file,
                                                      const std::string& home) {

@@ -138,21 +138,43 @@ private:
             cluster += (cluster.empty() ? "" : ",") + one.name + "=" + one.peer_address;
         }
         // These are meant for a real member of this machine. An empty variable counts as none.
-        std::map<std::string, std::string> unset;
-        for (const char* option : {"JOIN",           "CONFIG",         "ADVERTISE",
-                                   "PEER_ADVERTISE", "PEER_ADDRESSES", "TLS",
-                                   "TLS_CERT",       "TLS_KEY",        "TLS_CLIENT",
-                                   "TLS_CLIENT_CA",  "TLS_CLIENT_CRL", "PEER_TLS",
-                                   "PEER_CERT",      "PEER_KEY",       "PEER_CA",
-                                   "PEER_CRL",       "PEER_NAMES",     "PEER_CERT_GRACE",
-                                   "JOIN_CA",        "SOCKET"})
-            unset[std::string("GAVELD_") + option] = "";
-        unset["RUNTIME_DIRECTORY"] = "";
+        std::map<std::string, std::string> variables;
+        for (const char* option : {"JOIN",
+                                   "CONFIG",
+                                   "ADVERTISE",
+                                   "PEER_ADVERTISE",
+                                   "PEER_ADDRESSES",
+                                   "TLS",
+                                   "TLS_CERT",
+                                   "TLS_KEY",
+                                   "TLS_CLIENT",
+                                   "TLS_CLIENT_CA",
+                                   "TLS_CLIENT_CRL",
+                                   "PEER_TLS",
+                                   "PEER_CERT",
+                                   "PEER_KEY",
+                                   "PEER_CA",
+                                   "PEER_CRL",
+                                   "PEER_NAMES",
+                                   "PEER_CERT_GRACE",
+                                   "JOIN_CA",
+                                   "SOCKET",
+                                   "REQUIRE_ACCESS",
+                                   "FIRST_TOKEN_FILE",
+                                   "JOIN_TOKEN_FILE",
+                                   "AUDIT_FILE",
+                                   "AUDIT_REQUIRED"})
+            variables[std::string("GAVELD_") + option] = "";
+        // Not by --socket: a path that is too long for a socket must not keep the member down.
+        const fs::path runtime = directory_.path() / (member.name + ".run");
+        std::error_code unknown;
+        fs::create_directory(runtime, unknown);
+        variables["RUNTIME_DIRECTORY"] = runtime.string();
         const auto child = Child::start(
             {.command = {gaveld_.string(), "--name", member.name, "--data-dir",
                          directory_.path() / member.name, "--listen", member.endpoint.authority(),
                          "--peer-listen", member.peer_address, "--initial-cluster", cluster},
-             .environment = unset,
+             .environment = variables,
              .signal_mask = signals_.mask_before(),
              .signal_when_parent_dies = SIGTERM,
              .output_file = member.log});

@@ -95,6 +95,13 @@ MemberStatus status_from(const json& document) {
     status.marked_level = std::max(status.marked_level, number(document, "marked_level"));
     status.compared = number(document, "compared");
     status.alarms = texts(document, "alarms");
+    if (const auto access = document.find("access");
+        access != document.end() && access->is_object()) {
+        status.access = {.is_on = true,
+                         .is_narrowed = flag(*access, "narrowed", false),
+                         .refusals = number(*access, "refusals"),
+                         .anonymous_addresses = texts(*access, "anonymous_addresses")};
+    }
     status.clients = port_from(document, "clients");
     status.peers = port_from(document, "peers");
     return status;
@@ -242,6 +249,7 @@ Survey take_survey(const std::vector<Endpoint>& endpoints, milliseconds patience
             // A server does not send this tool to the sockets of the caller's machine.
             if (!member.client_address.empty() && endpoint && !endpoint->is_socket()) {
                 endpoint->credentials = given.front().credentials;
+                endpoint->is_hearsay = !std::ranges::all_of(given, &Endpoint::is_on_this_machine);
                 add_unasked(*endpoint, survey.asked, named);
             }
         }

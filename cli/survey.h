@@ -26,6 +26,13 @@ struct PortStatus {
     std::chrono::milliseconds watched{};  // How far back it knows of clients.
 };
 
+struct AccessStatus {
+    bool is_on = false;
+    bool is_narrowed = false;
+    std::uint64_t refusals = 0;
+    std::vector<std::string> anonymous_addresses{};
+};
+
 // What a member says of itself (GET /v1/status). A number that it does not tell is 0.
 struct MemberStatus {
     std::uint64_t id = 0;
@@ -61,6 +68,7 @@ struct MemberStatus {
     std::uint64_t compared = 0;
     PortStatus clients{};
     PortStatus peers{};
+    AccessStatus access{};
 };
 
 // What a member says of another one, or of itself (GET /v1/members).

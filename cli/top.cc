@@ -103,6 +103,8 @@ TopView view_of(const Survey& before, const Survey& now, std::chrono::millisecon
         const auto& row = view.rows.back();
         view.watches += row.status.watches;
         view.waiting += row.status.waiting;
+        if (row.status.access.is_on)
+            view.refusals = view.refusals.value_or(0) + row.status.access.refusals;
         for (const auto& alarm : row.status.alarms) view.alarms.push_back(row.name + ": " + alarm);
     }
     return view;
@@ -124,6 +126,7 @@ std::vector<std::string> draw(const TopView& view, std::size_t columns, std::siz
     drawn.push_back(std::to_string(view.sessions) + " sessions  " + std::to_string(view.keys) +
                     " keys (" + size_text(view.key_bytes) + ")  " + std::to_string(view.watches) +
                     " watches  " + std::to_string(view.waiting) + " waiting for locks");
+    if (view.refusals) drawn.back() += "  " + std::to_string(*view.refusals) + " refused";
     drawn.emplace_back();
     std::ostringstream text;
     table_of(view).print(text, false);

@@ -32,6 +32,8 @@ struct TopView {
     std::string cluster{};
     std::string leader{};     // Empty: nobody leads.
     bool is_partial = false;  // Then a member that is not asked may lead.
+    std::optional<std::uint64_t>
+        refusals{};  // Since the members started. None: access control is off.
     std::uint64_t epoch = 0;
     std::size_t voters = 0;
     long tolerated = 0;

@@ -158,6 +158,13 @@ private:
         const auto id = event.id ? parse_event_id(*event.id) : std::nullopt;
         const auto data = parse_json_keeping(event.data, "value");
         if (event.type == "reset") return begin_anew(id, data);
+        if (event.type == "access" && data.is_object()) {
+            context_.say(text_of(data, "detail"));
+            // Only a new snapshot shows what may be read from now on.
+            if (options_.snapshot && text_of(data, "reason") == "rights-changed")
+                position_.forget();
+            return true;
+        }
         if (data.is_object() && data.value("snapshot", false)) {
             const bool goes_on = event.type == "bookmark" ? close_snapshot(id, data)
                                                           : take_of_snapshot(event.type, data);

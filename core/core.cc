@@ -1,7 +1,9 @@
 #include "core/core.h"
 
 #include <algorithm>
+#include <type_traits>
 
+#include "base/complete.h"
 #include "base/invariant.h"
 #include "core/roster.h"
 
@@ -28,6 +30,19 @@ paxos::Replica::Config replica_config(const Core::Config& config) {
             .protocol = config.protocol,
             .elections = config.elections,
             .limits = config.paxos_limits};
+}
+
+bool asks_for_something(const proto::PeerMessage& message) {
+    const auto asks = []<class Message>(const Message& one) {
+        using namespace proto;  // NOLINT(google-build-using-namespace)
+        if constexpr (std::is_same_v<Message, paxos::Message>) {
+            return std::holds_alternative<paxos::Learn>(one);
+        } else {
+            return !OneOf<Message, KeepAliveAnswer, LeasesAnswer, SnapshotChunk, MemberReport,
+                          Standing>;
+        }
+    };
+    return std::visit(asks, message);
 }
 
 }  // namespace
@@ -110,6 +125,9 @@ void Core::tick(Tick now, statemachine::TimeMs wall) {
 }
 
 void Core::receive(MemberId from, proto::PeerMessage message) {
+    // A number that the state has not given out may be a newer member's, or anybody's.
+    const bool is_unknown = from != config_.self && from.number >= machine_.globals().next_member;
+    if (is_unknown && asks_for_something(message)) return;
     if (from != config_.self) contact_[from] = now_;
     std::visit([&](auto& alternative) { on(from, std::move(alternative)); }, message);
 }

@@ -171,8 +171,8 @@ public:
     // `ticket` names the request in the answer; the caller never uses one twice.
     void submit(std::uint64_t ticket, api::Submission submission);
     void read(std::uint64_t ticket, const api::ReadOptions& options);
-    void keep_alive(std::uint64_t ticket, statemachine::SessionId session,
-                    std::uint64_t timeout_ms);
+    void keep_alive(std::uint64_t ticket, statemachine::SessionId session, std::uint64_t timeout_ms,
+                    statemachine::Caller caller = {});
     void leases(std::uint64_t ticket, std::vector<statemachine::SessionId> sessions,
                 std::uint64_t timeout_ms);
 
@@ -303,12 +303,14 @@ private:
         statemachine::SessionId session{};
         paxos::Tick deadline{};
         paxos::Tick last_sent{};
+        statemachine::Caller caller{};
     };
     // A keep-alive that this leader confirms like a read.
     struct Confirming {
         paxos::MemberId from{};
         std::uint64_t number{};
         statemachine::SessionId session{};
+        statemachine::Caller caller{};
     };
     struct OwnLeasesAsk {
         std::uint64_t ticket{};
@@ -409,10 +411,11 @@ private:
     void propose_start();
     void start_leading();
     void stop_leasing();
-    void confirm_keep_alive(Confirming confirming);
+    void confirm_keep_alive(const Confirming& confirming);
     void answer_keep_alive(const Confirming& confirming, proto::KeepAliveAnswer answer);
     void answer_leases(const LeasesAsked& asked, bool confirmed);
     void run_leader_timers();
+    void age_tokens();
     void tend_members();
     void pin_directories();
     void promote_who_caught_up();
@@ -506,6 +509,7 @@ private:
     std::multimap<statemachine::Revision, std::uint64_t> confirmed_at_;
     std::optional<paxos::Tick> pinned_at_;
     std::optional<paxos::Tick> raised_at_;
+    std::optional<paxos::Tick> aged_at_;
     std::optional<paxos::Tick> promoted_at_;
     std::uint64_t promoted_from_epoch_ = 0;
 

@@ -23,6 +23,16 @@ std::uint64_t ms(std::chrono::milliseconds duration) {
     return static_cast<std::uint64_t>(std::max<std::int64_t>(duration.count(), 0));
 }
 
+api::KeepAliveResult result_of(const proto::KeepAliveAnswer& answer) {
+    using statemachine::Denied;
+    using Verdict = proto::KeepAliveAnswer::Verdict;
+    if (answer.verdict == Verdict::unproved) return Denied{Denied::Why::unproved};
+    if (answer.verdict == Verdict::no_sessions) return Denied{Denied::Why::no_sessions};
+    if (answer.verdict == Verdict::not_owner) return Denied{Denied::Why::not_owner};
+    return api::KeptAlive{answer.verdict == Verdict::kept,
+                          std::chrono::milliseconds(answer.expires_in), answer.leader_start};
+}
+
 }  // namespace
 
 void Core::submit(std::uint64_t ticket, api::Submission submission) {
@@ -76,7 +86,8 @@ void Core::send_off(std::uint64_t ticket, api::Submission submission) {
     const std::uint64_t number = ++last_number_;
     const statemachine::Entry entry{.request = {config_.self.number, config_.boot, number},
                                     .idempotency = std::move(submission.idempotency),
-                                    .command = std::move(submission.command)};
+                                    .command = std::move(submission.command),
+                                    .caller = std::move(submission.caller)};
     auto bytes = proto::encode_at(machine_.globals().level, entry);
     if (!bytes) return refuse(Failure::Kind::needs_level);
     // A follower would close the connection at each attempt to send it the command.
@@ -283,13 +294,16 @@ void Core::serve_ready_reads() {
 // ---- Keep-alives --------------------------------------------------------------------------------
 
 void Core::keep_alive(std::uint64_t ticket, statemachine::SessionId session,
-                      std::uint64_t timeout_ms) {
+                      std::uint64_t timeout_ms, statemachine::Caller caller) {
     if (keep_alives_.size() >= config_.limits.keep_alives) {
         turn_.answers.emplace_back(Turn::KeptAlive{ticket, Failure{Failure::Kind::overloaded}});
         return;
     }
     const std::uint64_t number = ++last_question_;
-    keep_alives_[number] = {.ticket = ticket, .session = session, .deadline = now_ + timeout_ms};
+    keep_alives_[number] = {.ticket = ticket,
+                            .session = session,
+                            .deadline = now_ + timeout_ms,
+                            .caller = std::move(caller)};
     dispatch_keep_alive(number);
 }
 
@@ -298,7 +312,7 @@ void Core::dispatch_keep_alive(std::uint64_t number) {
     if (!leader) return;
     auto& own = keep_alives_.at(number);
     own.last_sent = now_;
-    const proto::KeepAlive question{number, own.session};
+    const proto::KeepAlive question{number, own.session, own.caller};
     if (leader == config_.self) {
         on(config_.self, question);
     } else {
@@ -311,10 +325,7 @@ void Core::on(paxos::MemberId, const proto::KeepAliveAnswer& answer) {
     const auto own = keep_alives_.find(answer.number);
     if (own == keep_alives_.end()) return;
     if (answer.verdict == Verdict::not_leader) return;  // Asked again of the next one.
-    turn_.answers.emplace_back(Turn::KeptAlive{
-        own->second.ticket,
-        api::KeptAlive{answer.verdict == Verdict::kept,
-                       std::chrono::milliseconds(answer.expires_in), answer.leader_start}});
+    turn_.answers.emplace_back(Turn::KeptAlive{own->second.ticket, result_of(answer)});
     keep_alives_.erase(own);
 }
 

@@ -5,6 +5,7 @@
 #include "base/invariant.h"
 #include "core/core.h"
 #include "proto/codec.h"
+#include "statemachine/access/book.h"
 
 namespace gavel::core {
 
@@ -190,6 +191,7 @@ void Core::run_leader_timers() {
     if (!leader_started_) return;
     tend_members();
     propose_rise();
+    age_tokens();
     leases_.on_tick(now_);
     // A timer gives its command out once: only what finds room is taken now.
     LeaseBook::Pace pace = config_.limits.pace;
@@ -199,10 +201,26 @@ void Core::run_leader_timers() {
     }
 }
 
+// Ends a token when it is due. A quiet cluster gets the command once a minute before, too: a change
+// of leaders loses the time that has passed since the last command.
+void Core::age_tokens() {
+    constexpr statemachine::DurationMs untold_ms_max = 60'000;
+    constexpr std::uint64_t again_ms = 100;
+    const auto& globals = machine_.globals();
+    const auto expiry = machine_.access()->next_expiry;
+    if (!expiry || room_for_own() == 0 || (aged_at_ && now_ - *aged_at_ < again_ms)) return;
+    const auto now = reading();
+    const bool is_counting = now->ballot == globals.reading.ballot && globals.reading.at != 0;
+    const statemachine::DurationMs untold = now->at - globals.reading.at;
+    if (is_counting && untold < std::min(*expiry - globals.elapsed, untold_ms_max)) return;
+    aged_at_ = now_;
+    propose_own(statemachine::NoteTokenUses{});
+}
+
 // A keep-alive counts only once a majority confirmed, after it arrived, that this member still
 // leads: otherwise a new leader may have let the session lapse already.
 void Core::on(paxos::MemberId from, const proto::KeepAlive& keep_alive) {
-    const Confirming confirming{from, keep_alive.number, keep_alive.session};
+    const Confirming confirming{from, keep_alive.number, keep_alive.session, keep_alive.caller};
     if (!leader_started_ || confirming_.size() >= config_.limits.keep_alives) {
         answer_keep_alive(confirming, {.verdict = proto::KeepAliveAnswer::Verdict::not_leader});
         return;
@@ -212,8 +230,15 @@ void Core::on(paxos::MemberId from, const proto::KeepAlive& keep_alive) {
     step(paxos::ReadRequest{id});
 }
 
-void Core::confirm_keep_alive(Confirming confirming) {
+void Core::confirm_keep_alive(const Confirming& confirming) {
     using Verdict = proto::KeepAliveAnswer::Verdict;
+    using Why = statemachine::Denied::Why;
+    if (const auto denied = machine_.denial_of_keep_alive(confirming.caller, confirming.session)) {
+        const Verdict verdict = denied->why == Why::unproved    ? Verdict::unproved
+                                : denied->why == Why::not_owner ? Verdict::not_owner
+                                                                : Verdict::no_sessions;
+        return answer_keep_alive(confirming, {.verdict = verdict});
+    }
     const auto session = machine_.session(confirming.session);
     if (session == nullptr ||
         !leases_.renew(session->id, static_cast<std::uint64_t>(session->ttl), now_)) {

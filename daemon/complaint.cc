@@ -5,6 +5,7 @@
 
 #include "base/hex.h"
 #include "base/utf8.h"
+#include "tls/token.h"
 
 namespace gavel::daemon {
 
@@ -26,7 +27,7 @@ std::string one_line(std::string_view text) {
 }
 
 void complain(std::string_view what) {
-    std::fprintf(stderr, "gaveld: %s\n", one_line(what).c_str());
+    std::fprintf(stderr, "gaveld: %s\n", one_line(tls::without_secrets(std::string(what))).c_str());
 }
 
 }  // namespace gavel::daemon

@@ -23,6 +23,7 @@
 #include "daemon/wires/wires.h"
 #include "persistence/folder.h"
 #include "statemachine/levels.h"
+#include "tls/token.h"
 
 namespace gavel::daemon {
 namespace {
@@ -100,8 +101,10 @@ paxos::MemberId member_in(const json& object) {
 Result<Newcomer, ConfigError> newcomer_from(const std::string& body,
                                             persistence::Identity identity) {
     std::map<std::uint16_t, std::uint64_t> incarnations;
+    bool has_access_control = false;
     try {
         const json told = json::parse(body);
+        has_access_control = told.value("access_control", false);
         identity.member = member_in(told).number;
         identity.name = told.at("name").get<std::string>();
         identity.cluster_id = told.at("cluster_id").get<std::string>();
@@ -133,7 +136,7 @@ Result<Newcomer, ConfigError> newcomer_from(const std::string& body,
     if (identity.contacts.empty() || parse_initial_cluster(identity.initial_cluster).has_error()) {
         return no_answer_of_ours();
     }
-    return Newcomer{std::move(identity), std::move(incarnations)};
+    return Newcomer{std::move(identity), std::move(incarnations), has_access_control};
 }
 
 // A 4xx is the cluster's word, but for "too many requests". A proxy before a dead member says 502.
@@ -149,6 +152,12 @@ Result<Newcomer, ConfigError> join_cluster(const Options& options) {
     Result<std::shared_ptr<tls::Keyring>, ConfigError> keyring;
     if (options.joins_by_tls) keyring = keyring_to_join(options.tls);
     if (!keyring) return keyring.error();
+    std::string fields;
+    if (const std::string& file = options.access.join_token_file; !file.empty()) {
+        const auto token = tls::read_token_file("--join-token-file", file);
+        if (!token) return token.error();
+        fields = "Authorization: Bearer " + *token + "\r\n";
+    }
     const auto incarnation = incarnation_for(options.data_dir);
     if (!incarnation) return incarnation.error();
 
@@ -163,19 +172,23 @@ Result<Newcomer, ConfigError> join_cluster(const Options& options) {
                     {"role", options.join_as},
                     {"incarnation", hex(*incarnation)}};
     // The release at 705a2b5 would refuse another field of the body.
-    const std::string levels =
-        "Gavel-Levels: 1-" + std::to_string(statemachine::newest_level) + "\r\n";
+    fields += "Gavel-Levels: 1-" + std::to_string(statemachine::newest_level) + "\r\n";
     std::vector<std::string> said(options.join.size());
     net::Turns turns;
     for (std::size_t at = 0;; at = (at + 1) % said.size()) {
         if (*keyring) (*keyring)->renew(tls::Keyring::When::at_once);
-        const auto response = http_post(options.join[at], "/v1/members", levels, wish.dump(),
+        const auto response = http_post(options.join[at], "/v1/members", fields, wish.dump(),
                                         answer_within, turns, *keyring);
         if (response && response->status / 100 == 2) return newcomer_from(response->body, identity);
         const std::string url = to_string(ClientUrl{options.join[at], options.joins_by_tls});
         const std::string reason = response ? reason_in(*response) : response.error().reason;
         if (response && !is_worth_another_try(response->status)) {
-            return ConfigError{"--join: " + url + " says no: " + reason};
+            const bool lacks_invitation = response->status == 401 ||
+                                          response->body.find("\"forbidden\"") != std::string::npos;
+            return ConfigError{"--join: " + url + " says no: " + reason +
+                               (lacks_invitation ? "; gavel member invite " + identity.name +
+                                                       " makes an invitation for --join-token-file"
+                                                 : "")};
         }
         if (!is_asked_to_stop() && std::exchange(said[at], reason) != reason) {
             complain("waiting to join through " + url + ": " + reason);

@@ -15,6 +15,7 @@ struct Newcomer {
     persistence::Identity identity{};
     // By member, as the cluster has pinned them. Nobody else can hand the newcomer a state.
     std::map<std::uint16_t, std::uint64_t> incarnations{};
+    bool has_access_control{};  // Its cluster.
 };
 
 // How a member comes to a cluster that runs already: it registers with any member of it, over HTTP,

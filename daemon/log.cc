@@ -16,6 +16,8 @@
 #include <thread>
 #include <utility>
 
+#include "tls/token.h"
+
 namespace gavel::daemon::log {
 namespace {
 
@@ -74,21 +76,26 @@ public:
         thread_.join();
     }
 
-    void take(const Line& line) {
+    bool is_full() {
+        const std::lock_guard lock(mutex_);
+        return queue_.size() >= queued_lines_max;
+    }
+
+    bool take(const Line& line, std::size_t room = queued_lines_max) {
         Rendered rendered = render(format_, line);
         {
             const std::lock_guard lock(mutex_);
             if (running_) {
-                if (queue_.size() >= queued_lines_max) {
+                if (queue_.size() >= room) {
                     ++dropped_;
-                    return;
+                    return false;
                 }
                 queue_.push_back(std::move(rendered));
-                if (queue_.size() > 1) return;  // The writer is awake.
+                if (queue_.size() > 1) return true;  // The writer is awake.
             }
         }
-        if (!rendered.empty()) return write_out(format_, rendered);
-        wake_.notify_one();
+        rendered.empty() ? wake_.notify_one() : write_out(format_, rendered);
+        return true;
     }
 
 private:
@@ -131,7 +138,10 @@ std::atomic<Level> lowest{Level::info};
 
 void add(Level at, std::string_view message, Fields fields) {
     if (at < lowest.load(std::memory_order_relaxed)) return;
-    writer().take({std::chrono::system_clock::now(), at, message, {fields.begin(), fields.size()}});
+    // A field may quote whatever a client sent.
+    std::vector<Field> told(fields);
+    for (Field& field : told) field.value = tls::without_secrets(std::move(field.value));
+    writer().take({std::chrono::system_clock::now(), at, message, told});
 }
 
 bool stderr_is_journal() {
@@ -167,6 +177,12 @@ void debug(std::string_view message, Fields fields) { add(Level::debug, message,
 void info(std::string_view message, Fields fields) { add(Level::info, message, fields); }
 void warning(std::string_view message, Fields fields) { add(Level::warning, message, fields); }
 void error(std::string_view message, Fields fields) { add(Level::error, message, fields); }
+
+bool add_at_any_level(const Line& line, bool yields) {
+    return writer().take(line, yields ? queued_lines_max / 2 : queued_lines_max);
+}
+
+bool is_jammed() { return writer().is_full(); }
 
 void set_level(Level level) { lowest = level; }
 Level level() { return lowest; }

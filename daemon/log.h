@@ -71,4 +71,9 @@ std::string render_json(const Line& line);
 // NAME=value, as sd_journal_sendv takes them: MESSAGE, PRIORITY, and GAVEL_<NAME> for each field.
 std::vector<std::string> render_journal(const Line& line);
 
+// For the audit. False: the queue had no room. A line that `yields` gets only half of it.
+bool add_at_any_level(const Line& line, bool yields);
+// The queue is full.
+bool is_jammed();
+
 }  // namespace gavel::daemon::log

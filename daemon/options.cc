@@ -204,6 +204,14 @@ Result<void, ConfigError> check_together(const Options& options) {
     if (options.listen == options.peer_listen) {
         return ConfigError{"--listen and --peer-listen are the same: " + to_string(options.listen)};
     }
+    if (!options.access.first_token_file.empty() && !options.access.is_required) {
+        return ConfigError{"--first-token-file: only with --require-access"};
+    }
+    if (!options.access.join_token_file.empty() && !options.joins_by_tls &&
+        !std::ranges::all_of(options.join, is_loopback)) {
+        return ConfigError{
+            "--join-token-file: a token goes to another machine only by --join https://…"};
+    }
     return check_tls(options);
 }
 

@@ -12,6 +12,7 @@
 #include "api/options.h"
 #include "base/address.h"
 #include "base/result.h"
+#include "daemon/access/access_settings.h"
 #include "daemon/log.h"
 #include "daemon/undecodable.h"
 #include "daemon/wires/tls_settings.h"
@@ -43,6 +44,7 @@ struct Options {
     std::map<std::string, Address> peer_addresses{};  // By name.
     bool insecure_listen = false;
     TlsSettings tls{};
+    AccessSettings access{};
 
     std::optional<log::Format> log_format{};  // None: what suits stderr.
     log::Level log_level = log::Level::info;

@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "api/server/server.h"
+#include "daemon/access/audit.h"
 #include "daemon/bootstrap.h"
 #include "daemon/complaint.h"
 #include "daemon/join.h"
@@ -25,6 +26,7 @@
 #include "daemon/wires/wires.h"
 #include "persistence/failure.h"
 #include "persistence/log_store.h"
+#include "tls/token.h"
 
 namespace gavel::daemon {
 namespace {
@@ -169,7 +171,7 @@ Result<Newcomer, ConfigError> newcomer_for(const Options& options) {
 }
 
 // A directory remembers who it is, and what the options say must agree with it.
-StorageResult open_log(const Options& options) {
+StorageResult open_log(const Options& options, bool& joins_with_access) {
     persistence::LogStore::Options place{
         .folder = options.data_dir,
         .map_bytes = options.log_map_bytes,
@@ -185,6 +187,7 @@ StorageResult open_log(const Options& options) {
         const auto fresh = newcomer_for(options);
         if (!fresh) return persistence::StorageError{fresh.error().what};
         place.incarnations = fresh->incarnations;
+        joins_with_access = joins_with_access || fresh->has_access_control;
         log = open(fresh->identity);
     }
     if (log) {
@@ -209,6 +212,28 @@ Node::Options node_options(const Options& options, const persistence::Identity& 
             .alive = Pulse()};
 }
 
+Result<std::optional<statemachine::AddToken>, ConfigError> first_operator_of(
+    const Options& options) {
+    using First = std::optional<statemachine::AddToken>;
+    if (options.access.first_token_file.empty()) return First();
+    const auto token = tls::read_token_file("--first-token-file", options.access.first_token_file);
+    if (!token) return token.error();
+    const tls::TokenProof proof = tls::proof_of(*token).value();
+    return First({.id = proof.id,
+                  .digest = std::string(proof.digest_text()),
+                  .identity = "admin",
+                  .note = "the first token"});
+}
+
+void connect_audit(Options& options, const std::shared_ptr<Audit>& audit) {
+    api::AccessOptions& access = options.http.access;
+    access.peers_need_tls = options.tls.peers.mode() == api::TlsMode::require;
+    access.audit = std::bind_front(&Audit::write, audit);
+    access.alarms = std::bind_front(&Audit::alarms, audit);
+    if (options.access.audit_is_required)
+        access.audit_stops_service = std::bind_front(&Audit::is_broken, audit);
+}
+
 using NodeResult = Result<std::unique_ptr<Node>, persistence::StorageError>;
 
 // Recovery: from nothing to a member that listens for its peers.
@@ -216,7 +241,10 @@ NodeResult open_node(const Options& options, const std::vector<Address>& peer_li
                      Wires& wires) {
     const ManagerPatience patience;
     const DamageWatch watch;
-    auto log = open_log(options);
+    const auto first_operator = first_operator_of(options);
+    if (!first_operator) return persistence::StorageError{first_operator.error().what};
+    bool joins_with_access = !options.access.join_token_file.empty();
+    auto log = open_log(options, joins_with_access);
     if (!log) return log.error();
     std::optional<StopAtOnce> stop(std::in_place);
     const persistence::Identity identity = log->identity();
@@ -226,6 +254,9 @@ NodeResult open_node(const Options& options, const std::vector<Address>& peer_li
                                                 .beyond_bytes = bytes_beyond_a_map(options)});
     if (!state) return state.error();
     auto of_node = node_options(options, identity);
+    of_node.requires_access = options.access.is_required;
+    of_node.joins_with_access = joins_with_access;
+    of_node.first_operator = *first_operator;
     of_node.peer_listen = peer_listen;
     of_node.peer_tls = {.keyring = wires.for_peers(),
                         .allows_plain = options.tls.peers.mode() != api::TlsMode::require};
@@ -257,7 +288,7 @@ sigset_t handled_signals() {
 }
 
 // Returns when the process is asked to end.
-void wait_for_the_end(const ReadOptionsAgain& read_again, Wires& wires) {
+void wait_for_the_end(const ReadOptionsAgain& read_again, Wires& wires, Audit& audit) {
     const sigset_t set = handled_signals();
     constexpr timespec pause{.tv_sec = 0,
                              .tv_nsec = std::chrono::nanoseconds(Wires::tend_interval).count()};
@@ -268,6 +299,7 @@ void wait_for_the_end(const ReadOptionsAgain& read_again, Wires& wires) {
             continue;
         }
         if (signal == SIGHUP) {
+            audit.reopen();
             reload(read_again, wires);
             continue;
         }
@@ -296,6 +328,9 @@ int run_service(Options options, const ReadOptionsAgain& read_again) {
     const auto wires = Wires::open(options.tls);
     if (!wires) return refuse(wires.error().what);
     options.http.tls = (*wires)->for_clients();
+    const auto audit = Audit::open(options.access.audit_file);
+    if (!audit) return refuse(audit.error().what);
+    connect_audit(options, *audit);
 
     const auto for_clients = addresses_to_bind(options.listen);
     const auto for_peers = addresses_to_bind(options.peer_listen);
@@ -337,7 +372,7 @@ int run_service(Options options, const ReadOptionsAgain& read_again) {
     warn_of_listener("--peer-listen", options.peer_listen, for_peers);
     notify::ready();
 
-    wait_for_the_end(read_again, **wires);
+    wait_for_the_end(read_again, **wires, **audit);
     notify::stopping();
     const ManagerPatience patience;
     (*node)->hand_over(hand_over_patience);
@@ -345,6 +380,7 @@ int run_service(Options options, const ReadOptionsAgain& read_again) {
     (*node)->stop();
     log::info("stopped");
     persistence::end_soon(0);  // Though the line may find no reader.
+    (*audit)->stop();
     log::stop();
     return 0;
 }

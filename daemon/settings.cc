@@ -488,8 +488,8 @@ std::vector<std::string> entries_of(std::string_view text) {
 const std::vector<Setting>& settings() {
     static const std::vector<Setting> all = [] {
         std::vector<Setting> table;
-        for (auto* part : {&identity_settings, &network_settings, &tls_settings, &running_settings,
-                           &http_settings}) {
+        for (auto* part : {&identity_settings, &network_settings, &tls_settings, &access_settings,
+                           &running_settings, &http_settings}) {
             for (auto& setting : part()) table.push_back(std::move(setting));
         }
         return table;

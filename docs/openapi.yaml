@@ -6,10 +6,13 @@ info:
   description: |
     Any member answers any request. HEAD is answered wherever GET is, and OPTIONS everywhere.
     Every response carries Gavel-Revision, Gavel-Leader and X-Request-Id. docs/http-api.md tells
-    the conventions.
+    the conventions. Where access control is on, `x-needs` says which right an operation takes.
 servers:
   - url: http://127.0.0.1:7400
-security: []
+security:
+  - {}
+  - token: []
+  - certificate: []
 tags:
   - name: sessions
     description: A client's life in the cluster. What is bound to a session goes when it ends.
@@ -21,6 +24,8 @@ tags:
     description: Changes as they happen, each once, in order.
   - name: members
     description: Who the members are, who votes, who leads.
+  - name: access
+    description: Identities, their tokens, and the policies that say what they may do.
   - name: operations
     description: How a member is, and this document.
 
@@ -29,6 +34,7 @@ paths:
     post:
       tags: [sessions]
       operationId: openSession
+      x-needs: '`acquire` on some lock, or `write` on some key.'
       summary: Make a session.
       parameters:
         - $ref: '#/components/parameters/IdempotencyKey'
@@ -50,6 +56,8 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/Session'}
         '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
         '415': {$ref: '#/components/responses/Problem'}
         '422': {$ref: '#/components/responses/Problem'}
         '429': {$ref: '#/components/responses/Problem'}
@@ -60,6 +68,7 @@ paths:
     get:
       tags: [sessions]
       operationId: listSessions
+      x-needs: '`acquire` on some lock, or `write` on some key. It shows own sessions, and all with `read` on all locks.'
       summary: List the sessions, oldest first.
       parameters:
         - $ref: '#/components/parameters/Consistency'
@@ -73,6 +82,7 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Partial: {$ref: '#/components/headers/Partial'}
             Link: {$ref: '#/components/headers/Link'}
           content:
             application/json:
@@ -86,6 +96,9 @@ paths:
                     items: {$ref: '#/components/schemas/Session'}
                   next_cursor: {$ref: '#/components/schemas/Cursor'}
         '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Problem'}
         '503': {$ref: '#/components/responses/Problem'}
         '504': {$ref: '#/components/responses/Problem'}
         default: {$ref: '#/components/responses/AnyProblem'}
@@ -96,6 +109,7 @@ paths:
     get:
       tags: [sessions]
       operationId: getSession
+      x-needs: 'The own session, or `read` on all locks.'
       summary: One session, with the locks it holds and waits for.
       parameters:
         - $ref: '#/components/parameters/Consistency'
@@ -107,17 +121,22 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Partial: {$ref: '#/components/headers/Partial'}
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Session'}
         '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
         '404': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Problem'}
         '503': {$ref: '#/components/responses/Problem'}
         '504': {$ref: '#/components/responses/Problem'}
         default: {$ref: '#/components/responses/AnyProblem'}
     delete:
       tags: [sessions]
       operationId: endSession
+      x-needs: 'The own session, or an operator.'
       summary: End a session. Its locks are released, its waits end.
       parameters:
         - $ref: '#/components/parameters/IdempotencyKey'
@@ -129,6 +148,8 @@ paths:
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
         '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
         '404': {$ref: '#/components/responses/Problem'}
         '422': {$ref: '#/components/responses/Problem'}
         '429': {$ref: '#/components/responses/Problem'}
@@ -142,6 +163,7 @@ paths:
     post:
       tags: [sessions]
       operationId: keepSessionAlive
+      x-needs: 'The own session.'
       summary: Give the session a full TTL, counted from when the request was sent.
       responses:
         '200':
@@ -161,6 +183,8 @@ paths:
                   expires_in: {$ref: '#/components/schemas/Duration'}
                   leader_start: {$ref: '#/components/schemas/LeaderStart'}
         '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
         '404': {$ref: '#/components/responses/Problem'}
         '503': {$ref: '#/components/responses/Problem'}
         '504': {$ref: '#/components/responses/Problem'}
@@ -170,6 +194,7 @@ paths:
     get:
       tags: [locks]
       operationId: listLocks
+      x-needs: '`read` on some lock with the prefix.'
       summary: List locks that are held, waited for, or remembered for their last release.
       parameters:
         - $ref: '#/components/parameters/Consistency'
@@ -184,6 +209,7 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Partial: {$ref: '#/components/headers/Partial'}
             Link: {$ref: '#/components/headers/Link'}
           content:
             application/json:
@@ -209,12 +235,16 @@ paths:
                         queue_length: {type: integer}
                   next_cursor: {$ref: '#/components/schemas/Cursor'}
         '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Problem'}
         '503': {$ref: '#/components/responses/Problem'}
         '504': {$ref: '#/components/responses/Problem'}
         default: {$ref: '#/components/responses/AnyProblem'}
     post:
       tags: [locks]
       operationId: acquireLocks
+      x-needs: '`acquire` on each lock.'
       summary: Acquire several locks, all or none.
       description: |
         Granted in one slot, under one token. While it waits it has a place in the queue of each
@@ -248,6 +278,8 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/HeldTogether'}
         '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
         '404': {$ref: '#/components/responses/Problem'}
         '409': {$ref: '#/components/responses/LockNotGot'}
         '415': {$ref: '#/components/responses/Problem'}
@@ -264,6 +296,7 @@ paths:
     put:
       tags: [locks]
       operationId: acquireLock
+      x-needs: '`acquire` on the lock.'
       summary: Acquire a lock, waiting in its queue if need be.
       parameters:
         - name: wait
@@ -303,6 +336,8 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/Held'}
         '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
         '404': {$ref: '#/components/responses/Problem'}
         '409': {$ref: '#/components/responses/LockNotGot'}
         '415': {$ref: '#/components/responses/Problem'}
@@ -315,6 +350,7 @@ paths:
     delete:
       tags: [locks]
       operationId: releaseLock
+      x-needs: 'The own session. With `force`, `break` on the lock.'
       summary: Release a lock, or leave its queue.
       parameters:
         - name: session
@@ -355,6 +391,8 @@ paths:
                   left_queue: {const: true}
                   revision: {$ref: '#/components/schemas/Revision'}
         '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
         '409': {$ref: '#/components/responses/Problem'}
         '422': {$ref: '#/components/responses/Problem'}
         '429': {$ref: '#/components/responses/Problem'}
@@ -364,6 +402,7 @@ paths:
     get:
       tags: [locks]
       operationId: explainLock
+      x-needs: '`read` on the lock. With `token`, `acquire` will do.'
       summary: Who holds the lock, who waits for it, and how it was last let go. Or, with `token`, whether that token is live.
       parameters:
         - $ref: '#/components/parameters/Consistency'
@@ -390,7 +429,10 @@ paths:
                   - $ref: '#/components/schemas/Lock'
                   - $ref: '#/components/schemas/Held'
         '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
         '409': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Problem'}
         '503': {$ref: '#/components/responses/Problem'}
         '504': {$ref: '#/components/responses/Problem'}
         default: {$ref: '#/components/responses/AnyProblem'}
@@ -399,6 +441,7 @@ paths:
     get:
       tags: [config]
       operationId: listKeys
+      x-needs: '`read` on some key with the prefix, and `history` for an old revision.'
       summary: List keys with their values, now or as of a revision.
       description: |
         All pages are read as of the revision of the first one. Once what keys were then is not known
@@ -423,6 +466,7 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Partial: {$ref: '#/components/headers/Partial'}
             Link: {$ref: '#/components/headers/Link'}
           content:
             application/json:
@@ -436,8 +480,11 @@ paths:
                     items: {$ref: '#/components/schemas/Item'}
                   next_cursor: {$ref: '#/components/schemas/Cursor'}
         '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
         '409': {$ref: '#/components/responses/Problem'}
         '410': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Problem'}
         '503': {$ref: '#/components/responses/Problem'}
         '504': {$ref: '#/components/responses/Problem'}
         default: {$ref: '#/components/responses/AnyProblem'}
@@ -448,6 +495,7 @@ paths:
     get:
       tags: [config]
       operationId: getKey
+      x-needs: '`read` on the key, and `history` for an old revision.'
       summary: The value as it was put, or a JSON view of it.
       parameters:
         - $ref: '#/components/parameters/Consistency'
@@ -481,6 +529,7 @@ paths:
             Gavel-Create-Revision: {$ref: '#/components/headers/Number'}
             Gavel-Version: {$ref: '#/components/headers/Number'}
             Gavel-Author: {description: Absent when not given., schema: {type: string}}
+            Gavel-Identity: {description: 'That made the change, unless it was anonymous.', schema: {type: string}}
             Gavel-Reason: {description: Absent when not given., schema: {type: string}}
             Gavel-Session: {description: Of an ephemeral key., schema: {$ref: '#/components/schemas/SessionId'}}
           content:
@@ -496,20 +545,25 @@ paths:
             Gavel-Create-Revision: {$ref: '#/components/headers/Number'}
             Gavel-Version: {$ref: '#/components/headers/Number'}
             Gavel-Author: {description: Absent when not given., schema: {type: string}}
+            Gavel-Identity: {description: 'That made the change, unless it was anonymous.', schema: {type: string}}
             Gavel-Reason: {description: Absent when not given., schema: {type: string}}
             Gavel-Session: {description: Of an ephemeral key., schema: {$ref: '#/components/schemas/SessionId'}}
             Cache-Control: {$ref: '#/components/headers/CacheControl'}
         '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
         '404': {$ref: '#/components/responses/Problem'}
         '409': {$ref: '#/components/responses/Problem'}
         '410': {$ref: '#/components/responses/Problem'}
         '412': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Problem'}
         '503': {$ref: '#/components/responses/Problem'}
         '504': {$ref: '#/components/responses/Problem'}
         default: {$ref: '#/components/responses/AnyProblem'}
     put:
       tags: [config]
       operationId: putKey
+      x-needs: '`write` on the key, and `read` for a condition.'
       summary: Set the value. A JSON content type is checked to be JSON.
       parameters:
         - name: session
@@ -551,6 +605,8 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/WasPut'}
         '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
         '404': {$ref: '#/components/responses/Problem'}
         '409': {$ref: '#/components/responses/Problem'}
         '412': {$ref: '#/components/responses/Problem'}
@@ -565,6 +621,7 @@ paths:
     delete:
       tags: [config]
       operationId: deleteKey
+      x-needs: '`write` on all that it may delete, and `read` for a condition.'
       summary: Delete the key, or, with `recursive`, the key and all keys below it.
       parameters:
         - name: recursive
@@ -596,6 +653,8 @@ paths:
                   revision: {$ref: '#/components/schemas/Revision'}
                   deleted: {description: How many keys; of a recursive delete., type: integer}
         '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
         '404': {$ref: '#/components/responses/Problem'}
         '409': {$ref: '#/components/responses/Problem'}
         '412': {$ref: '#/components/responses/Problem'}
@@ -609,6 +668,7 @@ paths:
     get:
       tags: [config]
       operationId: getHistory
+      x-needs: '`read` on the key, and `history` for an old revision.'
       summary: The changes of a key, newest first; or, with `from`, how it differs between two revisions.
       parameters:
         - name: key
@@ -635,6 +695,7 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Partial: {$ref: '#/components/headers/Partial'}
             Link: {$ref: '#/components/headers/Link'}
           content:
             application/json:
@@ -643,9 +704,45 @@ paths:
                   - {$ref: '#/components/schemas/KeyHistory'}
                   - {$ref: '#/components/schemas/KeyDifference'}
         '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
         '404': {$ref: '#/components/responses/Problem'}
         '409': {$ref: '#/components/responses/Problem'}
         '410': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Problem'}
+        '504': {$ref: '#/components/responses/Problem'}
+        default: {$ref: '#/components/responses/AnyProblem'}
+    delete:
+      tags: [config]
+      operationId: eraseHistory
+      x-needs: 'An operator.'
+      summary: Forget all values that a key had before its present one.
+      description: |
+        Watches cannot resume from before the last of these values any more.
+      parameters:
+        - name: key
+          in: query
+          description: Whose past it is.
+          required: true
+          schema: {$ref: '#/components/schemas/Name'}
+        - $ref: '#/components/parameters/IdempotencyKey'
+      responses:
+        '200':
+          description: Erased.
+          headers:
+            Gavel-Revision: {$ref: '#/components/headers/Revision'}
+            Gavel-Leader: {$ref: '#/components/headers/Leader'}
+            X-Request-Id: {$ref: '#/components/headers/RequestId'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/PastErased'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
+        '422': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Problem'}
         '503': {$ref: '#/components/responses/Problem'}
         '504': {$ref: '#/components/responses/Problem'}
         default: {$ref: '#/components/responses/AnyProblem'}
@@ -654,6 +751,7 @@ paths:
     post:
       tags: [config]
       operationId: rollBack
+      x-needs: '`read` and `write` on all its keys, and `history` for an old revision.'
       summary: Bring a key, or all keys with a prefix, back to what they were at a revision, in one change.
       parameters:
         - name: dry_run
@@ -682,6 +780,8 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/RolledBack'}
         '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
         '409': {$ref: '#/components/responses/Problem'}
         '410': {$ref: '#/components/responses/Problem'}
         '415': {$ref: '#/components/responses/Problem'}
@@ -696,6 +796,7 @@ paths:
     post:
       tags: [config]
       operationId: transact
+      x-needs: 'What each condition and each operation of both branches needs.'
       summary: Compare, and put, delete and get keys, all at one revision.
       description: |
         If every condition in `if` holds, what stands in `then` is done, else what stands in `else`:
@@ -723,6 +824,8 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/Transacted'}
         '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
         '404': {$ref: '#/components/responses/Problem'}
         '409': {$ref: '#/components/responses/Problem'}
         '413': {$ref: '#/components/responses/Problem'}
@@ -738,6 +841,7 @@ paths:
     get:
       tags: [config]
       operationId: listSchemas
+      x-needs: '`read` or `schema` on some key.'
       summary: List the schemas, without their texts.
       parameters:
         - $ref: '#/components/parameters/Consistency'
@@ -749,6 +853,7 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Partial: {$ref: '#/components/headers/Partial'}
           content:
             application/json:
               schema:
@@ -767,6 +872,9 @@ paths:
                         set_at: {type: string, format: date-time}
                         bytes: {type: integer}
         '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Problem'}
         '503': {$ref: '#/components/responses/Problem'}
         '504': {$ref: '#/components/responses/Problem'}
         default: {$ref: '#/components/responses/AnyProblem'}
@@ -777,6 +885,7 @@ paths:
     get:
       tags: [config]
       operationId: getSchema
+      x-needs: '`read` or `schema` on some key with the prefix.'
       summary: The schema of that very prefix.
       parameters:
         - $ref: '#/components/parameters/Consistency'
@@ -795,13 +904,17 @@ paths:
           content:
             application/schema+json: {}
         '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
         '404': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Problem'}
         '503': {$ref: '#/components/responses/Problem'}
         '504': {$ref: '#/components/responses/Problem'}
         default: {$ref: '#/components/responses/AnyProblem'}
     put:
       tags: [config]
       operationId: setSchema
+      x-needs: '`schema` on the prefix, and `read` unless it is forced.'
       summary: Set the schema that values of keys with the prefix have to fit, unless one that is there does not.
       parameters:
         - $ref: '#/components/parameters/IdempotencyKey'
@@ -833,6 +946,8 @@ paths:
                   - $ref: '#/components/schemas/RuleSet'
                   - $ref: '#/components/schemas/SchemaChecked'
         '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
         '409': {$ref: '#/components/responses/Problem'}
         '412': {$ref: '#/components/responses/Problem'}
         '413': {$ref: '#/components/responses/Problem'}
@@ -846,6 +961,7 @@ paths:
     delete:
       tags: [config]
       operationId: removeSchema
+      x-needs: '`schema` on the prefix.'
       summary: Remove it.
       parameters:
         - $ref: '#/components/parameters/IdempotencyKey'
@@ -860,6 +976,8 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/RuleSet'}
         '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
         '404': {$ref: '#/components/responses/Problem'}
         '422': {$ref: '#/components/responses/Problem'}
         '429': {$ref: '#/components/responses/Problem'}
@@ -871,6 +989,7 @@ paths:
     get:
       tags: [config]
       operationId: listQuotas
+      x-needs: '`read` or `quota` on some key.'
       summary: List the quotas, that of everything first, and how much of each is in use.
       parameters:
         - $ref: '#/components/parameters/Consistency'
@@ -882,6 +1001,7 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Partial: {$ref: '#/components/headers/Partial'}
           content:
             application/json:
               schema:
@@ -891,12 +1011,16 @@ paths:
                   revision: {$ref: '#/components/schemas/Revision'}
                   quotas: {type: array, items: {$ref: '#/components/schemas/Quota'}}
         '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Problem'}
         '503': {$ref: '#/components/responses/Problem'}
         '504': {$ref: '#/components/responses/Problem'}
         default: {$ref: '#/components/responses/AnyProblem'}
     put:
       tags: [config]
       operationId: setQuota
+      x-needs: '`quota` on everything.'
       summary: Set the quota of everything, in place of the one there was.
       parameters:
         - $ref: '#/components/parameters/IdempotencyKey'
@@ -916,6 +1040,8 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/RuleSet'}
         '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
         '415': {$ref: '#/components/responses/Problem'}
         '422': {$ref: '#/components/responses/Problem'}
         '429': {$ref: '#/components/responses/Problem'}
@@ -926,6 +1052,7 @@ paths:
     delete:
       tags: [config]
       operationId: removeQuota
+      x-needs: '`quota` on everything.'
       summary: Remove the quota of everything. The limits of the state are left.
       parameters:
         - $ref: '#/components/parameters/IdempotencyKey'
@@ -940,6 +1067,8 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/RuleSet'}
         '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
         '404': {$ref: '#/components/responses/Problem'}
         '422': {$ref: '#/components/responses/Problem'}
         '429': {$ref: '#/components/responses/Problem'}
@@ -953,6 +1082,7 @@ paths:
     put:
       tags: [config]
       operationId: setQuotaOfPrefix
+      x-needs: '`quota` on the prefix.'
       summary: Set the quota of the keys with the prefix, in place of the one there was.
       parameters:
         - $ref: '#/components/parameters/IdempotencyKey'
@@ -972,6 +1102,8 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/RuleSet'}
         '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
         '412': {$ref: '#/components/responses/Problem'}
         '415': {$ref: '#/components/responses/Problem'}
         '422': {$ref: '#/components/responses/Problem'}
@@ -983,6 +1115,7 @@ paths:
     delete:
       tags: [config]
       operationId: removeQuotaOfPrefix
+      x-needs: '`quota` on the prefix.'
       summary: Remove it.
       parameters:
         - $ref: '#/components/parameters/IdempotencyKey'
@@ -997,6 +1130,8 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/RuleSet'}
         '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
         '404': {$ref: '#/components/responses/Problem'}
         '422': {$ref: '#/components/responses/Problem'}
         '429': {$ref: '#/components/responses/Problem'}
@@ -1008,10 +1143,11 @@ paths:
     get:
       tags: [watches]
       operationId: watch
+      x-needs: '`read` on some of what it asks for.'
       summary: Changes as they happen, as Server-Sent Events or, with `wait`, as one JSON document.
       description: |
         At least one of `prefix`, `key`, `locks` and `members` is needed; the first three may be
-        repeated. Events are `put`, `delete`, `lock`, `member`, `bookmark` and `reset`; `id` is a
+        repeated. Events are `put`, `delete`, `lock`, `member`, `bookmark`, `reset` and `access`; `id` is a
         position, a revision and the history that it counts in, and stands only on the last event of
         a revision.
       parameters:
@@ -1065,6 +1201,7 @@ paths:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Partial: {$ref: '#/components/headers/Partial'}
             Cache-Control: {description: no-store; of a stream., schema: {type: string}}
             X-Accel-Buffering: {description: no; of a stream., schema: {type: string}}
           content:
@@ -1086,7 +1223,10 @@ paths:
                     description: The same and the history, `since` of the next request.
                     allOf: [{$ref: '#/components/schemas/Position'}]
         '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
         '410': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Problem'}
         '503': {$ref: '#/components/responses/Problem'}
         '504': {$ref: '#/components/responses/Problem'}
         default: {$ref: '#/components/responses/AnyProblem'}
@@ -1095,6 +1235,7 @@ paths:
     get:
       tags: [members]
       operationId: listMembers
+      x-needs: '`read` on members.'
       summary: The members, as this one knows them.
       responses:
         '200':
@@ -1131,10 +1272,15 @@ paths:
                     type: array
                     items: {$ref: '#/components/schemas/MemberMention'}
         '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Problem'}
         default: {$ref: '#/components/responses/AnyProblem'}
     post:
       tags: [members]
       operationId: addMember
+      x-needs: '`write` on members, or an invitation.'
       summary: Add a member. It is a learner; one that is to vote gets its vote once it has caught up.
       parameters:
         - $ref: '#/components/parameters/DryRun'
@@ -1145,7 +1291,7 @@ paths:
           in: header
           description: The format levels that a program knows which registers itself. Without it, only level 1.
           schema: {type: string, pattern: '^[1-9][0-9]{0,4}-[1-9][0-9]{0,4}$'}
-          example: 1-2
+          example: 1-3
       requestBody:
         required: true
         content:
@@ -1173,6 +1319,8 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/MemberAdded'}
         '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
         '404': {$ref: '#/components/responses/Problem'}
         '409': {$ref: '#/components/responses/Problem'}
         '415': {$ref: '#/components/responses/Problem'}
@@ -1184,6 +1332,7 @@ paths:
     put:
       tags: [members]
       operationId: replaceVoters
+      x-needs: '`write` on members.'
       summary: Make these the voters. Other voters are removed, learners stay.
       parameters:
         - $ref: '#/components/parameters/DryRun'
@@ -1229,6 +1378,8 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/MembersChanged'}
         '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
         '404': {$ref: '#/components/responses/Problem'}
         '409': {$ref: '#/components/responses/Problem'}
         '415': {$ref: '#/components/responses/Problem'}
@@ -1244,6 +1395,7 @@ paths:
     get:
       tags: [members]
       operationId: getMember
+      x-needs: '`read` on members.'
       summary: One member, as this one knows it.
       responses:
         '200':
@@ -1256,11 +1408,16 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/Member'}
         '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
         '404': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Problem'}
         default: {$ref: '#/components/responses/AnyProblem'}
     put:
       tags: [members]
       operationId: updateMember
+      x-needs: '`write` on members.'
       summary: Change the peer address that is recorded of a member.
       description: It holds at once and makes no new epoch. At format level 1 the answer is 409 `needs-level`.
       parameters:
@@ -1302,6 +1459,8 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/MembersChanged'}
         '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
         '404': {$ref: '#/components/responses/Problem'}
         '409': {$ref: '#/components/responses/Problem'}
         '415': {$ref: '#/components/responses/Problem'}
@@ -1313,6 +1472,7 @@ paths:
     delete:
       tags: [members]
       operationId: removeMember
+      x-needs: '`write` on members.'
       summary: Remove a member. Its number is never given out again.
       parameters:
         - $ref: '#/components/parameters/DryRun'
@@ -1342,6 +1502,8 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/MembersChanged'}
         '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
         '404': {$ref: '#/components/responses/Problem'}
         '409': {$ref: '#/components/responses/Problem'}
         '422': {$ref: '#/components/responses/Problem'}
@@ -1354,6 +1516,7 @@ paths:
     post:
       tags: [members]
       operationId: upgrade
+      x-needs: '`write` on members.'
       summary: Raise the cluster to the newest format level that this member knows.
       description: >-
         No member can go back to an older program afterwards. Every member must know the level and be heard from
@@ -1379,7 +1542,10 @@ paths:
                   dry_run: {type: boolean}
               example: {from_level: 1, format_level: 2, dry_run: false}
         '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
         '409': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Problem'}
         '503': {$ref: '#/components/responses/Problem'}
         '504': {$ref: '#/components/responses/Problem'}
         default: {$ref: '#/components/responses/AnyProblem'}
@@ -1388,6 +1554,7 @@ paths:
     post:
       tags: [members]
       operationId: handLeadershipOver
+      x-needs: '`write` on members.'
       summary: Let another voter lead.
       description: >-
         Answered when it does. Without a member the leader chooses the one that is furthest among the
@@ -1423,9 +1590,12 @@ paths:
                   ballot: {type: integer, format: int64}
               example: {leader_id: 2, ballot: 196610}
         '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
         '404': {$ref: '#/components/responses/Problem'}
         '409': {$ref: '#/components/responses/Problem'}
         '415': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Problem'}
         '503': {$ref: '#/components/responses/Problem'}
         '504': {$ref: '#/components/responses/Problem'}
         default: {$ref: '#/components/responses/AnyProblem'}
@@ -1436,6 +1606,7 @@ paths:
     post:
       tags: [members]
       operationId: promoteMember
+      x-needs: '`write` on members.'
       summary: Give a learner a vote.
       parameters:
         - $ref: '#/components/parameters/DryRun'
@@ -1465,6 +1636,8 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/MembersChanged'}
         '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
         '404': {$ref: '#/components/responses/Problem'}
         '409': {$ref: '#/components/responses/Problem'}
         '422': {$ref: '#/components/responses/Problem'}
@@ -1479,6 +1652,7 @@ paths:
     post:
       tags: [members]
       operationId: demoteMember
+      x-needs: '`write` on members.'
       summary: Take the vote from a voter, or the wish for one from a learner.
       parameters:
         - $ref: '#/components/parameters/DryRun'
@@ -1508,8 +1682,543 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/MembersChanged'}
         '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
         '404': {$ref: '#/components/responses/Problem'}
         '409': {$ref: '#/components/responses/Problem'}
+        '422': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Problem'}
+        '504': {$ref: '#/components/responses/Problem'}
+        default: {$ref: '#/components/responses/AnyProblem'}
+
+  /v1/access:
+    get:
+      tags: [access]
+      operationId: getAccess
+      x-needs: 'Nothing.'
+      summary: Whether access control is on, and who the caller is.
+      parameters:
+        - $ref: '#/components/parameters/Consistency'
+        - $ref: '#/components/parameters/MinRevision'
+      responses:
+        '200':
+          description: As of one revision.
+          headers:
+            Gavel-Revision: {$ref: '#/components/headers/Revision'}
+            Gavel-Leader: {$ref: '#/components/headers/Leader'}
+            X-Request-Id: {$ref: '#/components/headers/RequestId'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Access'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Problem'}
+        '504': {$ref: '#/components/responses/Problem'}
+        default: {$ref: '#/components/responses/AnyProblem'}
+
+  /v1/access/enable:
+    post:
+      tags: [access]
+      operationId: enableAccess
+      x-needs: 'An operator at the Unix socket.'
+      summary: Switch access control on, for good. Anonymous keeps all its rights.
+      parameters:
+        - $ref: '#/components/parameters/IdempotencyKey'
+      responses:
+        '200':
+          description: It is on.
+          headers:
+            Gavel-Revision: {$ref: '#/components/headers/Revision'}
+            Gavel-Leader: {$ref: '#/components/headers/Leader'}
+            X-Request-Id: {$ref: '#/components/headers/RequestId'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/AccessEnabled'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
+        '422': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Problem'}
+        '504': {$ref: '#/components/responses/Problem'}
+        default: {$ref: '#/components/responses/AnyProblem'}
+
+  /v1/access/can:
+    get:
+      tags: [access]
+      operationId: explainAccess
+      x-needs: 'An operator, unless the caller asks about itself.'
+      summary: Whether an identity may do something, and by which rule.
+      parameters:
+        - name: identity
+          in: query
+          description: The caller when absent.
+          schema: {$ref: '#/components/schemas/AccessName'}
+        - name: realm
+          in: query
+          description: What the verb is about.
+          required: true
+          schema: {enum: [config, locks, members]}
+        - name: verb
+          in: query
+          description: One of that realm.
+          required: true
+          schema: {$ref: '#/components/schemas/Verb'}
+        - name: name
+          in: query
+          description: A key or a lock. Empty, or with a slash at its end, it stands for all below it.
+          schema: {type: string, maxLength: 400}
+        - $ref: '#/components/parameters/Consistency'
+        - $ref: '#/components/parameters/MinRevision'
+      responses:
+        '200':
+          description: Yes or no.
+          headers:
+            Gavel-Revision: {$ref: '#/components/headers/Revision'}
+            Gavel-Leader: {$ref: '#/components/headers/Leader'}
+            X-Request-Id: {$ref: '#/components/headers/RequestId'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Verdict'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Problem'}
+        '504': {$ref: '#/components/responses/Problem'}
+        default: {$ref: '#/components/responses/AnyProblem'}
+
+  /v1/access/policies:
+    get:
+      tags: [access]
+      operationId: listPolicies
+      x-needs: 'An operator.'
+      summary: List the policies, by name.
+      parameters:
+        - $ref: '#/components/parameters/Consistency'
+        - $ref: '#/components/parameters/MinRevision'
+        - $ref: '#/components/parameters/Limit'
+        - $ref: '#/components/parameters/Cursor'
+      responses:
+        '200':
+          description: One page.
+          headers:
+            Gavel-Revision: {$ref: '#/components/headers/Revision'}
+            Gavel-Leader: {$ref: '#/components/headers/Leader'}
+            X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Link: {$ref: '#/components/headers/Link'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/PolicyList'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Problem'}
+        '504': {$ref: '#/components/responses/Problem'}
+        default: {$ref: '#/components/responses/AnyProblem'}
+
+  /v1/access/policies/{name}:
+    parameters:
+      - $ref: '#/components/parameters/AccessName'
+    get:
+      tags: [access]
+      operationId: getPolicy
+      x-needs: 'An operator.'
+      summary: Read a policy.
+      parameters:
+        - $ref: '#/components/parameters/Consistency'
+        - $ref: '#/components/parameters/MinRevision'
+      responses:
+        '200':
+          description: The policy.
+          headers:
+            Gavel-Revision: {$ref: '#/components/headers/Revision'}
+            Gavel-Leader: {$ref: '#/components/headers/Leader'}
+            X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            ETag: {$ref: '#/components/headers/ETag'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Policy'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Problem'}
+        '504': {$ref: '#/components/responses/Problem'}
+        default: {$ref: '#/components/responses/AnyProblem'}
+    put:
+      tags: [access]
+      operationId: setPolicy
+      x-needs: 'An operator.'
+      summary: Make a policy, or replace it.
+      parameters:
+        - $ref: '#/components/parameters/Now'
+        - $ref: '#/components/parameters/IdempotencyKey'
+        - $ref: '#/components/parameters/IfMatch'
+        - $ref: '#/components/parameters/IfNoneMatch'
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/PolicyToSet'}
+            example: {rules: [{config: app/, allow: [read, write]}, {members: read}]}
+      responses:
+        '200':
+          description: Replaced.
+          headers:
+            Gavel-Revision: {$ref: '#/components/headers/Revision'}
+            Gavel-Leader: {$ref: '#/components/headers/Leader'}
+            X-Request-Id: {$ref: '#/components/headers/RequestId'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/AccessChanged'}
+        '201':
+          description: Made.
+          headers:
+            Gavel-Revision: {$ref: '#/components/headers/Revision'}
+            Gavel-Leader: {$ref: '#/components/headers/Leader'}
+            X-Request-Id: {$ref: '#/components/headers/RequestId'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/AccessChanged'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
+        '412': {$ref: '#/components/responses/Problem'}
+        '415': {$ref: '#/components/responses/Problem'}
+        '422': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Problem'}
+        '504': {$ref: '#/components/responses/Problem'}
+        default: {$ref: '#/components/responses/AnyProblem'}
+    delete:
+      tags: [access]
+      operationId: removePolicy
+      x-needs: 'An operator.'
+      summary: Remove a policy that no identity has.
+      parameters:
+        - $ref: '#/components/parameters/IdempotencyKey'
+        - $ref: '#/components/parameters/IfMatch'
+        - $ref: '#/components/parameters/IfNoneMatch'
+      responses:
+        '200':
+          description: Removed.
+          headers:
+            Gavel-Revision: {$ref: '#/components/headers/Revision'}
+            Gavel-Leader: {$ref: '#/components/headers/Leader'}
+            X-Request-Id: {$ref: '#/components/headers/RequestId'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/AccessChanged'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
+        '412': {$ref: '#/components/responses/Problem'}
+        '422': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Problem'}
+        '504': {$ref: '#/components/responses/Problem'}
+        default: {$ref: '#/components/responses/AnyProblem'}
+
+  /v1/access/identities:
+    get:
+      tags: [access]
+      operationId: listIdentities
+      x-needs: 'An operator.'
+      summary: List the identities, by name.
+      parameters:
+        - $ref: '#/components/parameters/Consistency'
+        - $ref: '#/components/parameters/MinRevision'
+        - $ref: '#/components/parameters/Limit'
+        - $ref: '#/components/parameters/Cursor'
+      responses:
+        '200':
+          description: One page.
+          headers:
+            Gavel-Revision: {$ref: '#/components/headers/Revision'}
+            Gavel-Leader: {$ref: '#/components/headers/Leader'}
+            X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Link: {$ref: '#/components/headers/Link'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/IdentityList'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Problem'}
+        '504': {$ref: '#/components/responses/Problem'}
+        default: {$ref: '#/components/responses/AnyProblem'}
+
+  /v1/access/identities/{name}:
+    parameters:
+      - $ref: '#/components/parameters/AccessName'
+    get:
+      tags: [access]
+      operationId: getIdentity
+      x-needs: 'An operator.'
+      summary: Read an identity.
+      parameters:
+        - $ref: '#/components/parameters/Consistency'
+        - $ref: '#/components/parameters/MinRevision'
+      responses:
+        '200':
+          description: The identity.
+          headers:
+            Gavel-Revision: {$ref: '#/components/headers/Revision'}
+            Gavel-Leader: {$ref: '#/components/headers/Leader'}
+            X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            ETag: {$ref: '#/components/headers/ETag'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Identity'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Problem'}
+        '504': {$ref: '#/components/responses/Problem'}
+        default: {$ref: '#/components/responses/AnyProblem'}
+    put:
+      tags: [access]
+      operationId: setIdentity
+      x-needs: 'An operator.'
+      summary: Make an identity, or replace it.
+      parameters:
+        - $ref: '#/components/parameters/Now'
+        - $ref: '#/components/parameters/IdempotencyKey'
+        - $ref: '#/components/parameters/IfMatch'
+        - $ref: '#/components/parameters/IfNoneMatch'
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/IdentityToSet'}
+            example: {policies: [deployers], certificates: ['cn:web'], limits: {sessions: 100}}
+      responses:
+        '200':
+          description: Replaced.
+          headers:
+            Gavel-Revision: {$ref: '#/components/headers/Revision'}
+            Gavel-Leader: {$ref: '#/components/headers/Leader'}
+            X-Request-Id: {$ref: '#/components/headers/RequestId'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/AccessChanged'}
+        '201':
+          description: Made.
+          headers:
+            Gavel-Revision: {$ref: '#/components/headers/Revision'}
+            Gavel-Leader: {$ref: '#/components/headers/Leader'}
+            X-Request-Id: {$ref: '#/components/headers/RequestId'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/AccessChanged'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
+        '412': {$ref: '#/components/responses/Problem'}
+        '415': {$ref: '#/components/responses/Problem'}
+        '422': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Problem'}
+        '504': {$ref: '#/components/responses/Problem'}
+        default: {$ref: '#/components/responses/AnyProblem'}
+    delete:
+      tags: [access]
+      operationId: removeIdentity
+      x-needs: 'An operator.'
+      summary: Remove an identity and its tokens.
+      parameters:
+        - $ref: '#/components/parameters/Now'
+        - $ref: '#/components/parameters/IdempotencyKey'
+        - $ref: '#/components/parameters/IfMatch'
+        - $ref: '#/components/parameters/IfNoneMatch'
+      responses:
+        '200':
+          description: Removed.
+          headers:
+            Gavel-Revision: {$ref: '#/components/headers/Revision'}
+            Gavel-Leader: {$ref: '#/components/headers/Leader'}
+            X-Request-Id: {$ref: '#/components/headers/RequestId'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/AccessChanged'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
+        '412': {$ref: '#/components/responses/Problem'}
+        '422': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Problem'}
+        '504': {$ref: '#/components/responses/Problem'}
+        default: {$ref: '#/components/responses/AnyProblem'}
+
+  /v1/access/tokens:
+    get:
+      tags: [access]
+      operationId: listTokens
+      x-needs: 'An operator.'
+      summary: List tokens and invitations, by id.
+      parameters:
+        - name: identity
+          in: query
+          description: Only its tokens.
+          schema: {type: string}
+        - $ref: '#/components/parameters/Consistency'
+        - $ref: '#/components/parameters/MinRevision'
+        - $ref: '#/components/parameters/Limit'
+        - $ref: '#/components/parameters/Cursor'
+      responses:
+        '200':
+          description: One page.
+          headers:
+            Gavel-Revision: {$ref: '#/components/headers/Revision'}
+            Gavel-Leader: {$ref: '#/components/headers/Leader'}
+            X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Link: {$ref: '#/components/headers/Link'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/TokenList'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Problem'}
+        '504': {$ref: '#/components/responses/Problem'}
+        default: {$ref: '#/components/responses/AnyProblem'}
+    post:
+      tags: [access]
+      operationId: createToken
+      x-needs: 'An operator.'
+      summary: Make a token.
+      parameters:
+        - $ref: '#/components/parameters/IdempotencyKey'
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/TokenToMake'}
+            example: {identity: web, ttl: 720h}
+      responses:
+        '201':
+          description: Made. Only this answer has the secret.
+          headers:
+            Gavel-Revision: {$ref: '#/components/headers/Revision'}
+            Gavel-Leader: {$ref: '#/components/headers/Leader'}
+            X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Cache-Control: {$ref: '#/components/headers/CacheControl'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/TokenMade'}
+        '200':
+          description: A repeat under the same Idempotency-Key, without the secret.
+          headers:
+            Gavel-Revision: {$ref: '#/components/headers/Revision'}
+            Gavel-Leader: {$ref: '#/components/headers/Leader'}
+            X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Cache-Control: {$ref: '#/components/headers/CacheControl'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/TokenMade'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
+        '415': {$ref: '#/components/responses/Problem'}
+        '422': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Problem'}
+        '504': {$ref: '#/components/responses/Problem'}
+        default: {$ref: '#/components/responses/AnyProblem'}
+
+  /v1/access/tokens/{id}:
+    parameters:
+      - name: id
+        in: path
+        required: true
+        description: The token's id.
+        schema: {$ref: '#/components/schemas/TokenId'}
+    delete:
+      tags: [access]
+      operationId: revokeToken
+      x-needs: 'An operator.'
+      summary: Revoke a token or an invitation.
+      parameters:
+        - $ref: '#/components/parameters/Now'
+        - $ref: '#/components/parameters/IdempotencyKey'
+      responses:
+        '200':
+          description: Revoked.
+          headers:
+            Gavel-Revision: {$ref: '#/components/headers/Revision'}
+            Gavel-Leader: {$ref: '#/components/headers/Leader'}
+            X-Request-Id: {$ref: '#/components/headers/RequestId'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/AccessChanged'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
+        '422': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Problem'}
+        '504': {$ref: '#/components/responses/Problem'}
+        default: {$ref: '#/components/responses/AnyProblem'}
+
+  /v1/access/invitations:
+    post:
+      tags: [access]
+      operationId: inviteMember
+      x-needs: '`write` on members.'
+      summary: Make a token that lets one data directory join under one name, within an hour.
+      parameters:
+        - $ref: '#/components/parameters/IdempotencyKey'
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/Invitation'}
+            example: {name: n4}
+      responses:
+        '201':
+          description: Made. Only this answer has the secret.
+          headers:
+            Gavel-Revision: {$ref: '#/components/headers/Revision'}
+            Gavel-Leader: {$ref: '#/components/headers/Leader'}
+            X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Cache-Control: {$ref: '#/components/headers/CacheControl'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/TokenMade'}
+        '200':
+          description: A repeat under the same Idempotency-Key, without the secret.
+          headers:
+            Gavel-Revision: {$ref: '#/components/headers/Revision'}
+            Gavel-Leader: {$ref: '#/components/headers/Leader'}
+            X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Cache-Control: {$ref: '#/components/headers/CacheControl'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/TokenMade'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
+        '415': {$ref: '#/components/responses/Problem'}
         '422': {$ref: '#/components/responses/Problem'}
         '429': {$ref: '#/components/responses/Problem'}
         '503': {$ref: '#/components/responses/Problem'}
@@ -1520,6 +2229,7 @@ paths:
     get:
       tags: [operations]
       operationId: getStatus
+      x-needs: '`read` on members.'
       summary: What this member knows of itself.
       responses:
         '200':
@@ -1532,12 +2242,17 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/Status'}
         '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Problem'}
         default: {$ref: '#/components/responses/AnyProblem'}
 
   /v1/backup:
     get:
       tags: [operations]
       operationId: getBackup
+      x-needs: '`backup`.'
       summary: A consistent copy of the whole state.
       description: |
         Sent piece by piece from what this member has on its disk, as fast as it is taken; the client
@@ -1562,6 +2277,9 @@ paths:
           content:
             application/vnd.gavel.backup: {schema: {type: string, contentMediaType: application/vnd.gavel.backup}}
         '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Problem'}
         '503': {$ref: '#/components/responses/Problem'}
         '504': {$ref: '#/components/responses/Problem'}
         default: {$ref: '#/components/responses/AnyProblem'}
@@ -1570,6 +2288,7 @@ paths:
     get:
       tags: [operations]
       operationId: getLivez
+      x-needs: 'Nothing. With `verbose`, `read` on members.'
       summary: Whether the member's core answers.
       parameters:
         - $ref: '#/components/parameters/Verbose'
@@ -1583,12 +2302,17 @@ paths:
             Cache-Control: {$ref: '#/components/headers/CacheControl'}
           content: {text/plain: {schema: {type: string}}}
         '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Problem'}
         default: {$ref: '#/components/responses/AnyProblem'}
 
   /readyz:
     get:
       tags: [operations]
       operationId: getReadyz
+      x-needs: 'Nothing. With `verbose`, `read` on members.'
       summary: Whether the member serves.
       parameters:
         - $ref: '#/components/parameters/Verbose'
@@ -1602,6 +2326,9 @@ paths:
             Cache-Control: {$ref: '#/components/headers/CacheControl'}
           content: {text/plain: {schema: {type: string}}}
         '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Problem'}
         '503': {$ref: '#/components/responses/Problem'}
         default: {$ref: '#/components/responses/AnyProblem'}
 
@@ -1609,6 +2336,7 @@ paths:
     get:
       tags: [operations]
       operationId: getMetrics
+      x-needs: '`read` on members.'
       summary: Metrics in the text format of Prometheus.
       responses:
         '200':
@@ -1619,13 +2347,19 @@ paths:
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
           content: {text/plain: {schema: {type: string}}}
         '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Problem'}
         default: {$ref: '#/components/responses/AnyProblem'}
 
   /openapi.yaml:
     get:
       tags: [operations]
       operationId: getOpenApiYaml
+      x-needs: 'Nothing.'
       summary: This document.
+      security: []
       responses:
         '200':
           description: The document.
@@ -1642,7 +2376,9 @@ paths:
     get:
       tags: [operations]
       operationId: getOpenApiJson
+      x-needs: 'Nothing.'
       summary: This document, as JSON.
+      security: []
       responses:
         '200':
           description: The document.
@@ -1656,7 +2392,28 @@ paths:
         default: {$ref: '#/components/responses/AnyProblem'}
 
 components:
+  securitySchemes:
+    token:
+      type: http
+      scheme: bearer
+      bearerFormat: gavel_ID_SECRET
+      description: It decides over a certificate and the Unix socket. Without any proof the caller is `anonymous`.
+    certificate:
+      type: mutualTLS
+      description: It speaks for the identity that lists its URI, else its DNS name, else its common name.
+
   parameters:
+    AccessName:
+      name: name
+      in: path
+      required: true
+      description: Of the policy or identity.
+      schema: {$ref: '#/components/schemas/AccessName'}
+    Now:
+      name: now
+      in: query
+      description: Also end the sessions that the change leaves without a right. Of a token, all sessions of its identity.
+      schema: {type: boolean}
     SessionId:
       name: id
       in: path
@@ -1804,6 +2561,9 @@ components:
     CacheControl:
       required: true
       schema: {type: string}
+    Partial:
+      description: The caller's rights do not cover the question, whatever is there.
+      schema: {const: 'true'}
     Link:
       description: rel="next" when there is another page (RFC 8288).
       schema: {type: string}
@@ -1818,6 +2578,8 @@ components:
         Cache-Control: {$ref: '#/components/headers/CacheControl'}
         Retry-After: {description: Seconds; with 429 and 503., schema: {type: integer}}
         Allow: {description: With 405., schema: {type: string}}
+        WWW-Authenticate: {description: With 401., schema: {type: string}}
+        Gavel-Partial: {$ref: '#/components/headers/Partial'}
         Accept-Encoding: {description: 'With 415, `unsupported-encoding`.', schema: {const: identity}}
       content:
         application/problem+json:
@@ -1833,6 +2595,7 @@ components:
         Gavel-Leader: {$ref: '#/components/headers/Leader'}
         X-Request-Id: {$ref: '#/components/headers/RequestId'}
         Cache-Control: {$ref: '#/components/headers/CacheControl'}
+        Gavel-Partial: {$ref: '#/components/headers/Partial'}
       content:
         application/problem+json:
           schema: {$ref: '#/components/schemas/Problem'}
@@ -1912,6 +2675,7 @@ components:
         ttl: {$ref: '#/components/schemas/Duration'}
         lock_delay: {$ref: '#/components/schemas/Duration'}
         metadata: {$ref: '#/components/schemas/Metadata'}
+        identity: {description: 'Its owner, unless that is anonymous or was removed.', type: string}
         ends_with_locks: {const: true}
         created_at: {type: string, format: date-time}
         expires_in: {$ref: '#/components/schemas/ExpiresIn'}
@@ -2070,6 +2834,7 @@ components:
             reason: {enum: [released, expired, ended, forced]}
             author: {description: Who forced it., type: string}
             comment: {description: Why it was forced., type: string}
+            identity: {$ref: '#/components/schemas/ByIdentity'}
     WasPut:
       type: object
       required: [key, revision, version]
@@ -2089,6 +2854,7 @@ components:
         revision: {$ref: '#/components/schemas/Revision'}
         version: {type: integer}
         author: {description: As the client said; empty when it did not., type: string}
+        identity: {$ref: '#/components/schemas/ByIdentity'}
         reason: {type: string}
         modified_at: {type: string, format: date-time}
         session: {description: Of an ephemeral key., allOf: [{$ref: '#/components/schemas/SessionId'}]}
@@ -2112,6 +2878,7 @@ components:
         version: {description: 'Of a deletion, that of the value it ended.', type: integer}
         time: {type: string, format: date-time}
         author: {type: string}
+        identity: {$ref: '#/components/schemas/ByIdentity'}
         reason: {type: string}
         content_type: {type: string}
         value: {description: 'Of a put; as in lists.'}
@@ -2325,6 +3092,7 @@ components:
                   revision: {$ref: '#/components/schemas/Revision'}
                   version: {type: integer}
                   author: {type: string}
+                  identity: {$ref: '#/components/schemas/ByIdentity'}
                   reason: {type: string}
                   modified_at: {type: string, format: date-time}
                   session: {$ref: '#/components/schemas/SessionId'}
@@ -2425,6 +3193,7 @@ components:
         - $ref: '#/components/schemas/MemberEvent'
         - $ref: '#/components/schemas/BookmarkEvent'
         - $ref: '#/components/schemas/ResetEvent'
+        - $ref: '#/components/schemas/AccessEvent'
       discriminator:
         propertyName: event
         mapping:
@@ -2434,6 +3203,7 @@ components:
           member: '#/components/schemas/MemberEvent'
           bookmark: '#/components/schemas/BookmarkEvent'
           reset: '#/components/schemas/ResetEvent'
+          access: '#/components/schemas/AccessEvent'
     PutEvent:
       description: A key was put.
       type: object
@@ -2474,6 +3244,7 @@ components:
         mode: {$ref: '#/components/schemas/LockMode'}
         author: {description: 'Who broke the lock, as he said, or ended its delay.', type: string}
         comment: {description: Why., type: string}
+        identity: {$ref: '#/components/schemas/ByIdentity'}
       dependentRequired:
         author: [comment]
         comment: [author]
@@ -2509,6 +3280,14 @@ components:
         revision: {$ref: '#/components/schemas/Revision'}
         oldest_revision: {$ref: '#/components/schemas/Revision'}
         reason: {enum: [compacted, other-cluster]}
+    AccessEvent:
+      description: The stream ends, for its caller may now see something else.
+      type: object
+      required: [event, reason, detail]
+      properties:
+        event: {const: access}
+        reason: {enum: [unauthenticated, rights-changed]}
+        detail: {type: string}
     OfSnapshot: {description: 'Of what is there, told first.', const: true}
     Member:
       type: object
@@ -2566,6 +3345,7 @@ components:
         cluster_id: {type: string}
         alpha: {type: integer}
         format_level: {type: integer}
+        access_control: {description: The cluster has it., const: true}
         initial_cluster: {description: 'As the cluster was made: name=host:port,…', type: string}
         directories:
           description: For a member that joins, the data directories by which the cluster knows the others.
@@ -2711,6 +3491,15 @@ components:
                   file: {type: string}
                   subject: {type: string}
                   ends: {type: string, format: date-time}
+        access:
+          description: Only where access control is on. The counts are since this member's start.
+          type: object
+          required: [narrowed, refusals, anonymous_requests, anonymous_addresses]
+          properties:
+            narrowed: {description: Anonymous has lost a right., type: boolean}
+            refusals: {type: integer}
+            anonymous_requests: {type: integer}
+            anonymous_addresses: {description: 'Of the last ten minutes, at most 256.', type: array, items: {type: string}}
         alarms: {type: array, items: {type: string}}
     PortTls:
       type: object
@@ -2730,6 +3519,179 @@ components:
               sha256: {type: string}
               begins: {type: string, format: date-time}
               used_by: {description: 'This member, if its certificate comes from that CA; and up to 16 clients that showed one within ten minutes.', type: array, items: {type: string}}
+    AccessName: {type: string, pattern: '^[a-z0-9][a-z0-9._-]{0,62}$'}
+    ByIdentity: {description: 'That made the change, as it has proved. Absent for anonymous and the cluster.', type: string}
+    Verb: {enum: [read, write, acquire, break, quota, schema, history, backup]}
+    Rule:
+      description: |
+        `app/` covers all names below it, `app` that one name, and the empty name everything.
+      oneOf:
+        - $ref: '#/components/schemas/RuleOfConfig'
+        - $ref: '#/components/schemas/RuleOfLocks'
+        - $ref: '#/components/schemas/RuleOfMembers'
+    RuleOfConfig:
+      type: object
+      additionalProperties: false
+      required: [config, allow]
+      properties:
+        config: {description: 'Its verbs are read, write, history, quota and schema, and for the empty name backup.', type: string, maxLength: 400}
+        allow: {type: array, minItems: 1, maxItems: 16, items: {$ref: '#/components/schemas/Verb'}}
+    RuleOfLocks:
+      type: object
+      additionalProperties: false
+      required: [locks, allow]
+      properties:
+        locks: {description: 'Its verbs are read, acquire and break.', type: string, maxLength: 400}
+        allow: {type: array, minItems: 1, maxItems: 16, items: {$ref: '#/components/schemas/Verb'}}
+    RuleOfMembers:
+      type: object
+      additionalProperties: false
+      required: [members]
+      properties:
+        members: {description: '`write` includes `read`.', enum: [read, write]}
+    PolicyToSet:
+      type: object
+      additionalProperties: false
+      properties:
+        name: {description: The one in the path., type: string}
+        operator: {description: It allows everything., type: boolean}
+        rules: {type: array, maxItems: 64, items: {$ref: '#/components/schemas/Rule'}}
+        revision: {description: Is ignored; If-Match takes it.}
+    Policy:
+      type: object
+      required: [name, operator, rules, revision]
+      properties:
+        name: {$ref: '#/components/schemas/AccessName'}
+        operator: {type: boolean}
+        rules: {type: array, items: {$ref: '#/components/schemas/Rule'}}
+        revision: {$ref: '#/components/schemas/Revision'}
+    PolicyList:
+      type: object
+      required: [revision, policies]
+      properties:
+        revision: {$ref: '#/components/schemas/Revision'}
+        policies: {type: array, items: {$ref: '#/components/schemas/Policy'}}
+        next_cursor: {$ref: '#/components/schemas/Cursor'}
+    IdentityLimits:
+      description: What is absent has no bound of its own.
+      type: object
+      additionalProperties: false
+      properties:
+        rate: {description: Requests a second at each member., type: integer, minimum: 1, maximum: 1000000000}
+        sessions: {type: integer, minimum: 1, maximum: 1000000000}
+        idempotency_keys: {type: integer, minimum: 1, maximum: 1000000000}
+        waits: {description: Places in the queues of locks., type: integer, minimum: 1, maximum: 1000000000}
+        streams: {description: Watches and long polls at each member., type: integer, minimum: 1, maximum: 1000000000}
+    IdentityToSet:
+      type: object
+      additionalProperties: false
+      properties:
+        name: {description: The one in the path., type: string}
+        policies: {type: array, maxItems: 16, items: {$ref: '#/components/schemas/AccessName'}}
+        certificates: {type: array, maxItems: 16, items: {type: string, maxLength: 256, pattern: '^(uri|dns|cn):.+$'}}
+        limits: {$ref: '#/components/schemas/IdentityLimits'}
+        revision: {description: Is ignored; If-Match takes it.}
+    Identity:
+      type: object
+      required: [name, policies, certificates, limits, revision]
+      properties:
+        name: {$ref: '#/components/schemas/AccessName'}
+        policies: {type: array, items: {$ref: '#/components/schemas/AccessName'}}
+        certificates: {type: array, items: {type: string}}
+        limits: {$ref: '#/components/schemas/IdentityLimits'}
+        revision: {$ref: '#/components/schemas/Revision'}
+    IdentityList:
+      type: object
+      required: [revision, identities]
+      properties:
+        revision: {$ref: '#/components/schemas/Revision'}
+        identities: {type: array, items: {$ref: '#/components/schemas/Identity'}}
+        next_cursor: {$ref: '#/components/schemas/Cursor'}
+    TokenId: {type: string, pattern: '^[0-9a-f]{16}$'}
+    TokenToMake:
+      type: object
+      additionalProperties: false
+      required: [identity]
+      properties:
+        identity: {$ref: '#/components/schemas/AccessName'}
+        ttl:
+          description: From 1s to ten years; it never expires when absent.
+          allOf: [{$ref: '#/components/schemas/Duration'}]
+        note: {type: string, maxLength: 256}
+    Invitation:
+      type: object
+      additionalProperties: false
+      required: [name]
+      properties:
+        name: {description: The newcomer's., type: string, pattern: '^[a-z0-9-]{1,63}$'}
+    TokenMade:
+      type: object
+      required: [id, revision]
+      properties:
+        id: {$ref: '#/components/schemas/TokenId'}
+        token: {description: 'For `Authorization: Bearer`.', type: string}
+        identity: {$ref: '#/components/schemas/AccessName'}
+        invites: {type: string}
+        revision: {$ref: '#/components/schemas/Revision'}
+    AccessToken:
+      type: object
+      required: [id, note, created_at]
+      properties:
+        id: {$ref: '#/components/schemas/TokenId'}
+        identity: {$ref: '#/components/schemas/AccessName'}
+        invites: {description: 'Of an invitation, the newcomer.', type: string}
+        note: {type: string}
+        created_at: {type: string, format: date-time}
+        expires_in: {$ref: '#/components/schemas/Duration'}
+        used_at: {description: Its last use was at most five minutes later., type: string, format: date-time}
+    TokenList:
+      type: object
+      required: [revision, tokens]
+      properties:
+        revision: {$ref: '#/components/schemas/Revision'}
+        tokens: {type: array, items: {$ref: '#/components/schemas/AccessToken'}}
+        next_cursor: {$ref: '#/components/schemas/Cursor'}
+    Access:
+      type: object
+      required: [enabled, narrowed, identity, proof, operator, policies]
+      properties:
+        enabled: {type: boolean}
+        narrowed: {description: 'Anonymous has lost a right, so an unknown token gets 401.', type: boolean}
+        identity: {type: string}
+        proof: {description: '`token ID`, `certificate NAME`, `socket` or `none`.', type: string}
+        operator: {type: boolean}
+        policies: {type: array, items: {$ref: '#/components/schemas/AccessName'}}
+    AccessEnabled:
+      type: object
+      required: [enabled, changed, revision]
+      properties:
+        enabled: {const: true}
+        changed: {description: It was off before., type: boolean}
+        revision: {$ref: '#/components/schemas/Revision'}
+    AccessChanged:
+      type: object
+      required: [name, revision, sessions_ended]
+      properties:
+        name: {description: 'Of a token, its id.', type: string}
+        revision: {$ref: '#/components/schemas/Revision'}
+        sessions_ended: {description: By `now`., type: integer}
+    Verdict:
+      type: object
+      required: [identity, allowed, revision]
+      properties:
+        identity: {type: string}
+        allowed: {type: boolean}
+        policy: {description: That allows it., type: string}
+        rule: {description: Absent where the policy is an operator's., allOf: [{$ref: '#/components/schemas/Rule'}]}
+        detail: {description: What is missing., type: string}
+        revision: {$ref: '#/components/schemas/Revision'}
+    PastErased:
+      type: object
+      required: [key, erased, revision]
+      properties:
+        key: {$ref: '#/components/schemas/Name'}
+        erased: {description: How many old values., type: integer}
+        revision: {$ref: '#/components/schemas/Revision'}
     Problem:
       type: object
       description: RFC 9457.
@@ -2788,7 +3750,17 @@ components:
         complete: {description: With `schema-conflict`; every key was looked at., type: boolean}
         conflicts: {$ref: '#/components/schemas/Conflicts'}
         epoch: {description: The newest., type: integer}
-        reason: {description: With `members-refused`., type: string}
+        reason: {description: 'With `members-refused`, `access-refused` and `forbidden`.', type: string}
+        identity: {description: 'With `forbidden`: who the caller is.', type: string}
+        missing:
+          description: With `forbidden` for want of a right. Any one of the verbs would do.
+          type: object
+          required: [realm, verbs]
+          properties:
+            realm: {enum: [config, locks, members]}
+            verbs: {type: array, items: {$ref: '#/components/schemas/Verb'}}
+            name: {type: string}
+            prefix: {type: string}
         plan: {$ref: '#/components/schemas/MemberPlan'}
         has_begun: {description: With `upgrade-blocked`; an earlier request began the rise., type: boolean}
         obstacles:

@@ -207,6 +207,7 @@ public:
 
     MDB_txn* get() const { return transaction_.get(); }
 
+    bool has_table(const char* name) { return find(table(nullptr, 0), name).has_value(); }
     MDB_dbi table(const char* name, unsigned flags) {
         MDB_dbi table{};
         check(mdb_dbi_open(get(), name, flags, &table), "open a table");

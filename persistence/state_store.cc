@@ -44,7 +44,9 @@ constexpr std::array row_tables{
     RowTable{Table::history, "history"},         RowTable{Table::requests, "requests"},
     RowTable{Table::idempotency, "idempotency"}, RowTable{Table::versions, "versions"},
     RowTable{Table::schemas, "schemas"},         RowTable{Table::quotas, "quotas"},
-    RowTable{Table::holders, "holders"}};
+    RowTable{Table::holders, "holders"},         RowTable{Table::access, "access"}};
+// The last one is made with its first row: an older program would ignore it and leave it stale.
+constexpr std::size_t first_row_tables = row_tables.size() - 1;
 // Whoever reads a state piece by piece goes on behind the last row that he has.
 static_assert(std::ranges::is_sorted(row_tables, {}, &RowTable::table));
 
@@ -59,6 +61,9 @@ struct Tables {
     MDB_dbi meta{};
     MDB_dbi pieces{};
     std::array<MDB_dbi, row_tables.size()> rows{};
+    std::size_t count = first_row_tables;  // Of those that are there.
+
+    std::span<const MDB_dbi> present() const { return std::span(rows).first(count); }
     bool operator==(const Tables&) const = default;
 };
 
@@ -77,7 +82,8 @@ bool has_stray_key(const Transaction& transaction, const RecordTable& meta) {
 Tables open_tables(Transaction& transaction, unsigned flags) {
     Tables tables{.meta = transaction.own_table("meta", flags),
                   .pieces = RecordTable::open_pieces(transaction, flags)};
-    for (std::size_t i = 0; i < row_tables.size(); ++i) {
+    if (transaction.has_table(row_tables.back().name)) tables.count = row_tables.size();
+    for (std::size_t i = 0; i < tables.count; ++i) {
         tables.rows[i] = transaction.own_table(row_tables[i].name, flags);
     }
     return tables;
@@ -113,12 +119,14 @@ struct StateStore::Impl {
           tables(of),
           owner(std::move(whose)),
           meta(environment, tables.meta, tables.pieces, owner_of(owner), "meta") {
-        for (std::size_t i = 0; i < row_tables.size(); ++i) {
-            rows.emplace_back(environment, tables.rows[i], tables.pieces, owner_of(owner),
-                              row_tables[i].name);
-        }
+        for (std::size_t i = 0; i < tables.count; ++i) make_record_table(i);
     }
 
+    void make_record_table(std::size_t index) {
+        rows[index].emplace(environment, tables.rows[index], tables.pieces, owner_of(owner),
+                            row_tables[index].name);
+    }
+    void make_table_for(std::span<const Row> changed);
     void write(Transaction& transaction, std::span<const Row> changed);
     void pass_a_commit() const;
     void free_memory();
@@ -133,7 +141,7 @@ struct StateStore::Impl {
     Tables tables;
     Identity owner;
     RecordTable meta;
-    std::vector<RecordTable> rows{};  // As row_tables.
+    std::array<std::optional<RecordTable>, row_tables.size()> rows{};
     CommitsRead snapshots{};
     RoomWait room_wait{};
     std::uint64_t beyond_bytes = 0;
@@ -227,6 +235,7 @@ void StateStore::commit(std::span<const Row> rows, const Globals& globals,
             // that: a state that is refused afterwards must stay as it was. A commit that lacked
             // room needs the pages that the last one gave free, too.
             if (!std::exchange(impl_->has_committed, false)) impl_->pass_a_commit();
+            impl_->make_table_for(rows);
             Transaction transaction(impl_->environment, Transaction::Kind::write);
             constexpr std::size_t rows_at_once = 512;
             for (std::size_t at = 0; at < rows.size(); at += rows_at_once) {
@@ -280,6 +289,20 @@ void StateStore::Impl::free_memory() {
     transaction.commit();
 }
 
+// By a commit of its own, so that readers on other threads find either both handle and table, or
+// neither.
+void StateStore::Impl::make_table_for(std::span<const Row> changed) {
+    const auto is_of_it = [](const Row& row) { return row.key.table == row_tables.back().table; };
+    if (tables.count == row_tables.size() || std::ranges::none_of(changed, is_of_it)) return;
+    const std::lock_guard guard(reopening);
+    Transaction transaction(environment, Transaction::Kind::write);
+    const MDB_dbi made = transaction.own_table(row_tables.back().name, MDB_CREATE);
+    raise_level(transaction, tables.meta, statemachine::access_level);
+    transaction.commit();
+    tables.rows.back() = made;
+    make_record_table(tables.count++);
+}
+
 void StateStore::Impl::write(Transaction& transaction, std::span<const Row> changed) {
     while (!changed.empty()) {
         std::size_t count = 1;
@@ -291,7 +314,7 @@ void StateStore::Impl::write(Transaction& transaction, std::span<const Row> chan
 
 // Rows of one table. What lies beyond its last key is appended, which fills the pages.
 void StateStore::Impl::write_table(Transaction& transaction, std::span<const Row> changed) {
-    const RecordTable& table = rows[index_of(changed[0].key.table)];
+    const RecordTable& table = *rows[index_of(changed[0].key.table)];
     std::string last;
     if (const auto item = lmdb::Cursor(transaction, table.handle()).last()) last = item->key;
     for (const auto& row : changed) {
@@ -316,12 +339,13 @@ Result<std::optional<Globals>, StorageError> StateStore::load(
         if (has_stray_key(transaction, impl_->meta)) throw DiskError{"find a row", MDB_CORRUPTED};
         auto globals = impl_->read_globals(transaction);
         if (!globals || !*globals) return globals;
-        for (const auto& each : row_tables) {
+        for (const auto& each : std::span(row_tables).first(impl_->tables.count)) {
             if (const auto error = impl_->read_rows(transaction, each.table, row)) return *error;
         }
         // Or later commits would put rows beside those that they are to replace.
         const auto is_sound = [&](MDB_dbi table) { return is_searchable(transaction, table); };
-        if (!std::ranges::all_of(impl_->tables.rows, is_sound) || !is_sound(impl_->tables.pieces)) {
+        if (!std::ranges::all_of(impl_->tables.present(), is_sound) ||
+            !is_sound(impl_->tables.pieces)) {
             throw DiskError{"find a row", MDB_CORRUPTED};
         }
         return globals;
@@ -353,7 +377,7 @@ std::optional<StorageError> StateStore::Impl::read_rows(const Transaction& trans
     std::string room;
     for (auto item = cursor.first(); item; item = cursor.next()) {
         ++position;
-        const auto payload = rows[index].open(transaction, *item, room);
+        const auto payload = rows[index]->open(transaction, *item, room);
         auto value = payload ? proto::decode_row(table, *payload)
                              : Result<RowValue>(make_error_code(boost::system::errc::bad_message));
         if (!value) {
@@ -381,11 +405,12 @@ void StateStore::replace(std::span<const Row> rows, const Globals& globals) {
     try {
         impl_->room_wait.run([&] {
             impl_->pass_a_commit();  // Beside the old state the new one may need every page.
+            impl_->make_table_for(rows);
             Transaction transaction(impl_->environment, Transaction::Kind::write);
             // Long globals stand in pieces whose numbers are given to the new rows below: were they
             // taken away only when their successor is written, they would take those of rows along.
             impl_->meta.erase(transaction, globals_key);
-            for (const MDB_dbi table : impl_->tables.rows) transaction.clear(table);
+            for (const MDB_dbi table : impl_->tables.present()) transaction.clear(table);
             transaction.clear(impl_->tables.pieces);
             impl_->write(transaction, rows);
             impl_->meta.put(transaction, globals_key, proto::encode(globals));
@@ -433,6 +458,7 @@ struct StateReader::Impl {
     StateStore::Impl& store;
     Transaction transaction;
     Globals globals;
+    const std::size_t tables = store.tables.count;  // That its transaction sees.
 };
 
 StateReader::StateReader(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
@@ -464,7 +490,7 @@ Result<StateReader::Piece, StorageError> StateReader::read(const statemachine::R
     std::size_t held = 0;
     std::string room;
     try {
-        for (std::size_t i = 0; i < row_tables.size(); ++i) {
+        for (std::size_t i = 0; i < impl_->tables; ++i) {
             const Table table = row_tables[i].table;
             if (table < after.table) continue;
             lmdb::Cursor cursor(impl_->transaction, store.tables.rows[i]);
@@ -472,7 +498,7 @@ Result<StateReader::Piece, StorageError> StateReader::read(const statemachine::R
             if (item && table == after.table && item->key == after.key) item = cursor.next();
             for (; item; item = cursor.next()) {
                 if (held >= bytes) return piece;
-                const auto payload = store.rows[i].open(impl_->transaction, *item, room);
+                const auto payload = store.rows[i]->open(impl_->transaction, *item, room);
                 if (!payload) {
                     return StorageError{std::string("a row of the state's table '") +
                                         row_tables[i].name + "' is damaged"};
@@ -506,7 +532,7 @@ std::uint64_t StateStore::bytes_used() const {
         const Transaction transaction(impl_->environment, Transaction::Kind::read);
         std::uint64_t bytes =
             transaction.bytes_of(impl_->tables.meta) + transaction.bytes_of(impl_->tables.pieces);
-        for (const MDB_dbi table : impl_->tables.rows) bytes += transaction.bytes_of(table);
+        for (const MDB_dbi table : impl_->tables.present()) bytes += transaction.bytes_of(table);
         return bytes;
     } catch (const DiskError& error) {
         end_process(state_environment, error);

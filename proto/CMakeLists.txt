@@ -7,7 +7,7 @@ foreach(schema ${schemas})
   add_custom_command(
     OUTPUT ${out}.pb.cc ${out}.pb.h
     COMMAND protobuf::protoc --cpp_out=${CMAKE_BINARY_DIR}/generated -I ${CMAKE_SOURCE_DIR} ${schema}
-    DEPENDS ${schema})
+    DEPENDS ${schemas})
   target_sources(gavel-schemas PRIVATE ${out}.pb.cc ${out}.pb.h)
 endforeach()
 file(MAKE_DIRECTORY ${CMAKE_BINARY_DIR}/generated)

@@ -4,6 +4,7 @@
 
 #include "base/complete.h"
 #include "base/invariant.h"
+#include "proto/access_codec.h"
 #include "proto/bounds_codec.h"
 #include "proto/codec.h"
 #include "proto/entry.pb.h"
@@ -286,6 +287,24 @@ void put(const RaiseLevel& from, schema::Entry& to) {
     auto& command = *to.mutable_raise_level();
     command.set_level(from.level);
     command.set_epoch(from.epoch);
+}
+
+void put(const ChangeAccess& from, schema::Entry& to) {
+    static_assert(fields_of<ChangeAccess> == 3);
+    auto& command = *to.mutable_change_access();
+    put_access(from.change, *command.mutable_change());
+    put_precondition(from.precondition, command);
+    command.set_now(from.now);
+}
+
+void put(const NoteTokenUses& from, schema::Entry& to) {
+    static_assert(fields_of<NoteTokenUses> == 1);
+    to.mutable_note_token_uses()->mutable_tokens()->Add(from.tokens.begin(), from.tokens.end());
+}
+
+void put(const ErasePast& from, schema::Entry& to) {
+    static_assert(fields_of<ErasePast> == 1);
+    to.mutable_erase_past()->set_key(from.key);
 }
 
 void put(const Reading& from, schema::Entry& to) {
@@ -611,6 +630,24 @@ RaiseLevel take(schema::RaiseLevel& from, Check& check) {
     return {.level = from.level(), .epoch = from.epoch()};
 }
 
+ChangeAccess take(schema::ChangeAccess& from, Check& check) {
+    static_assert(fields_of<ChangeAccess> == 3);
+    return {.change = take_access(check.known(*from.mutable_change()), check),
+            .precondition = take_precondition(from, check),
+            .now = from.now()};
+}
+
+NoteTokenUses take(schema::NoteTokenUses& from, Check& check) {
+    static_assert(fields_of<NoteTokenUses> == 1);
+    check.that(static_cast<std::size_t>(from.tokens_size()) <= noted_tokens_max);
+    return {.tokens = {from.tokens().begin(), from.tokens().end()}};
+}
+
+ErasePast take(schema::ErasePast& from, Check& check) {
+    static_assert(fields_of<ErasePast> == 1);
+    return {.key = check.text(from.mutable_key(), name_bytes_max)};
+}
+
 Command take_command(schema::Entry& from, Check& check) {
     const auto taken = [&check](auto* command) -> Command {
         return take(check.known(*command), check);
@@ -656,6 +693,12 @@ Command take_command(schema::Entry& from, Check& check) {
             return taken(from.mutable_expire_sessions());
         case schema::Entry::kRaiseLevel:
             return taken(from.mutable_raise_level());
+        case schema::Entry::kChangeAccess:
+            return taken(from.mutable_change_access());
+        case schema::Entry::kNoteTokenUses:
+            return taken(from.mutable_note_token_uses());
+        case schema::Entry::kErasePast:
+            return taken(from.mutable_erase_past());
         case schema::Entry::COMMAND_NOT_SET:
             break;
     }
@@ -664,7 +707,7 @@ Command take_command(schema::Entry& from, Check& check) {
 }
 
 Entry take(schema::Entry& from, Check& check) {
-    static_assert(fields_of<Entry> == 6);
+    static_assert(fields_of<Entry> == 7);
     static_assert(fields_of<RequestId> == 3);
     static_assert(fields_of<IdempotencyKey> == 2);
     check.that(from.has_stamp());
@@ -672,7 +715,8 @@ Entry take(schema::Entry& from, Check& check) {
                             .boot = from.boot(),
                             .number = from.number()},
                 .stamp = from.stamp(),
-                .spares_room = from.spares_room()};
+                .spares_room = from.spares_room(),
+                .caller = take_caller(from, check)};
     if (from.has_idempotency()) {
         auto& idempotency = check.known(*from.mutable_idempotency());
         entry.idempotency =
@@ -691,7 +735,7 @@ Entry take(schema::Entry& from, Check& check) {
 }  // namespace
 
 std::string encode(const Entry& entry) {
-    static_assert(fields_of<Entry> == 6);
+    static_assert(fields_of<Entry> == 7);
     static_assert(fields_of<RequestId> == 3);
     static_assert(fields_of<IdempotencyKey> == 2);
     Scratch<schema::Entry> message;
@@ -704,6 +748,7 @@ std::string encode(const Entry& entry) {
         idempotency.set_fingerprint(entry.idempotency->fingerprint);
     }
     std::visit([&message](const auto& command) { put(command, *message); }, entry.command);
+    put_caller(entry.caller, *message);
     if (entry.reading) put(*entry.reading, *message);
     message->set_spares_room(entry.spares_room);
     message->set_stamp(entry.stamp);

@@ -44,6 +44,14 @@ struct LevelOfCommand {
         return 2;
     }
 
+    template <OneOf<ChangeAccess, NoteTokenUses, ErasePast> OfAccess>
+    FormatLevel operator()(const OfAccess&) const {
+        static_assert(fields_of<ChangeAccess> + fields_of<NoteTokenUses> + fields_of<ErasePast> ==
+                      5);
+        static_assert(std::variant_size_v<AccessChange> == 7);
+        return access_level;
+    }
+
     template <OneOf<LeaderStart, OpenSession, EndSession, ExpireSession, AcquireLock, ReleaseLock,
                     LeaveQueue, EndLockDelay, PutKey, DeleteKey, PinMembers, AcquireLocks, Transact,
                     DeletePrefix, RollBack, ExpireSessions, SetRole, RemoveMember>
@@ -87,15 +95,22 @@ FormatLevel newest_level_in(std::string_view version) {
 }
 
 FormatLevel level_of(const Entry& entry) {
-    static_assert(fields_of<Entry> == 6);
-    return std::max<FormatLevel>(entry.reading ? 2 : 1,
-                                 std::visit(LevelOfCommand{}, entry.command));
+    static_assert(fields_of<Entry> == 7);
+    const FormatLevel of_reading = entry.reading ? 2 : 1;
+    return std::max(entry.caller != Caller{} ? access_level : of_reading,
+                    std::visit(LevelOfCommand{}, entry.command));
 }
 
 FormatLevel level_of(const PeerMessage& message) {
     static_assert(std::variant_size_v<PeerMessage> == 11);
     static_assert(std::variant_size_v<paxos::Message> == 15);
     static_assert(fields_of<MemberReport> == 7 && fields_of<Standing> == 4);
+    const auto* ask = std::get_if<KeepAlive>(&message);
+    const auto* answer = std::get_if<KeepAliveAnswer>(&message);
+    if ((ask != nullptr && ask->caller != Caller{}) ||
+        (answer != nullptr && answer->verdict > KeepAliveAnswer::Verdict::not_leader)) {
+        return access_level;
+    }
     return std::holds_alternative<Standing>(message) ? 2 : 1;
 }
 

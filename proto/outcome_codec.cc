@@ -223,6 +223,64 @@ void put_one(const SchemaChanged& from, schema::Outcome& to) {
     to.mutable_schema_changed()->set_present(from.present);
 }
 
+void put_one(const Denied& from, schema::Outcome& to) {
+    static_assert(fields_of<Denied> == 5);
+    auto& outcome = *to.mutable_denied();
+    outcome.set_why(static_cast<std::uint32_t>(from.why));
+    outcome.set_realm(static_cast<std::uint32_t>(from.realm));
+    outcome.set_verbs(from.verbs);
+    outcome.set_name(from.name);
+    outcome.set_is_prefix(from.is_prefix);
+}
+
+void put_one(const AccessChanged& from, schema::Outcome& to) {
+    static_assert(fields_of<AccessChanged> == 3);
+    auto& outcome = *to.mutable_access_changed();
+    outcome.set_created(from.created);
+    outcome.set_token(from.token);
+    outcome.set_sessions_ended(from.sessions_ended);
+}
+
+void put_one(const AccessRefused& from, schema::Outcome& to) {
+    static_assert(fields_of<AccessRefused> == 2);
+    auto& outcome = *to.mutable_access_refused();
+    outcome.set_reason(static_cast<std::uint32_t>(from.reason));
+    outcome.set_name(from.name);
+}
+
+void put_one(const PastErased& from, schema::Outcome& to) {
+    static_assert(fields_of<PastErased> == 1);
+    to.mutable_past_erased()->set_values(from.values);
+}
+
+Denied take_one(schema::Denied& from, Check& check) {
+    static_assert(fields_of<Denied> == 5);
+    check.that(from.verbs() == static_cast<Verbs>(from.verbs()));
+    return {.why = check.alternative<Denied::Why::not_invited>(static_cast<int>(from.why())),
+            .realm = check.alternative<Realm::members>(static_cast<int>(from.realm())),
+            .verbs = static_cast<Verbs>(from.verbs()),
+            // A recursive delete needs the prefix of the longest name, with its slash.
+            .name = check.text(from.mutable_name(), name_bytes_max + 1),
+            .is_prefix = from.is_prefix()};
+}
+
+AccessChanged take_one(schema::AccessChanged& from, Check&) {
+    static_assert(fields_of<AccessChanged> == 3);
+    return {from.created(), from.token(), from.sessions_ended()};
+}
+
+AccessRefused take_one(schema::AccessRefused& from, Check& check) {
+    static_assert(fields_of<AccessRefused> == 2);
+    return {
+        check.alternative<AccessRefused::Reason::last_operator>(static_cast<int>(from.reason())),
+        check.text(from.mutable_name(), access_name_bytes_max)};
+}
+
+PastErased take_one(schema::PastErased& from, Check&) {
+    static_assert(fields_of<PastErased> == 1);
+    return {from.values()};
+}
+
 Done take_one(schema::Done&, Check&) {
     static_assert(fields_of<Done> == 0);
     return {};
@@ -302,7 +360,7 @@ PreconditionFailed take_one(schema::PreconditionFailed& from, Check&) {
 
 LimitReached take_one(schema::LimitReached& from, Check& check) {
     static_assert(fields_of<LimitReached> == 1);
-    return {.what = check.alternative<LimitReached::What::schemas>(from.what())};
+    return {.what = check.alternative<LimitReached::What::own_waits>(from.what())};
 }
 
 IdempotencyKeyReused take_one(schema::IdempotencyKeyReused&, Check&) {
@@ -498,6 +556,14 @@ Outcome take_outcome(schema::Outcome& from, Check& check) {
             return taken(from.mutable_schema_changed());
         case Case::kSessionEnding:
             return taken(from.mutable_session_ending());
+        case Case::kDenied:
+            return taken(from.mutable_denied());
+        case Case::kAccessChanged:
+            return taken(from.mutable_access_changed());
+        case Case::kAccessRefused:
+            return taken(from.mutable_access_refused());
+        case Case::kPastErased:
+            return taken(from.mutable_past_erased());
         case Case::OUTCOME_NOT_SET:
             break;
     }

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/complete.h"
+#include "proto/access_codec.h"
 #include "proto/ballot.h"
 #include "proto/codec.h"
 #include "proto/peer.pb.h"
@@ -188,10 +189,11 @@ void put(const Forward& from, schema::PeerMessage& to) {
 }
 
 void put(const KeepAlive& from, schema::PeerMessage& to) {
-    static_assert(fields_of<KeepAlive> == 2);
+    static_assert(fields_of<KeepAlive> == 3);
     auto& message = *to.mutable_keep_alive();
     message.set_number(from.number);
     message.set_session(from.session);
+    put_caller(from.caller, message);
 }
 
 void put(const KeepAliveAnswer& from, schema::PeerMessage& to) {
@@ -426,15 +428,15 @@ Forward take(schema::Forward& from, Check& check) {
     return {.entry = check.bytes(from.mutable_entry(), command_bytes_max)};
 }
 
-KeepAlive take(schema::KeepAlive& from, Check&) {
-    static_assert(fields_of<KeepAlive> == 2);
-    return {.number = from.number(), .session = from.session()};
+KeepAlive take(schema::KeepAlive& from, Check& check) {
+    static_assert(fields_of<KeepAlive> == 3);
+    return {.number = from.number(), .session = from.session(), .caller = take_caller(from, check)};
 }
 
 KeepAliveAnswer take(schema::KeepAliveAnswer& from, Check& check) {
     static_assert(fields_of<KeepAliveAnswer> == 4);
     return {.number = from.number(),
-            .verdict = check.alternative<KeepAliveAnswer::Verdict::not_leader>(from.verdict()),
+            .verdict = check.alternative<KeepAliveAnswer::Verdict::not_owner>(from.verdict()),
             .expires_in = check.duration(from.expires_in_ms()),
             .leader_start = from.leader_start()};
 }
@@ -477,6 +479,7 @@ bool is_table(std::uint32_t number) {
         case Table::schemas:
         case Table::quotas:
         case Table::holders:
+        case Table::access:
             return number <= std::numeric_limits<std::uint8_t>::max();
     }
     return false;

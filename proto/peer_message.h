@@ -26,10 +26,19 @@ struct Forward {
 struct KeepAlive {
     std::uint64_t number{};
     statemachine::SessionId session{};
+    statemachine::Caller caller{};  // The leader judges by its own state.
     bool operator==(const KeepAlive&) const = default;
 };
 struct KeepAliveAnswer {
-    enum class Verdict : std::uint8_t { kept, not_found, not_leader };
+    // The last three are those of statemachine::Denied.
+    enum class Verdict : std::uint8_t {
+        kept,
+        not_found,
+        not_leader,
+        unproved,
+        no_sessions,
+        not_owner
+    };
     std::uint64_t number{};
     Verdict verdict{};
     statemachine::DurationMs expires_in{};

@@ -3,6 +3,7 @@
 
 #include "base/complete.h"
 #include "base/invariant.h"
+#include "proto/access_codec.h"
 #include "proto/bounds_codec.h"
 #include "proto/codec.h"
 #include "proto/lock_details_codec.h"
@@ -17,7 +18,7 @@ namespace {
 using namespace statemachine;  // NOLINT(google-build-using-namespace)
 
 void put_into(const Session& from, schema::Session& to) {
-    static_assert(fields_of<Session> == 8);
+    static_assert(fields_of<Session> == 9);
     to.set_id(from.id);
     to.set_name(from.name);
     to.set_ttl_ms(from.ttl);
@@ -25,6 +26,7 @@ void put_into(const Session& from, schema::Session& to) {
     to.set_metadata(from.metadata);
     to.set_created_at(from.created_at);
     to.set_ends_with_locks(from.ends_with_locks);
+    to.set_owner(from.owner);
     if (from.ending) to.set_ending(static_cast<schema::LastRelease::Reason>(*from.ending));
 }
 
@@ -41,7 +43,7 @@ void put_into(const Holder& from, schema::Holder& to) {
 
 void put_into(const Lock& from, schema::Lock& to) {
     static_assert(fields_of<Lock> == 6);
-    static_assert(fields_of<LastRelease> == 7);
+    static_assert(fields_of<LastRelease> == 8);
     to.set_name(from.name);
     to.set_delay_ms(from.delay);
     to.set_delayed_at(from.delayed_at);
@@ -56,11 +58,12 @@ void put_into(const Lock& from, schema::Lock& to) {
         release.set_reason(static_cast<schema::LastRelease::Reason>(from.last_release->reason));
         release.set_author(from.last_release->author);
         release.set_comment(from.last_release->comment);
+        release.set_identity(from.last_release->identity);
     }
 }
 
 void put_into(const Waiter& from, schema::Waiter& to) {
-    static_assert(fields_of<Waiter> == 10);
+    static_assert(fields_of<Waiter> == 12);
     to.set_lock(from.lock);
     to.set_session(from.session);
     to.set_place(from.place);
@@ -71,10 +74,12 @@ void put_into(const Waiter& from, schema::Waiter& to) {
     to.set_idempotency_key(from.idempotency_key);
     to.set_mode(static_cast<schema::HoldMode>(from.mode));
     to.set_limit(from.limit);
+    put_caller(from.caller, to);
+    to.set_identity(from.identity);
 }
 
 void put_into(const KeyValue& from, schema::KeyValue& to) {
-    static_assert(fields_of<KeyValue> == 12);
+    static_assert(fields_of<KeyValue> == 13);
     to.set_key(from.key);
     to.set_value(from.value.view().data(), from.value.size());
     to.set_content_type(from.content_type);
@@ -87,16 +92,18 @@ void put_into(const KeyValue& from, schema::KeyValue& to) {
     to.set_schema(from.schema);
     to.set_reason(from.reason);
     to.set_deleted_before(from.deleted_before);
+    if (!from.identity.empty()) to.set_identity(from.identity);
 }
 
 void put_into(const KeyDeletion& from, schema::KeyDeletion& to) {
-    static_assert(fields_of<KeyDeletion> == 6);
+    static_assert(fields_of<KeyDeletion> == 7);
     to.set_key(from.key);
     to.set_revision(from.revision);
     to.set_version(from.version);
     to.set_at(from.at);
     to.set_author(from.author);
     to.set_reason(from.reason);
+    if (!from.identity.empty()) to.set_identity(from.identity);
 }
 
 void put_into(const PastVersion& from, schema::PastVersion& to) {
@@ -124,7 +131,7 @@ void put_body(const KeyDeletedEvent& from, schema::Event& to) {
 }
 
 void put_body(const LockEvent& from, schema::Event& to) {
-    static_assert(fields_of<LockEvent> == 7);
+    static_assert(fields_of<LockEvent> == 8);
     auto& body = *to.mutable_lock();
     body.set_lock(from.lock);
     body.set_change(static_cast<schema::LockEvent::Change>(from.change));
@@ -133,6 +140,7 @@ void put_body(const LockEvent& from, schema::Event& to) {
     body.set_mode(static_cast<schema::HoldMode>(from.mode));
     body.set_author(from.author);
     body.set_comment(from.comment);
+    if (!from.identity.empty()) body.set_identity(from.identity);
 }
 
 void put_body(const MemberEvent& from, schema::Event& to) {
@@ -172,11 +180,12 @@ void put_into(const RequestRecord& from, schema::RequestRecord& to) {
 }
 
 void put_into(const IdempotencyRecord& from, schema::IdempotencyRecord& to) {
-    static_assert(fields_of<IdempotencyRecord> == 5);
+    static_assert(fields_of<IdempotencyRecord> == 6);
     to.set_key(from.key);
     to.set_fingerprint(from.fingerprint);
     to.set_revision(from.revision);
     to.set_expires_at(from.expires_at);
+    to.set_owner(from.owner);
     put_outcome(from.outcome, *to.mutable_outcome());
 }
 
@@ -196,14 +205,15 @@ void put_into(const Quota& from, schema::Quota& to) {
 }
 
 Session take(schema::Session& from, Check& check) {
-    static_assert(fields_of<Session> == 8);
+    static_assert(fields_of<Session> == 9);
     Session session{.id = from.id(),
                     .name = check.text(from.mutable_name(), label_bytes_max),
                     .ttl = check.duration(from.ttl_ms()),
                     .lock_delay = check.duration(from.lock_delay_ms()),
                     .metadata = check.text(from.mutable_metadata(), metadata_bytes_max),
                     .created_at = from.created_at(),
-                    .ends_with_locks = from.ends_with_locks()};
+                    .ends_with_locks = from.ends_with_locks(),
+                    .owner = from.owner()};
     if (from.has_ending()) {
         session.ending = check.alternative<ReleaseReason::forced>(from.ending());
         check.that(session.ending == ReleaseReason::session_ended ||
@@ -224,14 +234,15 @@ Holder take(schema::Holder& from, Check& check) {
 }
 
 LastRelease take(schema::LastRelease& from, Check& check) {
-    static_assert(fields_of<LastRelease> == 7);
+    static_assert(fields_of<LastRelease> == 8);
     return {.session = from.session(),
             .token = from.token(),
             .at = from.at(),
             .revision = from.revision(),
             .reason = check.alternative<ReleaseReason::forced>(from.reason()),
             .author = check.text(from.mutable_author(), label_bytes_max),
-            .comment = check.text(from.mutable_comment(), label_bytes_max)};
+            .comment = check.text(from.mutable_comment(), label_bytes_max),
+            .identity = check.text(from.mutable_identity(), access_name_bytes_max)};
 }
 
 Lock take(schema::Lock& from, Check& check) {
@@ -248,7 +259,7 @@ Lock take(schema::Lock& from, Check& check) {
 }
 
 Waiter take(schema::Waiter& from, Check& check) {
-    static_assert(fields_of<Waiter> == 10);
+    static_assert(fields_of<Waiter> == 12);
     return {
         .lock = check.text(from.mutable_lock(), name_bytes_max),
         .session = from.session(),
@@ -259,11 +270,13 @@ Waiter take(schema::Waiter& from, Check& check) {
         .details = take_details(from, check),
         .idempotency_key = check.text(from.mutable_idempotency_key(), idempotency_key_bytes_max),
         .mode = check.alternative<LockMode::shared>(from.mode()),
-        .limit = from.limit()};
+        .limit = from.limit(),
+        .caller = take_caller(from, check),
+        .identity = from.identity()};
 }
 
 KeyValue take(schema::KeyValue& from, Check& check) {
-    static_assert(fields_of<KeyValue> == 12);
+    static_assert(fields_of<KeyValue> == 13);
     return {.key = check.text(from.mutable_key(), name_bytes_max),
             .value = check.bytes(from.mutable_value(), value_bytes_max),
             .content_type = check.text(from.mutable_content_type(), label_bytes_max),
@@ -275,17 +288,19 @@ KeyValue take(schema::KeyValue& from, Check& check) {
             .session = from.session(),
             .reason = check.text(from.mutable_reason(), label_bytes_max),
             .deleted_before = from.deleted_before(),
-            .schema = from.schema()};
+            .schema = from.schema(),
+            .identity = check.text(from.mutable_identity(), access_name_bytes_max)};
 }
 
 KeyDeletion take(schema::KeyDeletion& from, Check& check) {
-    static_assert(fields_of<KeyDeletion> == 6);
+    static_assert(fields_of<KeyDeletion> == 7);
     return {.key = check.text(from.mutable_key(), name_bytes_max),
             .revision = from.revision(),
             .version = from.version(),
             .at = from.at(),
             .author = check.text(from.mutable_author(), label_bytes_max),
-            .reason = check.text(from.mutable_reason(), label_bytes_max)};
+            .reason = check.text(from.mutable_reason(), label_bytes_max),
+            .identity = check.text(from.mutable_identity(), access_name_bytes_max)};
 }
 
 PastVersion take(schema::PastVersion& from, Check& check) {
@@ -308,14 +323,15 @@ KeyDeletedEvent take(schema::KeyDeletedEvent& from, Check& check) {
 }
 
 LockEvent take(schema::LockEvent& from, Check& check) {
-    static_assert(fields_of<LockEvent> == 7);
+    static_assert(fields_of<LockEvent> == 8);
     return {.lock = check.text(from.mutable_lock(), name_bytes_max),
             .change = check.alternative<LockEvent::Change::delay_ended>(from.change()),
             .session = from.session(),
             .token = from.token(),
             .mode = check.alternative<LockMode::shared>(from.mode()),
             .author = check.text(from.mutable_author(), label_bytes_max),
-            .comment = check.text(from.mutable_comment(), label_bytes_max)};
+            .comment = check.text(from.mutable_comment(), label_bytes_max),
+            .identity = check.text(from.mutable_identity(), access_name_bytes_max)};
 }
 
 MemberEvent take(schema::MemberEvent& from, Check& check) {
@@ -383,12 +399,13 @@ RequestRecord take(schema::RequestRecord& from, Check& check) {
 }
 
 IdempotencyRecord take(schema::IdempotencyRecord& from, Check& check) {
-    static_assert(fields_of<IdempotencyRecord> == 5);
+    static_assert(fields_of<IdempotencyRecord> == 6);
     return {.key = check.text(from.mutable_key(), idempotency_key_bytes_max),
             .fingerprint = from.fingerprint(),
             .revision = from.revision(),
             .expires_at = from.expires_at(),
-            .outcome = outcome_in(from, check)};
+            .outcome = outcome_in(from, check),
+            .owner = from.owner()};
 }
 
 Schema take(schema::Schema& from, Check& check) {
@@ -477,6 +494,13 @@ std::string encode_present(const Ptr<PastVersion>& value) {
     return serialized(*message);
 }
 
+template <OneOf<AccessSwitch, Policy, Identity, AccessToken> OfAccess>
+std::string encode_present(const Ptr<OfAccess>& value) {
+    Scratch<schema::AccessRow> message;
+    put_access(*value, *message);
+    return serialized(*message);
+}
+
 }  // namespace
 
 std::string encode(const RowValue& value) {
@@ -507,6 +531,10 @@ Result<RowValue> decode_row(Table table, std::string_view bytes) {
             return row<schema::Schema>(bytes);
         case Table::quotas:
             return row<schema::Quota>(bytes);
+        case Table::access:
+            return decoded<schema::AccessRow, RowValue>(
+                bytes,
+                [](schema::AccessRow& from, Check& check) { return take_access(from, check); });
     }
     return malformed();
 }

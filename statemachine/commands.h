@@ -5,6 +5,7 @@
 #include <variant>
 #include <vector>
 
+#include "statemachine/access/changes.h"
 #include "statemachine/types.h"
 
 namespace gavel::statemachine {
@@ -316,10 +317,32 @@ struct RaiseLevel {
     bool operator==(const RaiseLevel&) const = default;
 };
 
-using Command = std::variant<LeaderStart, OpenSession, EndSession, ExpireSession, AcquireLock,
-                             ReleaseLock, LeaveQueue, EndLockDelay, PutKey, DeleteKey,
-                             ChangeMembers, PinMembers, AcquireLocks, Transact, DeletePrefix,
-                             RollBack, SetQuota, SetSchema, ExpireSessions, RaiseLevel>;
+// Holds from its own revision on. Waits that it leaves without a right end with it.
+struct ChangeAccess {
+    AccessChange change{};
+    Precondition precondition{};  // On the revision of the policy or identity.
+    bool now{};                   // Sessions end, too (statemachine/access/outlaws.h).
+    bool operator==(const ChangeAccess&) const = default;
+};
+
+// A member has seen these tokens in use. Tokens whose time is over end with this command and no
+// other, so the leader sends an empty one when one is due.
+struct NoteTokenUses {
+    std::vector<TokenId> tokens{};
+    bool operator==(const NoteTokenUses&) const = default;
+};
+
+// Forgets every value that the key had before its present one.
+struct ErasePast {
+    std::string key{};
+    bool operator==(const ErasePast&) const = default;
+};
+
+using Command =
+    std::variant<LeaderStart, OpenSession, EndSession, ExpireSession, AcquireLock, ReleaseLock,
+                 LeaveQueue, EndLockDelay, PutKey, DeleteKey, ChangeMembers, PinMembers,
+                 AcquireLocks, Transact, DeletePrefix, RollBack, SetQuota, SetSchema,
+                 ExpireSessions, RaiseLevel, ChangeAccess, NoteTokenUses, ErasePast>;
 
 // A client's Idempotency-Key and what it was used for: the same key with another fingerprint is
 // refused.
@@ -339,6 +362,7 @@ struct Entry {
     // refused.
     bool spares_room{};
     std::optional<Reading> reading{};  // The leader's, too, from level 2 on.
+    Caller caller{};                   // From level 3 on.
     bool operator==(const Entry&) const = default;
 };
 

@@ -1,5 +1,6 @@
 #include "statemachine/history.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/invariant.h"
@@ -16,11 +17,12 @@ struct Footprint {
     std::uint64_t operator()(const KeyPutEvent& event) const {
         const KeyValue& value = *event.value;
         return value.key.size() + value.value.size() + value.content_type.size() +
-               value.author.size() + value.reason.size();
+               value.author.size() + value.reason.size() + value.identity.size();
     }
     std::uint64_t operator()(const KeyDeletedEvent& event) const { return event.key.size(); }
     std::uint64_t operator()(const LockEvent& event) const {
-        return event.lock.size() + event.author.size() + event.comment.size();
+        return event.lock.size() + event.author.size() + event.comment.size() +
+               event.identity.size();
     }
     std::uint64_t operator()(const MemberEvent& event) const {
         return event.name.size() + event.peer_address.size();
@@ -54,6 +56,19 @@ std::vector<Event> History::add(Step& step) {
         forget_oldest(step);
     }
     return events;
+}
+
+// Watches promise to miss nothing, so no change can be cut out of the middle.
+void History::erase(Step& step, std::string_view key, Revision present) {
+    const auto is_old_value = [&](const Event& event) {
+        const auto* put = std::get_if<KeyPutEvent>(&event.body);
+        return put != nullptr && put->value->key == key && event.revision != present;
+    };
+    const auto latest = std::find_if(changes_.rbegin(), changes_.rend(), [&](const auto& entry) {
+        return std::ranges::any_of(entry.second.change->events, is_old_value);
+    });
+    if (latest == changes_.rend()) return;
+    for (const Revision through = latest->first; floor_ < through;) forget_oldest(step);
 }
 
 void History::forget_oldest(Step& step) {

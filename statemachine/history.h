@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <map>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -21,6 +22,8 @@ public:
 
     // Gives the step's events their identity and keeps them. Returns them.
     std::vector<Event> add(Step& step);
+    // Forgets all up to the latest change with a value of the key, but for that of `present`.
+    void erase(Step& step, std::string_view key, Revision present);
 
     void load(Ptr<Change> change, std::uint64_t hash) { keep(std::move(change), hash); }
     void set_floor(Revision floor) { floor_ = floor; }

@@ -2,8 +2,11 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
+#include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "statemachine/commands.h"
@@ -23,9 +26,15 @@ public:
     // to do.
     void expire(Step& step);
 
-    // Null: not used within the last day.
-    Ptr<IdempotencyRecord> find(std::string_view key, TimeMs now) const;
-    bool has_room_for(std::string_view key, const Command& command) const;
+    // Null: not used within the last day. An identity also finds the very request that it sent as
+    // anonymous, before it had a token.
+    Ptr<IdempotencyRecord> find(const Step& step, const IdempotencyKey& key) const;
+    struct Room {
+        bool is_there{};
+        std::optional<LimitReached> refusal{};  // Neither: the command is done without its key.
+    };
+    // An identity at its allowance gives up its oldest key, if that is old enough.
+    Room make_room(Step& step, std::string_view key, const Command& command);
     std::size_t count() const { return records_.size(); }
     // Of requests that free nothing.
     static std::size_t most(const Limits& limits) {
@@ -46,13 +55,28 @@ private:
         std::uint64_t hash{};
     };
 
+    using Name = std::pair<IdentityId, std::string_view>;
+    struct ByName {
+        using is_transparent = void;
+        bool operator()(const Name& one, const Name& other) const { return one < other; }
+    };
+    using Records = std::map<std::pair<IdentityId, std::string>, Entry, ByName>;
+
+    Ptr<IdempotencyRecord> find(const Name& name, TimeMs now) const;
+    bool has_own_room(Step& step, std::uint64_t most);
+    void enter(Records::iterator at, Revision revision);
+    void leave(const IdempotencyRecord& record);
+    void forget(Step& step, Records::iterator at);
     bool is_over(const IdempotencyRecord& record, TimeMs now) const;
     void store(Step& step, Entry& entry, IdempotencyRecord record);
 
     const Limits& limits_;
-    std::map<std::string, Entry, std::less<>> records_;
-    // By revision. That is by expiry too, since the age clock does not go back. Names a record.
-    std::map<Revision, std::string_view> by_age_;
+    Records records_;
+    // By revision. That is by expiry too, since the age clock does not go back.
+    std::map<Revision, Records::iterator> by_age_;
+    // Anonymous has the rest, so that a cluster without identities pays nothing.
+    std::map<IdentityId, std::set<Revision>> by_owner_;
+    std::size_t owned_{};
 };
 
 }  // namespace gavel::statemachine

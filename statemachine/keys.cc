@@ -13,7 +13,8 @@ std::int64_t signed_footprint(const Ptr<KeyValue>& value) {
     return value ? static_cast<std::int64_t>(value->key.size() + value->value.size()) : 0;
 }
 
-// RFC 9110, section 13.1. `present` is the key's modify revision; 0: there is no such key.
+}  // namespace
+
 bool holds(const Precondition& precondition, Revision present) {
     const auto& revisions = precondition.revisions;
     const bool exists = present != 0;
@@ -35,8 +36,6 @@ bool holds(const Precondition& precondition, Revision present) {
     return false;
 }
 
-}  // namespace
-
 Ptr<KeyValue> successor(const Step& step, const Ptr<KeyValue>& old, const PutOperation& put) {
     return std::make_shared<const KeyValue>(
         KeyValue{.key = put.key,
@@ -50,7 +49,8 @@ Ptr<KeyValue> successor(const Step& step, const Ptr<KeyValue>& old, const PutOpe
                  .session = put.session,
                  .reason = std::string(step.reason),
                  .deleted_before = old ? old->deleted_before : 0,
-                 .schema = put.schema});
+                 .schema = put.schema,
+                 .identity = step.identity_name()});
 }
 
 Outcome Keys::put(Step& step, const PutKey& command) {
@@ -242,6 +242,14 @@ Ptr<KeyValue> Keys::find(std::string_view key) const {
 std::size_t Keys::count_of(SessionId session) const {
     const auto of = ephemeral_.find(session);
     return of == ephemeral_.end() ? 0 : of->second.size();
+}
+
+std::vector<std::string_view> Keys::names_of(SessionId session) const {
+    std::vector<std::string_view> names;
+    const auto of = ephemeral_.find(session);
+    if (of == ephemeral_.end()) return names;
+    for (const Entry* entry : of->second) names.push_back(entry->name);
+    return names;
 }
 
 std::vector<Ptr<KeyValue>> Keys::list(std::string_view prefix, std::string_view after,

@@ -19,6 +19,9 @@
 
 namespace gavel::statemachine {
 
+// RFC 9110, section 13.1. `present` is the revision of the latest change; 0: nothing is there.
+bool holds(const Precondition& precondition, Revision present);
+
 // What a command makes of one key. Null: there is no such key.
 struct KeyChange {
     Ptr<KeyValue> before{};
@@ -71,6 +74,7 @@ public:
     std::uint64_t bytes() const { return tally_.all().bytes; }
     Use use_of(std::string_view prefix) const { return tally_.with_prefix(prefix); }
     std::size_t count_of(SessionId session) const;
+    std::vector<std::string_view> names_of(SessionId session) const;
     const Limits& limits() const { return limits_; }
     void append_rows(std::vector<Row>& rows) const;
     void check_invariants() const;

@@ -10,7 +10,8 @@ using FormatLevel = std::uint64_t;
 
 // Every state begins there, and the release at 705a2b5 knows no other.
 inline constexpr FormatLevel first_level = 1;
+inline constexpr FormatLevel access_level = 3;
 // This program executes all levels up to here.
-inline constexpr FormatLevel newest_level = 2;
+inline constexpr FormatLevel newest_level = 3;
 
 }  // namespace gavel::statemachine

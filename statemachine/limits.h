@@ -47,6 +47,10 @@ struct Limits {
     std::size_t ended_per_command = 256;  // Sessions, and what they held, that one command ends.
     std::size_t quotas = 256;             // Of prefixes, and that of everything.
     std::size_t schemas = 1'024;
+    std::size_t policies = 1'024;
+    std::size_t identities = 4'096;
+    std::size_t tokens = 16'384;
+    std::size_t invitations = 64;
 };
 
 // Bounds of single fields, of lists and of whole commands. Whatever lets something in (the API, the
@@ -69,6 +73,12 @@ inline constexpr std::size_t locks_per_command_max = 64;
 inline constexpr std::size_t deadlock_cycle_max = 16;     // Waits that are told of a cycle.
 inline constexpr std::size_t expired_sessions_max = 256;  // In one command.
 inline constexpr std::size_t leases_max = 1'000;          // Asked for at once: those of a page.
+inline constexpr std::size_t access_name_bytes_max = 63;  // Of identities and policies.
+inline constexpr std::size_t rules_per_policy_max = 64;
+inline constexpr std::size_t listed_per_identity_max = 16;  // Policies, and certificates.
+inline constexpr std::size_t token_digest_bytes = 32;
+inline constexpr std::size_t noted_tokens_max = 1'024;  // In one command.
+inline constexpr std::int64_t token_ttl_ms_max = 3'660LL * 24 * 3600 * 1000;
 // Encoded: a value of the largest size and what goes with it.
 inline constexpr std::size_t command_bytes_max = value_bytes_max + (64 << 10);
 

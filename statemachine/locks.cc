@@ -124,7 +124,7 @@ Outcome Locks::enqueue(Step& step, const Asked& asked, const std::string& blocke
         const std::uint64_t position = queue_length(blocked) + 1;
         return refusal(blocked, position, asked.locks.size() > 1);
     }
-    if (auto no_room = no_room_to_wait(asked)) return *std::move(no_room);
+    if (auto no_room = no_room_to_wait(step, asked)) return *std::move(no_room);
     if (auto deadlock = cycle_closed_by(asked)) return *std::move(deadlock);
 
     const SessionId session = session_of(step, asked);
@@ -142,7 +142,10 @@ Outcome Locks::enqueue(Step& step, const Asked& asked, const std::string& blocke
                    .details = asked.details,
                    .idempotency_key = std::string(asked.idempotency_key),
                    .mode = wanted.mode,
-                   .limit = wanted.limit});
+                   .limit = wanted.limit,
+                   .caller = step.caller != nullptr ? *step.caller : Caller{},
+                   .identity = step.owner()});
+        count_wait(*waiter);
         step.rows.put(waiter_row(*waiter), waiter);
         entry.queue[step.revision] = std::move(waiter);
         position = std::max<std::uint64_t>(position, entry.queue.size());
@@ -159,7 +162,7 @@ Outcome Locks::enqueue(Step& step, const Asked& asked, const std::string& blocke
                       .session = asked.session == 0 ? session : 0};
 }
 
-std::optional<Outcome> Locks::no_room_to_wait(const Asked& asked) const {
+std::optional<Outcome> Locks::no_room_to_wait(const Step& step, const Asked& asked) const {
     const std::size_t more = asked.locks.size();
     if (claims_.of(asked.session).size() + more > limits_.locks_per_session) {
         return LimitReached{LimitReached::What::locks_per_session};
@@ -169,7 +172,17 @@ std::optional<Outcome> Locks::no_room_to_wait(const Asked& asked) const {
         waiting_ + more > limits_.waiters ||
         held_ + delayed_.size() + waiting_ + more > limits_.locks_held + limits_.waiters;
     if (full) return LimitReached{LimitReached::What::waiters};
+    const std::uint64_t own_max = step.allowance().waits;
+    const auto own = waits_of_.find(step.owner());
+    if (own_max != 0 && (own == waits_of_.end() ? 0 : own->second) + more > own_max) {
+        return LimitReached{LimitReached::What::own_waits};
+    }
     return std::nullopt;
+}
+
+void Locks::uncount_wait(const Waiter& waiter) {
+    const auto own = waits_of_.find(waiter.identity);
+    if (--own->second == 0) waits_of_.erase(own);
 }
 
 // It waits already: the place stays, the latest acquire says how long and what for.
@@ -193,6 +206,10 @@ Outcome Locks::ask_again(Step& step, Revision place, const Asked& asked) {
         waiter.wait = asked.wait;
         waiter.details = asked.details;
         waiter.idempotency_key = asked.idempotency_key;
+        waiter.caller = step.caller != nullptr ? *step.caller : Caller{};
+        waiter.identity = step.owner();
+        count_wait(waiter);
+        uncount_wait(*present);
         present = std::make_shared<const Waiter>(std::move(waiter));
         step.rows.put(std::move(row), present, replaced);
     }

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -50,6 +51,9 @@ public:
     std::size_t free_held(Step& step, SessionId session, ReleaseReason reason, DurationMs delay,
                           std::size_t most, Names& touched);
     void hand_on(Step& step, Names touched);
+    // Ends the waits that `may_go_on` refuses. Others move up only by hand_on(), so that none of
+    // these is granted anything on the way.
+    void end_waits(Step& step, const std::function<bool(const Waiter&)>& may_go_on, Names& touched);
 
     // Locks, holders and waiters in any order; finish_load() then connects them.
     void load(Ptr<Lock> lock, std::uint64_t hash);
@@ -118,7 +122,9 @@ private:
     Outcome take(Step& step, const Asked& asked);
     Outcome enqueue(Step& step, const Asked& asked, const std::string& blocked);
     Outcome ask_again(Step& step, Revision place, const Asked& asked);
-    std::optional<Outcome> no_room_to_wait(const Asked& asked) const;
+    std::optional<Outcome> no_room_to_wait(const Step& step, const Asked& asked) const;
+    void count_wait(const Waiter& waiter) { ++waits_of_[waiter.identity]; }
+    void uncount_wait(const Waiter& waiter);
     SessionId session_of(Step& step, const Asked& asked);
     bool is_delayed(const Entry& entry) const;
     bool fits(const Entry& entry, LockMode mode, std::uint64_t limit) const;
@@ -158,6 +164,7 @@ private:
     std::map<Revision, std::set<std::string>> several_;  // Acquires of several that wait.
     std::size_t held_{};
     std::size_t waiting_{};
+    std::map<IdentityId, std::size_t> waits_of_;
     std::set<std::string_view> delayed_;
     std::set<std::pair<Revision, std::string_view>> idle_;  // The oldest release first.
     std::vector<Ptr<Waiter>> loaded_waiters_;

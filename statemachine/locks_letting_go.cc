@@ -86,7 +86,8 @@ Outcome Locks::break_lock(Step& step, Table::iterator at, const ReleaseLock& com
                                            .token = released.token,
                                            .mode = {},
                                            .author = command.author,
-                                           .comment = command.reason});
+                                           .comment = command.reason,
+                                           .identity = step.identity_name()});
     }
     if (ends_delay) delay(step, at, 0);
     hand_on(step, {command.name});
@@ -134,6 +135,18 @@ void Locks::leave_queues(Step& step, SessionId session, Names& touched) {
         for (const auto part : parts) waiter = dequeue(step, part, place, touched);
         settle(step, std::move(waiter), SessionNotFound{session});
     }
+}
+
+void Locks::end_waits(Step& step, const std::function<bool(const Waiter&)>& may_go_on,
+                      Names& touched) {
+    if (waiting_ == 0) return;
+    std::map<Revision, Table::iterator> ended;  // An acquire of several locks ends once.
+    for (auto at = locks_.begin(); at != locks_.end(); ++at) {
+        for (const auto& [place, waiter] : at->second.queue) {
+            if (!may_go_on(*waiter)) ended.try_emplace(place, at);
+        }
+    }
+    for (const auto& [place, at] : ended) give_up(step, at, place, touched);
 }
 
 std::size_t Locks::free_held(Step& step, SessionId session, ReleaseReason reason, DurationMs delay,
@@ -185,6 +198,8 @@ void Locks::vacate(Step& step, Table::iterator at, SessionId session, const Lett
     if (claims_.release(session, at->first)) step.unclaimed.push_back(session);
     --held_;
 
+    const bool forced = letting.reason == ReleaseReason::forced;
+    const std::string identity = forced ? step.identity_name() : std::string();
     Lock lock = entry.record ? *entry.record : Lock{.name = at->first};
     lock.last_release = LastRelease{.session = session,
                                     .token = token,
@@ -192,14 +207,14 @@ void Locks::vacate(Step& step, Table::iterator at, SessionId session, const Lett
                                     .revision = step.revision,
                                     .reason = letting.reason,
                                     .author = std::string(letting.author),
-                                    .comment = std::string(letting.comment)};
+                                    .comment = std::string(letting.comment),
+                                    .identity = identity};
     store(step, at, std::move(lock));
     // Of those who shared it another one may have lapsed before. The later end stands.
     const DurationMs left = delay_left(*entry.record, step.age_clock);
     if (letting.delay > 0) delay(step, at, std::max(left, letting.delay));
 
     const bool expired = letting.reason == ReleaseReason::session_expired;
-    const bool forced = letting.reason == ReleaseReason::forced;
     const Kind change = expired ? Kind::expired : forced ? Kind::broken : Kind::released;
     step.events.emplace_back(LockEvent{.lock = at->first,
                                        .change = change,
@@ -207,7 +222,8 @@ void Locks::vacate(Step& step, Table::iterator at, SessionId session, const Lett
                                        .token = token,
                                        .mode = holder.mode,
                                        .author = std::string(letting.author),
-                                       .comment = std::string(letting.comment)});
+                                       .comment = std::string(letting.comment),
+                                       .identity = identity});
 }
 
 // These have lost a holder, somebody in the queue, or their delay: whoever is next now and can be
@@ -294,6 +310,7 @@ Ptr<Waiter> Locks::dequeue(Step& step, Table::iterator at, Revision place, Names
     if (claims_.leave(waiter->session, at->first)) step.unclaimed.push_back(waiter->session);
     several_.erase(place);
     --waiting_;
+    uncount_wait(*waiter);
     touched.push_back(at->first);
     return waiter;
 }

@@ -34,6 +34,7 @@ bool Locks::finish_load() {
         several_[waiter->place].insert(waiter->lock);
         at->second.queue.insert({waiter->place, waiter});
         ++waiting_;
+        count_wait(*waiter);
     }
     std::erase_if(several_, [](const auto& one) { return one.second.size() == 1; });
 

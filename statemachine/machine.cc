@@ -6,6 +6,9 @@
 #include <utility>
 
 #include "base/invariant.h"
+#include "statemachine/access/judge.h"
+#include "statemachine/access/outlaws.h"
+#include "statemachine/access/registry.h"
 #include "statemachine/clocks.h"
 #include "statemachine/history.h"
 #include "statemachine/idempotency.h"
@@ -112,13 +115,17 @@ public:
         history_.set_floor(globals.history_floor);
         quotas_.count([this](std::string_view prefix) { return keys_.use_of(prefix); });
         return locks_.finish_load() && keys_.finish_load() &&
-               versions_.finish_load(globals.versions_floor) && rows_.hash() == globals.rows_hash &&
-               members_.is_sound();
+               versions_.finish_load(globals.versions_floor) && registry_.finish_load() &&
+               rows_.hash() == globals.rows_hash && members_.is_sound();
     }
 
     // What a session that ends has to be freed of.
     std::size_t owned_by(SessionId id) const {
         return locks_.claim_of(id).held.size() + keys_.count_of(id);
+    }
+
+    Judge judge_of(const Caller& caller) const {
+        return {*registry_.book(), sessions_, locks_, history_.floor(), caller};
     }
 
     Limits limits_;
@@ -136,6 +143,7 @@ public:
     Timeline timeline_{limits_, keys_, versions_};
     Transaction transaction_{keys_, locks_, sessions_};
     History history_{limits_};
+    Registry registry_{limits_};
 
 private:
     // A request id is executed once; whatever it was answered is its answer for ever.
@@ -146,8 +154,27 @@ private:
         if (const auto seen = requests_.find(entry.request)) {
             return {seen->outcome, seen->revision, true};
         }
-        Answer answer = answer_once_per_key(step, entry);
+        Answer answer = answer_if_allowed(step, entry);
         requests_.record(step, entry.request, answer.revision, answer.outcome);
+        return answer;
+    }
+
+    // Before the Idempotency-Key is looked up: a repeat is told only what its caller may know now.
+    Answer answer_if_allowed(Step& step, const Entry& entry) {
+        const bool is_leaders_promotion =
+            entry.request.member == 0 && std::holds_alternative<ChangeMembers>(entry.command);
+        if (is_leaders_promotion) return answer_once_per_key(step, entry);
+        const Judge judge = judge_of(entry.caller);
+        if (auto denied = judge.denial(entry.command)) {
+            return {*std::move(denied), step.revision, false};
+        }
+        if (registry_.book()->is_on()) {
+            step.caller = &entry.caller;
+            step.identity = &judge.rights()->identity();
+        }
+        Answer answer = answer_once_per_key(step, entry);
+        step.caller = nullptr;
+        step.identity = nullptr;
         return answer;
     }
 
@@ -158,13 +185,13 @@ private:
         if (!entry.idempotency) return {execute(step, entry, {}), now, false};
 
         const IdempotencyKey& key = *entry.idempotency;
-        if (const auto seen = idempotency_.find(key.key, step.age_clock)) {
+        if (const auto seen = idempotency_.find(step, key)) {
             if (seen->fingerprint != key.fingerprint) return {IdempotencyKeyReused{}, now, false};
             return {seen->outcome, seen->revision, true};
         }
-        if (!idempotency_.has_room_for(key.key, entry.command)) {
-            return {LimitReached{LimitReached::What::idempotency_keys}, now, false};
-        }
+        const Idempotency::Room room = idempotency_.make_room(step, key.key, entry.command);
+        if (room.refusal) return {*room.refusal, now, false};
+        if (!room.is_there) return {execute(step, entry, {}), now, false};
         Outcome outcome = execute(step, entry, key.key);
         if (!is_passing(outcome)) idempotency_.record(step, key, outcome);
         return {std::move(outcome), now, false};
@@ -242,7 +269,37 @@ private:
         return Done{};
     }
     Outcome on(Step& step, const ChangeMembers& command) {
-        return members_.change(step.revision, command, step.events);
+        Outcome outcome = members_.change(step.revision, command, step.events);
+        if (step.owner() == invited_id && std::holds_alternative<MembersChanged>(outcome)) {
+            const auto& newcomer = std::get<AddMember>(command.changes.front());
+            registry_.use_up(step, step.caller->token, newcomer.incarnation);
+        }
+        return outcome;
+    }
+    Outcome on(Step& step, const ChangeAccess& command) {
+        const Ptr<AccessBook> before = registry_.book();
+        Outcome outcome = registry_.change(step, command);
+        auto* changed = std::get_if<AccessChanged>(&outcome);
+        // What is made takes nothing away, unless it is the switch.
+        if (changed == nullptr || (changed->created && before->is_on())) return outcome;
+        std::vector<SessionId> outlawed;
+        if (command.now) {
+            outlawed = outlawed_sessions(*before, *registry_.book(), command.change, sessions_,
+                                         locks_, keys_);
+        }
+        changed->sessions_ended = outlawed.size();
+        enforce_access(step, outlawed);
+        return outcome;
+    }
+    Outcome on(Step& step, const NoteTokenUses& command) {
+        registry_.note_uses(step, command);
+        if (registry_.expire(step)) enforce_access(step, {});
+        return Done{};
+    }
+    Outcome on(Step& step, const ErasePast& command) {
+        const auto present = keys_.find(command.key);
+        history_.erase(step, command.key, present ? present->modified : 0);
+        return PastErased{versions_.erase(step, command.key, present != nullptr)};
     }
     Outcome on(Step&, const PinMembers& command) {
         members_.pin(command);
@@ -316,6 +373,22 @@ private:
         locks_.hand_on(step, std::move(touched));
     }
 
+    // No wait outlives its right, so a grant needs no judgement of its own. The sessions lapse, for
+    // their clients may still believe in their locks. The leader frees what one command cannot.
+    void enforce_access(Step& step, std::span<const SessionId> outlawed) {
+        Locks::Names touched;
+        const AccessBook& book = *registry_.book();
+        locks_.end_waits(
+            step, [&book](const Waiter& waiter) { return may_go_on(book, waiter); }, touched);
+        for (const SessionId id : outlawed) {
+            sessions_.end(step, id, ReleaseReason::session_expired);
+            locks_.leave_queues(step, id, touched);
+        }
+        std::size_t room = limits_.ended_per_command;
+        for (const SessionId id : outlawed) room -= free_from(step, id, room, touched);
+        locks_.hand_on(step, std::move(touched));
+    }
+
     // Takes from a session that has ended what is its own, as far as there is room; forgets it once
     // that is nothing. What it announced goes before what it held is handed on.
     std::size_t free_from(Step& step, SessionId id, std::size_t room, Locks::Names& touched) {
@@ -361,6 +434,10 @@ private:
     }
     void place(Ptr<Quota> value, std::uint64_t hash) { quotas_.load(std::move(value), hash); }
     void place(Ptr<Schema> value, std::uint64_t hash) { schemas_.load(std::move(value), hash); }
+    template <OneOf<AccessSwitch, Policy, Identity, AccessToken> OfAccess>
+    void place(Ptr<OfAccess> value, std::uint64_t) {
+        registry_.load(std::move(value));
+    }
 };
 
 Machine::Machine(Limits limits, std::uint64_t alpha, std::vector<Member> members)
@@ -405,6 +482,11 @@ void Machine::check_invariants() const {
     impl_->requests_.check_invariants();
     impl_->idempotency_.check_invariants();
     impl_->history_.check_invariants();
+    impl_->registry_.check_invariants();
+    if (!access()->is_on()) return;
+    for (const auto& waiter : waiters()) {
+        invariant(may_go_on(*access(), *waiter), "no wait outlives its right");
+    }
 }
 
 std::vector<Row> Machine::rows() const {
@@ -418,10 +500,23 @@ std::vector<Row> Machine::rows() const {
     impl_->versions_.append_rows(rows);
     impl_->quotas_.append_rows(rows);
     impl_->schemas_.append_rows(rows);
+    impl_->registry_.append_rows(rows);
     std::sort(rows.begin(), rows.end(), [](const Row& a, const Row& b) { return a.key < b.key; });
     return rows;
 }
 
+const Ptr<AccessBook>& Machine::access() const { return impl_->registry_.book(); }
+std::optional<Denied> Machine::denial(const Caller& caller, const Command& command) const {
+    return impl_->judge_of(caller).denial(command);
+}
+std::optional<Denied> Machine::denial_of_keep_alive(const Caller& caller, SessionId session) const {
+    return impl_->judge_of(caller).denial_of_keep_alive(session);
+}
+
+std::vector<SessionId> Machine::sessions_of(IdentityId owner, SessionId after,
+                                            std::size_t limit) const {
+    return impl_->sessions_.of(owner, after, limit);
+}
 Ptr<Session> Machine::session(SessionId id) const { return impl_->sessions_.find(id); }
 const std::map<SessionId, Ptr<Session>>& Machine::sessions() const {
     return impl_->sessions_.all();

@@ -19,6 +19,8 @@
 
 namespace gavel::statemachine {
 
+struct AccessBook;
+
 // What executing one slot did.
 struct Applied {
     RequestId request{};  // Whose command it was; all zero for a no-op.
@@ -66,6 +68,12 @@ public:
     // comparing; a member's own snapshots are taken from its storage.
     std::vector<Row> rows() const;
 
+    // Never null. Another object after each change.
+    const Ptr<AccessBook>& access() const;
+    // Why the command would be refused if it were the next one.
+    std::optional<Denied> denial(const Caller& caller, const Command& command) const;
+    std::optional<Denied> denial_of_keep_alive(const Caller& caller, SessionId session) const;
+
     // Views, valid until the next apply(); the Ptrs in them are immutable and may be kept.
     struct LockView {
         std::string name{};
@@ -84,6 +92,7 @@ public:
     };
     Ptr<Session> session(SessionId id) const;  // Null: it has ended, or never was.
     const std::map<SessionId, Ptr<Session>>& sessions() const;
+    std::vector<SessionId> sessions_of(IdentityId owner, SessionId after, std::size_t limit) const;
     // Ended, but something that they held is still to be freed.
     const std::map<SessionId, Ptr<Session>>& ending_sessions() const;
     // Names of locks, at most so many, and how many there are in all.

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/complete.h"
+#include "statemachine/access/records.h"
 #include "statemachine/types.h"
 
 namespace gavel::statemachine {
@@ -171,7 +172,15 @@ struct LimitReached {
         idempotency_keys,
         keys_per_session,
         quotas,
-        schemas
+        schemas,
+        policies,
+        identities,
+        tokens,
+        invitations,
+        // Of the caller's Allowance.
+        own_sessions,
+        own_idempotency_keys,
+        own_waits
     };
     What what{};
     bool operator==(const LimitReached&) const = default;
@@ -255,30 +264,80 @@ struct SessionEnding {
     bool operator==(const SessionEnding&) const = default;
 };
 
+// The caller may not do that. Changes nothing, and tells nothing of keys and locks.
+struct Denied {
+    enum class Why : std::uint8_t {
+        unproved,  // Its token or certificate does not count any more.
+        no_right,  // The other fields say which.
+        no_sessions,
+        not_owner,  // Of the session.
+        not_operator,
+        not_at_socket,
+        not_invited
+    };
+    Why why{};
+    Realm realm{};
+    Verbs verbs{};  // Any one of them would do.
+    std::string name{};
+    bool is_prefix{};
+    bool operator==(const Denied&) const = default;
+};
+
+struct AccessChanged {
+    bool created{};
+    TokenId token{};  // That was added.
+    std::uint64_t sessions_ended{};
+    bool operator==(const AccessChanged&) const = default;
+};
+// Changes nothing.
+struct AccessRefused {
+    enum class Reason : std::uint8_t {
+        off,
+        no_such_policy,
+        no_such_identity,
+        no_such_token,
+        policy_in_use,      // By the identity `name`.
+        certificate_taken,  // Likewise.
+        token_taken,
+        built_in,  // The identity `name` cannot be changed so.
+        last_operator
+    };
+    Reason reason{};
+    std::string name{};
+    bool operator==(const AccessRefused&) const = default;
+};
+
+struct PastErased {
+    std::uint64_t values{};
+    bool operator==(const PastErased&) const = default;
+};
+
 using Outcome =
     std::variant<Done, SessionOpened, SessionEnded, SessionNotFound, LockGranted, LockQueued,
                  LockHeld, LockReleased, LeftQueue, NotHolder, KeyPut, KeyDeleted, KeyNotFound,
                  PreconditionFailed, LimitReached, IdempotencyKeyReused, RequestTooOld,
                  MembersChanged, EpochMismatch, MembersRefused, Deadlock, LockRefused, Transacted,
                  StaleToken, PrefixDeleted, TooMuch, RolledBack, RollBackRefused, QuotaExceeded,
-                 StorageFull, RuleNotFound, SchemaChanged, SessionEnding>;
+                 StorageFull, RuleNotFound, SchemaChanged, SessionEnding, Denied, AccessChanged,
+                 AccessRefused, PastErased>;
 
 // Every outcome has its place in one of these four lists; is_passing() does not compile otherwise.
 template <class T>
 concept Success = OneOf<T, Done, SessionOpened, SessionEnded, SessionEnding, LockGranted,
                         LockQueued, LockReleased, LeftQueue, KeyPut, KeyDeleted, PrefixDeleted,
-                        Transacted, RolledBack, MembersChanged>;
+                        Transacted, RolledBack, MembersChanged, AccessChanged, PastErased>;
 // A repeat under the same Idempotency-Key gets the same refusal.
 template <class T>
-concept KeptRefusal = OneOf<T, SessionNotFound, LockHeld, NotHolder, KeyNotFound,
-                            PreconditionFailed, IdempotencyKeyReused, RequestTooOld, EpochMismatch,
-                            MembersRefused, Deadlock, LockRefused, StaleToken, RuleNotFound>;
+concept KeptRefusal =
+    OneOf<T, SessionNotFound, LockHeld, NotHolder, KeyNotFound, PreconditionFailed,
+          IdempotencyKeyReused, RequestTooOld, EpochMismatch, MembersRefused, Deadlock, LockRefused,
+          StaleToken, RuleNotFound, AccessRefused>;
 // There was no room, or it was too much at once: the same command may go well another time.
 template <class T>
 concept LackOfRoom = OneOf<T, LimitReached, TooMuch, RollBackRefused, QuotaExceeded, StorageFull>;
-// The member that proposed the command prepares it anew.
+// The command rested on another schema or right than is in force. With those it may go well.
 template <class T>
-concept Outdated = OneOf<T, SchemaChanged>;
+concept Outdated = OneOf<T, SchemaChanged, Denied>;
 
 bool lacks_room(const Outcome& outcome);
 

@@ -6,13 +6,16 @@
 #include <utility>
 
 #include "base/invariant.h"
+#include "statemachine/access/registry.h"
 #include "statemachine/row_hash.h"
 
 namespace gavel::statemachine {
 namespace {
 
 bool is_left_behind(const Row& row) {
-    return row.key.table == Table::history || row.key.table == Table::requests;
+    const auto* token = std::get_if<Ptr<AccessToken>>(&row.value);
+    const bool is_invitation = token != nullptr && !(*token)->invites.empty();
+    return is_invitation || row.key.table == Table::history || row.key.table == Table::requests;
 }
 
 // Everyone of the epochs that were known, each once.
@@ -65,12 +68,16 @@ void let_all_lapse(Machine& machine) {
 
 }  // namespace
 
-Refounding refound(const Machine& old, Revision base, Member founder) {
+Refounding refound(const Machine& old, Revision base, Member founder, OldAccess access) {
     invariant(base > old.applied(), "a new cluster begins beyond the old one");
     invariant(founder.id >= old.globals().next_member, "a member's number is never used again");
 
     std::vector<Row> rows = old.rows();
     std::erase_if(rows, is_left_behind);
+    if (access == OldAccess::dropped && old.access()->is_on()) {
+        std::erase_if(rows, [](const Row& row) { return row.key.table == Table::access; });
+        for (Row& row : rows_of_closed_access(base)) rows.push_back(std::move(row));
+    }
     std::ranges::for_each(rows, delay_by_its_ttl);
     Globals globals = old.globals();
     globals.rows_hash = sum_of_hashes(rows);

@@ -28,8 +28,11 @@ struct Refounding {
     std::vector<Row> rows{};  // Ordered by key.
     Globals globals{};
 };
+// Tokens and rights that the old cluster took away after `old` live again if they are kept.
+enum class OldAccess : std::uint8_t { kept, dropped };
 // `founder.id` was never given out, `base` is above what `old` applied.
-Refounding refound(const Machine& old, Revision base, Member founder);
+Refounding refound(const Machine& old, Revision base, Member founder,
+                   OldAccess access = OldAccess::kept);
 
 // What a new cluster would be made without.
 struct LeftBehind {

@@ -20,6 +20,10 @@ void add_if_set(Digest& digest, std::uint64_t field, std::uint64_t value) {
     if (value != 0) digest.number(field).number(value);
 }
 
+void add_if_set(Digest& digest, std::uint64_t field, std::string_view text) {
+    if (!text.empty()) digest.number(field).text(text);
+}
+
 // One `add` for each kind of row, outcome and event: the fields in the order of their declaration.
 struct Fields {
     Digest& digest;
@@ -27,11 +31,12 @@ struct Fields {
     void add(std::monostate) {}
 
     void add(const Session& session) {
-        static_assert(fields_of<Session> == 8);
+        static_assert(fields_of<Session> == 9);
         digest.number(session.id).text(session.name).number(unsigned_of(session.ttl));
         digest.number(unsigned_of(session.lock_delay)).text(session.metadata);
         digest.number(unsigned_of(session.created_at)).number(session.ends_with_locks ? 1 : 0);
         digest.number(session.ending ? 1 + ordinal(*session.ending) : 0);
+        add_if_set(digest, 12, session.owner);
     }
 
     void add(const LockDetails& details) {
@@ -48,10 +53,11 @@ struct Fields {
     }
 
     void add(const LastRelease& release) {
-        static_assert(fields_of<LastRelease> == 7);
+        static_assert(fields_of<LastRelease> == 8);
         digest.number(release.session).number(release.token).number(unsigned_of(release.at));
         digest.number(release.revision).number(ordinal(release.reason));
         digest.text(release.author).text(release.comment);
+        add_if_set(digest, 8, release.identity);
     }
 
     void add(const Lock& lock) {
@@ -64,29 +70,37 @@ struct Fields {
     }
 
     void add(const Waiter& waiter) {
-        static_assert(fields_of<Waiter> == 10);
+        static_assert(fields_of<Waiter> == 12);
         digest.text(waiter.lock).number(waiter.session).number(waiter.place);
         digest.number(waiter.attempt).number(unsigned_of(waiter.wait));
         digest.number(unsigned_of(waiter.since));
         add(waiter.details);
         digest.text(waiter.idempotency_key);
         digest.number(ordinal(waiter.mode)).number(waiter.limit);
+        if (waiter.caller != Caller{}) {
+            static_assert(fields_of<Caller> == 3);
+            digest.number(11).number(ordinal(waiter.caller.by)).number(waiter.caller.token);
+            digest.text(waiter.caller.certificate);
+        }
+        add_if_set(digest, 12, waiter.identity);
     }
 
     void add(const KeyValue& value) {
-        static_assert(fields_of<KeyValue> == 12);
+        static_assert(fields_of<KeyValue> == 13);
         digest.text(value.key).text(value.value.view()).text(value.content_type);
         digest.text(value.author).number(value.created).number(value.modified);
         digest.number(value.version).number(unsigned_of(value.modified_at));
         digest.number(value.session);
         if (value.schema != 0) digest.number(value.schema);
         digest.text(value.reason).number(value.deleted_before);
+        add_if_set(digest, 13, value.identity);
     }
 
     void add(const KeyDeletion& deletion) {
-        static_assert(fields_of<KeyDeletion> == 6);
+        static_assert(fields_of<KeyDeletion> == 7);
         digest.text(deletion.key).number(deletion.revision).number(deletion.version);
         digest.number(unsigned_of(deletion.at)).text(deletion.author).text(deletion.reason);
+        add_if_set(digest, 7, deletion.identity);
     }
 
     void add(const PastVersion& version) {
@@ -104,10 +118,11 @@ struct Fields {
         digest.text(event.key).number(event.version);
     }
     void add(const LockEvent& event) {
-        static_assert(fields_of<LockEvent> == 7);
+        static_assert(fields_of<LockEvent> == 8);
         digest.text(event.lock).number(ordinal(event.change));
         digest.number(event.session).number(event.token).number(ordinal(event.mode));
         digest.text(event.author).text(event.comment);
+        add_if_set(digest, 8, event.identity);
     }
 
     void add(const MemberEvent& event) {
@@ -137,10 +152,11 @@ struct Fields {
     }
 
     void add(const IdempotencyRecord& record) {
-        static_assert(fields_of<IdempotencyRecord> == 5);
+        static_assert(fields_of<IdempotencyRecord> == 6);
         digest.text(record.key).number(record.fingerprint).number(record.revision);
         digest.number(unsigned_of(record.expires_at));
         add(record.outcome);
+        add_if_set(digest, 6, record.owner);
     }
 
     void add(const std::uint64_t& number) { digest.number(number); }
@@ -157,6 +173,60 @@ struct Fields {
         static_assert(fields_of<Schema> == 5);
         digest.text(schema.prefix).text(schema.text).text(schema.author);
         digest.number(schema.revision).number(unsigned_of(schema.set_at));
+    }
+
+    void add(const AccessSwitch& switched) {
+        static_assert(fields_of<AccessSwitch> == 2);
+        digest.number(switched.enabled).number(switched.narrowed);
+    }
+
+    void add(const Policy& policy) {
+        static_assert(fields_of<Policy> == 4);
+        static_assert(fields_of<Rule> == 3);
+        digest.text(policy.name).number(policy.rules.size());
+        for (const Rule& rule : policy.rules) {
+            digest.number(ordinal(rule.realm)).text(rule.name).number(rule.verbs);
+        }
+        digest.number(policy.is_operator ? 1 : 0).number(policy.revision);
+    }
+
+    void add(const Identity& identity) {
+        static_assert(fields_of<Identity> == 6);
+        static_assert(fields_of<Allowance> == 5);
+        digest.text(identity.name);
+        for (const auto* names : {&identity.policies, &identity.certificates}) {
+            digest.number(names->size());
+            for (const auto& name : *names) digest.text(name);
+        }
+        const Allowance& most = identity.allowance;
+        digest.number(most.sessions).number(most.idempotency_keys).number(most.waits);
+        digest.number(most.streams).number(most.rate).number(identity.id).number(identity.revision);
+    }
+
+    void add(const AccessToken& token) {
+        static_assert(fields_of<AccessToken> == 9);
+        digest.number(token.id).text(token.digest).text(token.identity).text(token.invites);
+        digest.text(token.note).number(unsigned_of(token.created_at));
+        digest.number(unsigned_of(token.expires_at)).number(unsigned_of(token.used_at));
+        digest.number(token.incarnation);
+    }
+
+    void add(const Denied& outcome) {
+        static_assert(fields_of<Denied> == 5);
+        digest.number(ordinal(outcome.why)).number(ordinal(outcome.realm)).number(outcome.verbs);
+        digest.text(outcome.name).number(outcome.is_prefix ? 1 : 0);
+    }
+    void add(const AccessChanged& outcome) {
+        static_assert(fields_of<AccessChanged> == 3);
+        digest.number(outcome.created ? 1 : 0).number(outcome.token).number(outcome.sessions_ended);
+    }
+    void add(const AccessRefused& outcome) {
+        static_assert(fields_of<AccessRefused> == 2);
+        digest.number(ordinal(outcome.reason)).text(outcome.name);
+    }
+    void add(const PastErased& outcome) {
+        static_assert(fields_of<PastErased> == 1);
+        digest.number(outcome.values);
     }
 
     void add(const Done&) { static_assert(fields_of<Done> == 0); }

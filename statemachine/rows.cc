@@ -17,8 +17,8 @@ namespace gavel::statemachine {
 
 namespace {
 
-constexpr auto table_max = static_cast<std::size_t>(Table::holders);
-static_assert(is_last_enumerator<Table::holders>);
+constexpr auto table_max = static_cast<std::size_t>(Table::access);
+static_assert(is_last_enumerator<Table::access>);
 
 // The most significant byte first: bytewise order is numeric order.
 template <std::size_t width>
@@ -92,8 +92,10 @@ RowKey request_row(const RequestId& request, std::uint64_t window) {
             big_endian<2>(request.member) + big_endian<8>(request.number % window)};
 }
 
-RowKey idempotency_row(std::string_view key) {
-    return {Table::idempotency, big_endian<8>(hash64(key)).append(key.substr(0, 255))};
+RowKey idempotency_row(std::string_view key, IdentityId owner) {
+    RowKey row{Table::idempotency, big_endian<8>(hash64(key)).append(key.substr(0, 255))};
+    if (owner != anonymous_id) row.key += big_endian<8>(owner);
+    return row;
 }
 
 RowKey quota_row(std::string_view prefix) {
@@ -103,6 +105,16 @@ RowKey quota_row(std::string_view prefix) {
 RowKey schema_row(std::string_view prefix) {
     return {Table::schemas, std::string("/").append(prefix)};
 }
+
+RowKey switch_row() { return {Table::access, "s"}; }
+
+RowKey policy_row(std::string_view name) { return {Table::access, std::string("p").append(name)}; }
+
+RowKey identity_row(std::string_view name) {
+    return {Table::access, std::string("i").append(name)};
+}
+
+RowKey token_row(TokenId id) { return {Table::access, 't' + big_endian<8>(id)}; }
 
 std::uint64_t Rows::put(RowKey key, RowValue value, std::uint64_t replaced) {
     const std::uint64_t hash = row_hash(key, value);

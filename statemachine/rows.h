@@ -18,9 +18,13 @@ RowKey key_row(std::string_view key);
 RowKey history_row(Revision revision);
 RowKey version_row(std::string_view key, Revision revision);
 RowKey request_row(const RequestId& request, std::uint64_t window);
-RowKey idempotency_row(std::string_view key);
+RowKey idempotency_row(std::string_view key, IdentityId owner = anonymous_id);
 RowKey quota_row(std::string_view prefix);
 RowKey schema_row(std::string_view prefix);
+RowKey switch_row();
+RowKey policy_row(std::string_view name);
+RowKey identity_row(std::string_view name);
+RowKey token_row(TokenId id);
 
 // The rows that the running command changed, and the sum of the hashes of all rows there are.
 //

@@ -12,6 +12,10 @@ std::optional<Outcome> Sessions::forbids_another(const Step& step) const {
     // One that is ending has its room still.
     const std::size_t present = sessions_.size() + ending_.size();
     if (present >= limits_.sessions) return LimitReached{LimitReached::What::sessions};
+    const std::uint64_t own_max = step.allowance().sessions;
+    if (own_max != 0 && count_of(step.owner()) >= own_max) {
+        return LimitReached{LimitReached::What::own_sessions};
+    }
     if (auto no = quotas_.forbids_session(present)) return *std::move(no);
     return std::nullopt;
 }
@@ -27,7 +31,9 @@ Outcome Sessions::open(Step& step, const OpenSession& command) {
                                                 .lock_delay = command.lock_delay,
                                                 .metadata = command.metadata,
                                                 .created_at = step.time,
-                                                .ends_with_locks = command.ends_with_locks});
+                                                .ends_with_locks = command.ends_with_locks,
+                                                .owner = step.owner()});
+    if (session->owner != anonymous_id) note_owner(*session);
     step.rows.put(session_row(id), session);
     sessions_.emplace_hint(sessions_.end(), id, std::move(session));
     return SessionOpened{id};
@@ -40,6 +46,12 @@ void Sessions::end(Step& step, SessionId id, ReleaseReason reason) {
     const std::uint64_t replaced = row_hash(row, at->second);
     Session session = *at->second;
     session.ending = reason;
+    if (session.owner != anonymous_id) {
+        const auto own = by_owner_.find(session.owner);
+        own->second.erase(id);
+        if (own->second.empty()) by_owner_.erase(own);
+        --owned_;
+    }
     sessions_.erase(at);
     const auto ended = std::make_shared<const Session>(std::move(session));
     ending_.emplace(id, ended);
@@ -58,7 +70,35 @@ void Sessions::close(Step& step, SessionId id) {
 void Sessions::load(Ptr<Session> session) {
     auto& sessions = session->ending ? ending_ : sessions_;
     const SessionId id = session->id;
+    if (!session->ending && session->owner != anonymous_id) note_owner(*session);
     sessions.emplace_hint(sessions.end(), id, std::move(session));
+}
+
+void Sessions::note_owner(const Session& session) {
+    by_owner_[session.owner].insert(session.id);
+    ++owned_;
+}
+
+std::size_t Sessions::count_of(IdentityId owner) const {
+    if (owner == anonymous_id) return sessions_.size() - owned_;
+    const auto own = by_owner_.find(owner);
+    return own == by_owner_.end() ? 0 : own->second.size();
+}
+
+std::vector<SessionId> Sessions::of(IdentityId owner, SessionId after, std::size_t limit) const {
+    std::vector<SessionId> ids;
+    if (owner == anonymous_id) {
+        for (auto at = sessions_.upper_bound(after); at != sessions_.end() && ids.size() < limit;
+             ++at) {
+            if (at->second->owner == anonymous_id) ids.push_back(at->first);
+        }
+    } else if (const auto own = by_owner_.find(owner); own != by_owner_.end()) {
+        for (auto at = own->second.upper_bound(after);
+             at != own->second.end() && ids.size() < limit; ++at) {
+            ids.push_back(*at);
+        }
+    }
+    return ids;
 }
 
 Ptr<Session> Sessions::find(SessionId id) const {

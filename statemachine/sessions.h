@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "statemachine/commands.h"
@@ -35,13 +36,21 @@ public:
     const std::map<SessionId, Ptr<Session>>& ending() const { return ending_; }
     // It lives, or it is ending: something may be its own.
     bool may_own(SessionId id) const { return contains(id) || ending_.contains(id); }
+    // Those that live, in order.
+    std::vector<SessionId> of(IdentityId owner, SessionId after, std::size_t limit) const;
     void append_rows(std::vector<Row>& rows) const;
 
 private:
+    void note_owner(const Session& session);
+    std::size_t count_of(IdentityId owner) const;
+
     const Limits& limits_;
     const Quotas& quotas_;
     std::map<SessionId, Ptr<Session>> sessions_;
     std::map<SessionId, Ptr<Session>> ending_;
+    // Those that live. Anonymous has the rest, so that a cluster without identities pays nothing.
+    std::map<IdentityId, std::set<SessionId>> by_owner_;
+    std::size_t owned_{};
 };
 
 }  // namespace gavel::statemachine

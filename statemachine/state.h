@@ -23,6 +23,7 @@ struct Session {
     bool ends_with_locks{};  // OpenSession
     // Why it has ended, while commands still free what it held; none: it lives.
     std::optional<ReleaseReason> ending{};
+    IdentityId owner{};
     bool operator==(const Session&) const = default;
 };
 
@@ -45,8 +46,9 @@ struct LastRelease {
     TimeMs at{};
     Revision revision{};
     ReleaseReason reason{};
-    std::string author{};   // Of a release by force.
-    std::string comment{};  // Likewise: the reason that was given.
+    std::string author{};    // Of a release by force.
+    std::string comment{};   // Likewise: the reason that was given.
+    std::string identity{};  // Likewise; as in KeyValue.
     bool operator==(const LastRelease&) const = default;
 };
 
@@ -74,6 +76,8 @@ struct Waiter {
     std::string idempotency_key{};  // Whose outcome the grant completes; may be empty.
     LockMode mode{};
     std::uint64_t limit{};
+    Caller caller{};  // Of the latest acquire: the wait ends with its right.
+    IdentityId identity{};
     bool operator==(const Waiter&) const = default;
 };
 
@@ -90,7 +94,8 @@ struct KeyValue {
     std::string reason{};
     // Of the deletion that its creation followed; 0: of none that was remembered.
     Revision deleted_before{};
-    Revision schema{};  // That it was found to fit; 0: none governed the key.
+    Revision schema{};       // That it was found to fit; 0: none governed the key.
+    std::string identity{};  // That made the change; empty: anonymous, or the cluster.
     bool operator==(const KeyValue&) const = default;
 };
 
@@ -101,6 +106,7 @@ struct KeyDeletion {
     TimeMs at{};
     std::string author{};
     std::string reason{};
+    std::string identity{};  // As in KeyValue.
     bool operator==(const KeyDeletion&) const = default;
 };
 
@@ -133,8 +139,9 @@ struct LockEvent {
     SessionId session{};
     Token token{};
     LockMode mode{};
-    std::string author{};   // Of what was done by force.
-    std::string comment{};  // Likewise: the reason that was given.
+    std::string author{};    // Of what was done by force.
+    std::string comment{};   // Likewise: the reason that was given.
+    std::string identity{};  // Likewise; as in KeyValue.
     bool is_forced() const { return change == Change::broken || change == Change::delay_ended; }
     bool operator==(const LockEvent&) const = default;
 };
@@ -179,6 +186,7 @@ struct IdempotencyRecord {
     Revision revision{};
     TimeMs expires_at{};  // By the age clock.
     Outcome outcome{};
+    IdentityId owner{};  // Each identity has keys of its own.
 };
 
 // What values of keys with the prefix have to fit.
@@ -244,7 +252,8 @@ enum class Table : std::uint8_t {
     versions = 8,
     schemas = 9,
     quotas = 10,
-    holders = 11
+    holders = 11,
+    access = 12
 };
 
 // Names a row. Keys are at most 411 bytes and ordered bytewise:
@@ -253,9 +262,12 @@ enum class Table : std::uint8_t {
 //   waiters             8 bytes, big-endian place, and the lock's name
 //   requests            2 bytes member, 8 bytes number modulo the window, big-endian
 //   versions            the key's name, and 8 bytes, big-endian revision
-//   idempotency         8 bytes, big-endian hash64 of the key, and its first 255 bytes
+//   idempotency         8 bytes, big-endian hash64 of the key, and its first 255 bytes; of an
+//                       identity's key also 8 bytes, big-endian owner
 //   holders             8 bytes, big-endian session, and the lock's name
 //   schemas, quotas     a slash, for no key may be empty, and the prefix
+//   access              'i' or 'p' and the name of an identity or policy; 's' for the switch;
+//                       't' and 8 bytes, big-endian id of a token
 struct RowKey {
     Table table{};
     std::string key{};
@@ -265,7 +277,8 @@ struct RowKey {
 // monostate: the row is gone.
 using RowValue = std::variant<std::monostate, Ptr<Session>, Ptr<Lock>, Ptr<Waiter>, Ptr<KeyValue>,
                               Ptr<Change>, Ptr<RequestRecord>, Ptr<IdempotencyRecord>, Ptr<Holder>,
-                              Ptr<PastVersion>, Ptr<Quota>, Ptr<Schema>>;
+                              Ptr<PastVersion>, Ptr<Quota>, Ptr<Schema>, Ptr<AccessSwitch>,
+                              Ptr<Policy>, Ptr<Identity>, Ptr<AccessToken>>;
 
 struct Row {
     RowKey key{};

@@ -26,11 +26,20 @@ struct Step {
     // Who asked for it and why, as the command says.
     std::string_view author{};
     std::string_view reason{};
+    // Who has proved to ask for it. Null: anonymous without access control, or the cluster.
+    const Caller* caller{};
+    const Identity* identity{};
     std::vector<EventBody> events{};
     std::vector<SettledWait> settled{};
     std::vector<Ptr<KeyValue>> got{};    // By the gets of a transaction.
     std::vector<SessionId> unclaimed{};  // Let go of the last lock they had or waited for.
     std::size_t granted{};               // Locks handed on to those who waited.
+
+    IdentityId owner() const { return identity != nullptr ? identity->id : anonymous_id; }
+    std::string identity_name() const {
+        return owner() != anonymous_id ? identity->name : std::string();
+    }
+    Allowance allowance() const { return identity != nullptr ? identity->allowance : Allowance{}; }
 };
 
 }  // namespace gavel::statemachine

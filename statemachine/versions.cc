@@ -49,11 +49,12 @@ std::uint64_t footprint(const PastVersion& version) {
     if (const auto* put = std::get_if<Ptr<KeyValue>>(&version.change)) {
         const KeyValue& value = **put;
         return piece_overhead_bytes + value.key.size() + value.value.size() +
-               value.content_type.size() + value.author.size() + value.reason.size();
+               value.content_type.size() + value.author.size() + value.reason.size() +
+               value.identity.size();
     }
     const KeyDeletion& deletion = *std::get<Ptr<KeyDeletion>>(version.change);
     return piece_overhead_bytes + deletion.key.size() + deletion.author.size() +
-           deletion.reason.size();
+           deletion.reason.size() + deletion.identity.size();
 }
 
 Ptr<KeyValue> Versions::note(Step& step, const Ptr<KeyValue>& before, const Ptr<KeyValue>& after) {
@@ -81,7 +82,8 @@ void Versions::bury(Step& step, Pasts::iterator at, const Ptr<KeyValue>& last) {
                                                         .version = last->version,
                                                         .at = step.time,
                                                         .author = std::string(step.author),
-                                                        .reason = std::string(step.reason)}));
+                                                        .reason = std::string(step.reason),
+                                                        .identity = step.identity_name()}));
 }
 
 void Versions::add(Step& step, Pasts::iterator at, KeyRecord change) {
@@ -109,6 +111,22 @@ void Versions::make_room(Step& step) {
 
 void Versions::trim(Step& step) {
     while (bytes_ > limits_.version_bytes) forget_next(step);
+}
+
+// The deletion of a key that is gone stays. Without it the floor of all keys would rise.
+std::size_t Versions::erase(Step& step, std::string_view key, bool is_present) {
+    const auto at = pasts_.find(key);
+    if (at == pasts_.end()) return 0;
+    std::size_t values = 0;
+    const bool ends_in_deletion = is_deletion(at->second.back().version->change);
+    const Revision floor = floor_;
+    for (auto left = at->second.size() - (ends_in_deletion && !is_present ? 1 : 0); left > 0;
+         --left) {
+        if (!is_deletion(at->second.front().version->change)) ++values;
+        forget_first(step, at);
+    }
+    floor_ = floor;  // A key that is there tells itself from when on it is known.
+    return values;
 }
 
 void Versions::forget_next(Step& step) {

@@ -47,6 +47,8 @@ public:
     void make_room(Step& step);
     // Forgets the oldest while there is too much: no more than what commands have added.
     void trim(Step& step);
+    // Forgets all old values of one key, and gives their number.
+    std::size_t erase(Step& step, std::string_view key, bool is_present);
 
     void load(Ptr<PastVersion> version, std::uint64_t hash);
     // Called once all is loaded. False: no commands can have left this.

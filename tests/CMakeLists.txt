@@ -53,13 +53,14 @@ gavel_test_binary(unit-persistence unit/persistence/*.cc gavel-persistence)
 gavel_test_binary(unit-proto unit/proto/*.cc gavel-proto)
 gavel_test_binary(unit-statemachine unit/statemachine/*.cc gavel-statemachine)
 gavel_test_binary(conformance conformance/*.cc gavel-proto OPTIMISED
-  WITH unit/statemachine/chance.cc)
+  WITH unit/statemachine/chance.cc unit/statemachine/chance_access.cc)
 gavel_test_binary(scenarios scenarios/*.cc gavel-core)
 gavel_test_binary(whole-way whole_way/*.cc gavel-daemon ${json}
   WITH unit/api/contract.cc unit/api/desk.cc unit/api/fake_gateway.cc unit/persistence/scratch.cc)
 
 add_subdirectory(support)
 add_subdirectory(simulation)
+add_subdirectory(access)
 add_subdirectory(certificates)
 add_subdirectory(cluster)
 add_subdirectory(contract)

@@ -46,7 +46,8 @@ private:
         reading_ = false;
         if (backup_ == nullptr) return;
         // What is missing at the end is how the client knows.
-        if (piece.bytes == nullptr || !call_->write_stream(piece.bytes)) end();
+        if (piece.bytes == nullptr || objection_now(*call_) || !call_->write_stream(piece.bytes))
+            end();
         was_last_ = piece.last;
     }
 

@@ -10,6 +10,7 @@
 #include "api/resources/resources.h"
 #include "api/watch/event_text.h"
 #include "base/complete.h"
+#include "statemachine/access/needs.h"
 #include "statemachine/limits.h"
 
 namespace gavel::api {
@@ -100,12 +101,13 @@ void write_item(JsonWriter& json, const KeyValue& value, bool with_value) {
 }
 
 void write_item_members(JsonWriter& json, const KeyValue& value, bool with_value) {
-    static_assert(fields_of<KeyValue> == 12);
+    static_assert(fields_of<KeyValue> == 13);
     json.text("key", value.key);
     if (with_value) write_value(json, value);
     json.text("content_type", value.content_type).number("create_revision", value.created);
     json.number("revision", value.modified).number("version", value.version);
     json.text("author", value.author).text("reason", value.reason);
+    write_identity(json, value.identity);
     json.text("modified_at", format_time(value.modified_at));
     if (value.session != 0) json.text("session", session_id(value.session));
 }
@@ -137,7 +139,7 @@ bool KeyConditions::is_unchanged(const Ptr<KeyValue>& value) const {
 
 Response key_response(const Call& call, const Ptr<KeyValue>& value,
                       const KeyConditions& conditions) {
-    static_assert(fields_of<statemachine::KeyValue> == 12);
+    static_assert(fields_of<statemachine::KeyValue> == 13);
     if (value == nullptr) {
         using statemachine::Outcome;
         return problem_response(
@@ -155,6 +157,7 @@ Response key_response(const Call& call, const Ptr<KeyValue>& value,
     response.add("Gavel-Create-Revision", std::to_string(value->created));
     response.add("Gavel-Version", std::to_string(value->version));
     if (!value->author.empty()) response.add("Gavel-Author", value->author);
+    if (!value->identity.empty()) response.add("Gavel-Identity", value->identity);
     if (value->session != 0) response.add("Gavel-Session", session_id(value->session));
     if (!value->reason.empty()) response.add("Gavel-Reason", value->reason);
     response.add("Cache-Control", "no-cache");
@@ -190,6 +193,8 @@ struct KeyAsked {
 
 void get_past_key(const CallPtr& call, const ReadOptions& options, KeyConditions conditions,
                   Revision revision) {
+    call->pass.needs.push_back(
+        need_of_history(call->name, statemachine::Need::Kind::name, revision));
     read(
         call, options,
         [call, revision, conditions = std::move(conditions)](const Machine& state) {

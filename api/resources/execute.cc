@@ -45,6 +45,7 @@ std::string_view body_of(const Request& request, const statemachine::Command& co
 void submit_and_tell(const CallPtr& call, Submission submission, FinishFurther finish) {
     submission.timeout = call->services.options.request_timeout;
     if (call->waiting != nullptr) submission.asker = call->waiting;
+    submission.caller = call->pass.who.caller;
     auto& gateway = call->services.gateway;
     gateway.submit(
         std::move(submission), [call, finish = std::move(finish)](SubmitResult result) mutable {
@@ -59,6 +60,22 @@ void submit_and_tell(const CallPtr& call, Submission submission, FinishFurther f
         });
 }
 
+// A wait that lost its right ends like one whose time is up. And the command that finds a repeat
+// may have needed less than the request does.
+std::optional<Problem> objection_to(Call& call, const Executed& executed) {
+    const auto& outcome = executed.outcome;
+    if (const auto* denied = std::get_if<statemachine::Denied>(&outcome))
+        return problem_of(call, *denied);
+    const bool may_have_waited = std::holds_alternative<statemachine::LockHeld>(outcome) ||
+                                 std::holds_alternative<statemachine::SessionNotFound>(outcome);
+    return executed.repeated || may_have_waited ? objection_now(call) : std::nullopt;
+}
+
+bool is_beyond_allowance(const statemachine::Outcome& outcome) {
+    const auto* reached = std::get_if<statemachine::LimitReached>(&outcome);
+    return reached != nullptr && reached->what >= statemachine::LimitReached::What::own_sessions;
+}
+
 void submit(const CallPtr& call, Submission submission, Finish finish) {
     const bool has_key = submission.idempotency.has_value();
     submit_and_tell(
@@ -67,7 +84,12 @@ void submit(const CallPtr& call, Submission submission, Finish finish) {
             if (const auto* failure = std::get_if<Failure>(&result)) {
                 return respond(back, to_problem(*failure, has_key));
             }
-            finish(back, std::get<Executed>(result));
+            const auto& executed = std::get<Executed>(result);
+            if (const auto problem = objection_to(*back, executed))
+                return refuse_caller(back, *problem);
+            if (is_beyond_allowance(executed.outcome))
+                back->pass.refusal = to_problem(executed.outcome).detail;
+            finish(back, executed);
         });
 }
 
@@ -218,6 +240,20 @@ void submit_judged(const CallPtr& call, const std::shared_ptr<Judged>& judged) {
     });
 }
 
+void execute_allowed(const CallPtr& call, statemachine::Command command, Finish finish) {
+    const bool rolls_back = is_roll_back(command);
+    if (!rolls_back && puts_of(command).empty()) {
+        return submit(call, std::move(command), std::move(finish));
+    }
+    const auto deadline = std::chrono::steady_clock::now() + call->services.options.request_timeout;
+    const auto judged =
+        std::make_shared<Judged>(Judged{std::move(command), std::move(finish), deadline});
+    if (rolls_back && call->services.gateway.schemas()) return judge_roll_back(call, judged);
+    const std::size_t bytes = bytes_to_judge(*call, judged->command);
+    if (bytes == 0) return judge_and_submit(call, judged);
+    judge_in_turn(call, judged, bytes, judge_and_submit);
+}
+
 }  // namespace
 
 std::optional<Problem> bad_idempotency_key(const Call& call) {
@@ -232,17 +268,12 @@ std::optional<Problem> bad_idempotency_key(const Call& call) {
 
 void execute(const CallPtr& call, statemachine::Command command, Finish finish) {
     if (const auto problem = bad_idempotency_key(*call)) return respond(call, *problem);
-    const bool rolls_back = is_roll_back(command);
-    if (!rolls_back && puts_of(command).empty()) {
-        return submit(call, std::move(command), std::move(finish));
-    }
-    const auto deadline = std::chrono::steady_clock::now() + call->services.options.request_timeout;
-    const auto judged =
-        std::make_shared<Judged>(Judged{std::move(command), std::move(finish), deadline});
-    if (rolls_back && call->services.gateway.schemas()) return judge_roll_back(call, judged);
-    const std::size_t bytes = bytes_to_judge(*call, judged->command);
-    if (bytes == 0) return judge_and_submit(call, judged);
-    judge_in_turn(call, judged, bytes, judge_and_submit);
+    if (may_submit_at_once(*call, command))
+        return execute_allowed(call, std::move(command), std::move(finish));
+    submit_on_second_look(call, command,
+                          [command, finish = std::move(finish)](const CallPtr& back) {
+                              execute_allowed(back, command, finish);
+                          });
 }
 
 void execute_further(const CallPtr& call, statemachine::Command command, FinishFurther finish) {

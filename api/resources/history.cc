@@ -9,6 +9,7 @@
 #include "api/resources/resources.h"
 #include "api/watch/event_text.h"
 #include "base/complete.h"
+#include "statemachine/access/needs.h"
 
 namespace gavel::api {
 namespace {
@@ -25,6 +26,7 @@ struct Changes {
     KeyChanges changes{};
     Revision applied{};
     bool is_foreign{};  // The cursor is of another key.
+    bool is_partial{};
 
     std::size_t bytes() const {
         std::size_t sum = 0;
@@ -50,21 +52,41 @@ Changes take_changes(const Machine& state, const std::string& key, std::optional
     return taken;
 }
 
+// Leaves what a watch could still be told, and the value that it would begin with.
+void keep_recent(const Machine& state, const std::string& key, Changes& taken) {
+    const Revision floor = state.globals().history_floor;
+    KeyChanges& past = taken.changes;
+    auto old = std::ranges::find_if(past.changes,
+                                    [floor](const auto& one) { return revision_of(one) <= floor; });
+    const bool reaches_the_floor = old != past.changes.end();
+    if (reaches_the_floor && std::holds_alternative<Ptr<KeyValue>>(*old)) ++old;
+    past.changes.erase(old, past.changes.end());
+    past.more = past.more && !reaches_the_floor;
+    past.oldest = std::max(past.oldest, floor);
+    const auto newest = state.key_changes(key, std::numeric_limits<Revision>::max(), 1).changes;
+    past.remembered =
+        state.key(key) != nullptr || (!newest.empty() && revision_of(newest.front()) > floor);
+    taken.is_partial = true;
+}
+
 void write_change(JsonWriter& json, const KeyValue& put) {
-    static_assert(fields_of<KeyValue> == 12);
+    static_assert(fields_of<KeyValue> == 13);
     json.open('{').text("kind", "put").number("revision", put.modified);
     json.number("version", put.version).text("time", format_time(put.modified_at));
     json.text("author", put.author).text("reason", put.reason);
+    write_identity(json, put.identity);
     json.text("content_type", put.content_type);
     write_value(json, put);
     json.close('}');
 }
 
 void write_change(JsonWriter& json, const KeyDeletion& deletion) {
-    static_assert(fields_of<KeyDeletion> == 6);
+    static_assert(fields_of<KeyDeletion> == 7);
     json.open('{').text("kind", "delete").number("revision", deletion.revision);
     json.number("version", deletion.version).text("time", format_time(deletion.at));
-    json.text("author", deletion.author).text("reason", deletion.reason).close('}');
+    json.text("author", deletion.author).text("reason", deletion.reason);
+    write_identity(json, deletion.identity);
+    json.close('}');
 }
 
 Response render_changes(const Call& call, const std::string& key, const Changes& read) {
@@ -93,17 +115,25 @@ void list_changes(const CallPtr& call, const std::string& key) {
         before = parse_number(asked->after);
         if (!before) return respond(call, foreign_cursor());
     }
+    if (before && *before > 0)
+        call->pass.needs.push_back(
+            need_of_history(key, statemachine::Need::Kind::name, *before - 1));
     const auto options = read_options(*call);
     if (!options) return respond(call, options.error());
     reach(call, *options, before.value_or(0),
           [key, before, limit = asked->limit](const CallPtr& back, const ReadOptions& reached) {
               read(
                   back, reached,
-                  [key, before, limit](const Machine& state) {
-                      return take_changes(state, key, before, limit);
+                  [back, key, before, limit](const Machine& state) {
+                      Changes taken = take_changes(state, key, before, limit);
+                      const auto rights = rights_in(state, back->pass);
+                      if (!rights->allows(statemachine::Realm::config, statemachine::verb::history,
+                                          key))
+                          keep_recent(state, key, taken);
+                      return taken;
                   },
                   [key](const Call& page, const Changes& changes) {
-                      return render_changes(page, key, changes);
+                      return partial_if(changes.is_partial, render_changes(page, key, changes));
                   });
           });
 }
@@ -167,6 +197,8 @@ void compare(const CallPtr& call, const std::string& key) {
             return respond(call, bad_parameter(name, "is of no use with from"));
         }
     }
+    call->pass.needs.push_back(need_of_history(key, statemachine::Need::Kind::name,
+                                               std::min(**from, to->value_or(**from))));
     read(
         call,
         [key, from = **from, to = *to](const Machine& state) {
@@ -181,18 +213,41 @@ void compare(const CallPtr& call, const std::string& key) {
         [key](const Call& back, const Pair& pair) { return render_difference(back, key, pair); });
 }
 
+Result<std::string, Problem> key_of_history(const Call& call) {
+    const auto* key = call.parameters.find("key");
+    if (key == nullptr) return bad_parameter("key", "is needed");
+    if (const auto unfit = check_name(*key)) return bad_parameter("key", unfit->why);
+    return *key;
+}
+
+Response past_erased(const Call& call, const Executed& executed) {
+    static_assert(fields_of<statemachine::PastErased> == 1);
+    const auto* erased = std::get_if<statemachine::PastErased>(&executed.outcome);
+    if (erased == nullptr) return problem_response(call, refusal(call, executed));
+    JsonWriter json;
+    json.open('{').text("key", *call.parameters.find("key")).number("erased", erased->values);
+    return json_response(200, json.number("revision", executed.revision).close('}').take());
+}
+
 }  // namespace
 
 void get_history(const CallPtr& call) {
-    const auto* key = call->parameters.find("key");
-    if (key == nullptr) return respond(call, bad_parameter("key", "is needed"));
-    if (const auto unfit = check_name(*key)) {
-        return respond(call, bad_parameter("key", unfit->why));
-    }
+    const auto key = key_of_history(*call);
+    if (!key) return respond(call, key.error());
     const bool pair =
         call->parameters.find("from") != nullptr || call->parameters.find("to") != nullptr;
-    if (pair) return compare(call, *key);
-    list_changes(call, *key);
+    require(call,
+            {{statemachine::Need::Kind::name, statemachine::Realm::config, statemachine::verb::read,
+              *key}},
+            [key = *key, pair](const CallPtr& allowed) {
+                pair ? compare(allowed, key) : list_changes(allowed, key);
+            });
+}
+
+void erase_history(const CallPtr& call) {
+    auto key = key_of_history(*call);
+    if (!key) return respond(call, key.error());
+    execute(call, statemachine::ErasePast{*std::move(key)}, past_erased);
 }
 
 }  // namespace gavel::api

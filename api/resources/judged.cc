@@ -14,14 +14,19 @@
 namespace gavel::api {
 namespace {
 
-Problem violation(const PutOfCommand& put, const SchemaBook::Verdict& verdict) {
+Problem violation(const Call& call, const PutOfCommand& put, const SchemaBook::Verdict& verdict) {
+    JsonWriter key;
+    key.text(put.key);
+    if (!may_see_schema_of(call, put.key)) {
+        return {ProblemCode::schema_violation,
+                "the value of '" + std::string(put.key) + "' does not fit its schema",
+                ",\"key\":" + key.take(), std::string(partial_field)};
+    }
     JsonWriter json;
     json.open('{').text("prefix", verdict.schema->prefix);
     json.number("revision", verdict.schema->revision).close('}');
     JsonWriter violations;
     write_violations(violations, verdict.reasons);
-    JsonWriter key;
-    key.text(put.key);
     const auto& first = verdict.reasons.front();
     // A judge that gives up says a whole sentence.
     const bool has_subject = first.text.starts_with("it ") || first.text.starts_with("the ");
@@ -99,7 +104,7 @@ void judge_further(const CallPtr& call, Putting putting) {
         const std::uint64_t before = putting.effort.left;
         const auto verdict = call->services.schemas.judge(
             putting.schemas, put.key, put.content_type, put.value, putting.effort);
-        if (!verdict.reasons.empty()) return putting.then(call, violation(put, verdict));
+        if (!verdict.reasons.empty()) return putting.then(call, violation(*call, put, verdict));
         *put.schema = verdict.revision();
         turn.spend(before - putting.effort.left + verdict.reading);
     }
@@ -132,7 +137,8 @@ struct Restoring {
         effort.spend(before - own.left);
         turn.spend(before - own.left + verdict.reading + 100);
         if (verdict.reasons.empty()) return std::nullopt;
-        return violation({past->key, past->content_type, past->value.view(), nullptr}, verdict);
+        return violation(call, {past->key, past->content_type, past->value.view(), nullptr},
+                         verdict);
     }
     RestoredVerdict good() const {
         return {.problem = std::nullopt,

@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <iterator>
 
 #include "api/resources/key_response.h"
 #include "api/resources/resources.h"
@@ -23,6 +24,8 @@ struct Listed {
     Revision revision{};
     Revision applied{};
     bool keys_only{};
+    bool is_partial{};
+    std::optional<statemachine::Denied> denied{};
 
     std::size_t bytes() const {
         std::size_t sum = bytes_to_tell(page.keys);
@@ -47,24 +50,68 @@ Result<ListAsked, Problem> parse_list(const Call& call) {
     return ListAsked{*std::move(prefix), *std::move(page), *keys_only};
 }
 
-Listed take_listed(const Machine& state, const ListAsked& asked) {
-    const auto& page = asked.page;
-    Listed listed{.revision = page.revision.value_or(state.applied()),
+KeysAt keys_of_range(const Machine& state, const statemachine::NameRange& range,
+                     const std::string& after, std::size_t limit, Revision revision) {
+    KeysAt found;
+    if (!range.is_prefix) {
+        if (range.text <= after) return found;
+        auto [value, is_known] = state.key_at(range.text, revision);
+        if (!is_known) found.forgotten = {range.text, state.key_changes(range.text, 0, 0).oldest};
+        if (value != nullptr) found.keys.push_back(std::move(value));
+    } else if (revision < state.applied()) {
+        return state.keys_at(range.text, after, limit, revision);
+    } else {
+        found.keys = state.keys(range.text, after, limit + 1);
+    }
+    found.more = found.keys.size() > limit;
+    if (found.more) found.keys.pop_back();
+    if (!found.keys.empty()) found.last = found.keys.back()->key;
+    return found;
+}
+
+// A list that lost some of its keys between two pages would pass for whole, so it is refused.
+std::optional<statemachine::Denied> lack_of_history(
+    const statemachine::Rights& rights, const std::vector<statemachine::NameRange>& scope) {
+    using Kind = statemachine::Need::Kind;
+    statemachine::Needs needs;
+    for (const auto& [text, is_prefix] : scope) {
+        needs.push_back({is_prefix ? Kind::prefix : Kind::name, statemachine::Realm::config,
+                         statemachine::verb::history, text});
+    }
+    return rights.denial(needs, 0);
+}
+
+// Only what may be read is looked at, so neither the time nor the cursor tells of the rest.
+Listed take_listed(const Machine& state, const ListAsked& asked,
+                   const statemachine::Rights& rights) {
+    using statemachine::Realm;
+    namespace verb = statemachine::verb;
+    Listed listed{.revision = asked.page.revision.value_or(state.applied()),
                   .applied = state.applied(),
                   .keys_only = asked.keys_only};
-    if (listed.revision < listed.applied) {
-        listed.page = state.keys_at(asked.prefix, page.after, page.limit, listed.revision);
-        return listed;
+    const auto scope = rights.scope(Realm::config, verb::read, asked.prefix);
+    listed.is_partial = !rights.allows_all(Realm::config, verb::read, asked.prefix);
+    if (listed.revision < state.globals().history_floor) {
+        listed.denied = lack_of_history(rights, scope);
+        if (listed.denied) return listed;
     }
-    auto keys = state.keys(asked.prefix, page.after, page.limit + 1);
-    listed.page.more = keys.size() > page.limit;
-    if (listed.page.more) keys.pop_back();
-    if (!keys.empty()) listed.page.last = keys.back()->key;
-    listed.page.keys = std::move(keys);
+    KeysAt& page = listed.page;
+    const Revision revision = std::min(listed.revision, listed.applied);
+    for (const auto& range : scope) {
+        KeysAt part = keys_of_range(state, range, asked.page.after,
+                                    asked.page.limit - page.keys.size(), revision);
+        page.keys.insert(page.keys.end(), std::move_iterator(part.keys.begin()),
+                         std::move_iterator(part.keys.end()));
+        page.last = std::max(page.last, part.last);
+        page.more = part.more;
+        page.forgotten = std::move(part.forgotten);
+        if (page.more || page.forgotten) break;
+    }
     return listed;
 }
 
-Response render(const Call& call, const Listed& listed) {
+Response render(Call& call, const Listed& listed) {
+    if (listed.denied) return refusal_of_caller(call, problem_of(call, *listed.denied));
     if (listed.revision > listed.applied) {
         return problem_response(call, in_the_future(listed.revision, listed.applied));
     }
@@ -84,7 +131,7 @@ Response render(const Call& call, const Listed& listed) {
     }
     auto response = end_page(json, call, next);
     response.applied = listed.revision;
-    return response;
+    return partial_if(listed.is_partial, std::move(response));
 }
 
 }  // namespace
@@ -96,12 +143,19 @@ void list_keys(const CallPtr& call) {
     if (!options) return respond(call, options.error());
     const bool goes_on = call->parameters.find("cursor") != nullptr;
     const Revision cursor = goes_on ? *asked->page.revision : 0;
-    reach(call, *options, cursor,
-          [asked = *std::move(asked)](const CallPtr& back, const ReadOptions& reached) {
-              read(
-                  back, reached,
-                  [asked](const Machine& state) { return take_listed(state, asked); }, render);
-          });
+    statemachine::Needs needs{{statemachine::Need::Kind::some, statemachine::Realm::config,
+                               statemachine::verb::read, asked->prefix}};
+    const auto list = [asked = *std::move(asked)](const CallPtr& back, const ReadOptions& reached) {
+        read(
+            back, reached,
+            [back, asked](const Machine& state) {
+                return take_listed(state, asked, *rights_in(state, back->pass));
+            },
+            render);
+    };
+    require(call, std::move(needs), [options = *options, cursor, list](const CallPtr& allowed) {
+        reach(allowed, options, cursor, list);
+    });
 }
 
 }  // namespace gavel::api

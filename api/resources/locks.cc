@@ -10,6 +10,7 @@
 #include "api/numbers.h"
 #include "api/resources/lock_details.h"
 #include "api/resources/resources.h"
+#include "api/watch/event_text.h"
 #include "base/complete.h"
 #include "statemachine/clocks.h"
 
@@ -125,12 +126,13 @@ std::string_view word_for(statemachine::ReleaseReason reason) {
 }
 
 void write_last_release(JsonWriter& json, const statemachine::LastRelease& last) {
-    static_assert(fields_of<statemachine::LastRelease> == 7);
+    static_assert(fields_of<statemachine::LastRelease> == 8);
     json.key("last_release").open('{').text("session", session_id(last.session));
     json.number("token", last.token).text("at", format_time(last.at));
     json.text("reason", word_for(last.reason));
     if (last.reason == statemachine::ReleaseReason::forced) {
         json.text("author", last.author).text("comment", last.comment);
+        write_identity(json, last.identity);
     }
     json.close('}');
 }
@@ -149,7 +151,7 @@ void write_delay(JsonWriter& json, const statemachine::Lock& lock, const LockVie
 
 Response explained(const LockView& view, const Leases& leases) {
     static_assert(fields_of<statemachine::Lock> == 6);
-    static_assert(fields_of<statemachine::Waiter> == 10);
+    static_assert(fields_of<statemachine::Waiter> == 12);
     JsonWriter json;
     write_head(json, view, leases);
     json.key("queue").open('[');
@@ -197,11 +199,76 @@ Response checked(const Call& call, const TokenView& view, Token token, SessionId
     }
     const std::string live = "the live token is " + std::to_string(view.latest);
     const bool of_others = session != 0 && view.latest == token;
-    return problem_response(call, {ProblemCode::stale_token,
-                                   view.latest == 0 ? "nobody holds the lock"
-                                   : of_others ? live + ", of others than " + session_id(session)
-                                               : live,
-                                   ",\"token\":" + std::to_string(view.latest)});
+    const Problem stale{ProblemCode::stale_token,
+                        view.latest == 0 ? "nobody holds the lock"
+                        : of_others      ? live + ", of others than " + session_id(session)
+                                         : live,
+                        ",\"token\":" + std::to_string(view.latest)};
+    return problem_response(call, discreet(call, statemachine::StaleToken{}, stale));
+}
+
+void check_token(const CallPtr& call, Token token, SessionId session) {
+    read(
+        call,
+        [call, token, session](const Machine& state) {
+            return look_for(state, call->name, token, session);
+        },
+        [token, session](const Call& back, const TokenView& view) {
+            return checked(back, view, token, session);
+        });
+}
+
+void show_lock(const CallPtr& call) {
+    read_with_leases(
+        call,
+        [call](const Machine& state) {
+            return view_of_lock(state, call->name, call->services.gateway.time());
+        },
+        [](const LockView& view) {
+            return holders_of({&view, 1});
+        },
+        [](const Call&, const LockView& view, const Leases& leases) {
+            return explained(view, leases);
+        });
+}
+
+struct LockList {
+    std::vector<LockView> views{};  // One more than the page has, if there are more.
+    bool is_partial{};
+
+    std::size_t bytes() const { return bytes_to_tell(views); }
+};
+
+LockList take_locks(const Machine& state, const Call& call, const std::string& prefix,
+                    const Page& page) {
+    constexpr auto locks = statemachine::Realm::locks;
+    const auto rights = rights_in(state, call.pass);
+    const auto now = call.services.gateway.time();
+    LockList list{.is_partial = !rights->allows_all(locks, statemachine::verb::read, prefix)};
+    for (const auto& [text, is_prefix] : rights->scope(locks, statemachine::verb::read, prefix)) {
+        const std::size_t room = page.limit + 1 - list.views.size();
+        if (room == 0) break;
+        for (auto& lock : state.locks(text, page.after, is_prefix ? room : 1, shown_in_a_list)) {
+            if (is_prefix || lock.name == text)
+                list.views.push_back(named(state, std::move(lock), now));
+        }
+    }
+    return list;
+}
+
+Response locks_listed(const Call& call, const LockList& list, const Leases& leases,
+                      std::size_t limit) {
+    const auto& views = list.views;
+    JsonWriter json;
+    json.open('{').number("revision", call.revision).key("locks").open('[');
+    std::size_t count = 0;
+    for (; count < std::min(limit, views.size()) && json.size() < page_bytes_max; ++count) {
+        write_head(json, views[count], leases);
+        json.number("queue_length", views[count].lock.queue_length).close('}');
+    }
+    const bool more = views.size() > count;
+    return partial_if(list.is_partial,
+                      end_page(json, call, more ? place_of_name(views[count - 1].lock.name) : ""));
 }
 
 }  // namespace
@@ -217,27 +284,13 @@ void explain_lock(const CallPtr& call) {
         }
         if (!*token) return respond(call, bad_parameter("session", "goes with token"));
     }
-    if (*token) {
-        return read(
-            call,
-            [call, token = **token, session](const Machine& state) {
-                return look_for(state, call->name, token, session);
-            },
-            [token = **token, session](const Call& back, const TokenView& view) {
-                return checked(back, view, token, session);
+    // Whoever may hold a lock may ask whether it still does.
+    const statemachine::Verbs verbs =
+        statemachine::verb::read | (*token ? statemachine::verb::acquire : 0);
+    require(call, {{statemachine::Need::Kind::name, statemachine::Realm::locks, verbs, call->name}},
+            [token = *token, session](const CallPtr& allowed) {
+                token ? check_token(allowed, *token, session) : show_lock(allowed);
             });
-    }
-    read_with_leases(
-        call,
-        [call](const Machine& state) {
-            return view_of_lock(state, call->name, call->services.gateway.time());
-        },
-        [](const LockView& view) {
-            return holders_of({&view, 1});
-        },
-        [](const Call&, const LockView& view, const Leases& leases) {
-            return explained(view, leases);
-        });
 }
 
 void list_locks(const CallPtr& call) {
@@ -245,31 +298,23 @@ void list_locks(const CallPtr& call) {
     if (!prefix) return respond(call, prefix.error());
     const auto asked = page_of_names(*call, *prefix);
     if (!asked) return respond(call, asked.error());
-    read_with_leases(
-        call,
-        [page = *asked, prefix = *prefix, &gateway = call->services.gateway](const Machine& state) {
-            const auto now = gateway.time();
-            std::vector<LockView> views;
-            for (auto& lock : state.locks(prefix, page.after, page.limit + 1, shown_in_a_list)) {
-                views.push_back(named(state, std::move(lock), now));
-            }
-            return views;
-        },
-        [limit = asked->limit](const std::vector<LockView>& views) {
-            return holders_of(std::span(views).first(std::min(limit, views.size())));
-        },
-        [limit = asked->limit](const Call& back, const std::vector<LockView>& views,
-                               const Leases& leases) {
-            JsonWriter json;
-            json.open('{').number("revision", back.revision).key("locks").open('[');
-            std::size_t count = 0;
-            for (; count < std::min(limit, views.size()) && json.size() < page_bytes_max; ++count) {
-                write_head(json, views[count], leases);
-                json.number("queue_length", views[count].lock.queue_length).close('}');
-            }
-            const bool more = views.size() > count;
-            return end_page(json, back, more ? place_of_name(views[count - 1].lock.name) : "");
-        });
+    const auto list = [page = *asked, prefix = *prefix](const CallPtr& allowed) {
+        const std::size_t limit = page.limit;
+        read_with_leases(
+            allowed,
+            [=](const Machine& state) { return take_locks(state, *allowed, prefix, page); },
+            [limit](const LockList& taken) {
+                return holders_of(
+                    std::span(taken.views).first(std::min(limit, taken.views.size())));
+            },
+            [limit](const Call& back, const LockList& taken, const Leases& leases) {
+                return locks_listed(back, taken, leases, limit);
+            });
+    };
+    require(call,
+            {{statemachine::Need::Kind::some, statemachine::Realm::locks, statemachine::verb::read,
+              *prefix}},
+            list);
 }
 
 }  // namespace gavel::api

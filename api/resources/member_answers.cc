@@ -47,6 +47,7 @@ Response added(const Call& call, const Status& status, const MembersChanged& cha
     json.number("epoch", changed.epoch).number("from_slot", changed.first_slot);
     json.text("cluster_id", status.cluster_id).number("alpha", status.alpha);
     json.number("format_level", status.format_level);
+    if (call.pass.is_judged) json.flag("access_control", true);
     json.text("initial_cluster", status.initial_cluster);
     // Only a member that joins is told these, as each of its handshakes would tell it.
     if (joins) {

@@ -404,7 +404,18 @@ void set_role(const CallPtr& call, Role role) {
 
 }  // namespace
 
-void add_member(const CallPtr& call) { change(call, parse_newcomer(*call)); }
+void add_member(const CallPtr& call) {
+    const auto wish = parse_newcomer(*call);
+    // A plan shows the members, so the invitation is looked at before the command is.
+    if (wish && call->pass.who.rights->id() == statemachine::invited_id) {
+        const auto& add = std::get<statemachine::AddMember>(*wish);
+        const auto invitation = call->services.gateway.access()->token(call->pass.who.caller.token);
+        if (invitation != nullptr && !admits(*invitation, add.name, add.incarnation)) {
+            return refuse_caller(call, problem_of(*call, {statemachine::Denied::Why::not_invited}));
+        }
+    }
+    change(call, wish);
+}
 
 void replace_voters(const CallPtr& call) { change(call, parse_replacement(*call)); }
 

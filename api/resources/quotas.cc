@@ -19,7 +19,21 @@ struct QuotaList {
     std::uint64_t sessions{};
     statemachine::Limits limits{};
     statemachine::Revision revision{};
+    bool is_partial{};
 };
+
+QuotaList take_quotas(const Machine& state, const statemachine::Rights& rights) {
+    const auto is_hidden = [&](std::string_view prefix) {
+        return !rights.allows_all(statemachine::Realm::config,
+                                  statemachine::verb::read | statemachine::verb::quota, prefix);
+    };
+    QuotaList list{state.quotas(), state.sessions().size(), state.limits(), state.applied(),
+                   is_hidden({})};
+    std::erase_if(list.quotas, [&](const Machine::QuotaView& view) {
+        return is_hidden(view.quota != nullptr ? view.quota->prefix : std::string());
+    });
+    return list;
+}
 
 void write_use(JsonWriter& json, std::string_view what, std::uint64_t used,
                std::optional<std::uint64_t> limit) {
@@ -49,7 +63,7 @@ Response listed(const Call&, const QuotaList& list) {
     JsonWriter json;
     json.open('{').number("revision", list.revision).key("quotas").open('[');
     for (const auto& view : list.quotas) write_quota(json, view, list);
-    return json_response(200, json.close(']').close('}').take());
+    return partial_if(list.is_partial, json_response(200, json.close(']').close('}').take()));
 }
 
 // One of the body's fields.
@@ -112,10 +126,7 @@ Response was_set(const Call& call, const Executed& executed) {
 void list_quotas(const CallPtr& call) {
     read(
         call,
-        [](const Machine& state) {
-            return QuotaList{state.quotas(), state.sessions().size(), state.limits(),
-                             state.applied()};
-        },
+        [call](const Machine& state) { return take_quotas(state, *rights_in(state, call->pass)); },
         listed);
 }
 

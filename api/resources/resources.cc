@@ -59,6 +59,14 @@ void respond(const CallPtr& call, const Problem& problem) {
     call->respond(problem_response(*call, problem));
 }
 
+bool is_refused_by(const statemachine::Machine& state, const CallPtr& call) {
+    auto problem = objection(*state.access(), state.globals().history_floor, call->pass);
+    if (!problem) return false;
+    call->services.mailbox.post(
+        [call, problem = *std::move(problem)] { refuse_caller(call, problem); });
+    return true;
+}
+
 Problem no_room_for_answer() {
     return {ProblemCode::overloaded,
             "as many large answers as may be are under way; nothing was done"};
@@ -119,6 +127,7 @@ Problem refusal(const Call& call, const Executed& executed) {
 }
 
 Problem refusal(const Call& call, const Executed& executed, Problem problem) {
+    problem = discreet(call, executed.outcome, std::move(problem));
     // Without a key a command is executed again only on its way: the client has asked once.
     const bool is_kept = executed.repeated && call.request.header("idempotency-key") != nullptr;
     if (executed.over) {

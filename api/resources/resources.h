@@ -4,6 +4,8 @@
 #include <string>
 #include <string_view>
 
+#include "api/access/discretion.h"
+#include "api/access/gate.h"
 #include "api/call.h"
 #include "api/json/json.h"
 #include "api/problem.h"
@@ -40,6 +42,7 @@ void list_keys(const CallPtr& call);
 void transact(const CallPtr& call);
 // history.cc
 void get_history(const CallPtr& call);
+void erase_history(const CallPtr& call);
 
 // rollback.cc
 void roll_back(const CallPtr& call);
@@ -80,6 +83,27 @@ void promote_member(const CallPtr& call);
 void demote_member(const CallPtr& call);
 void update_member(const CallPtr& call);
 void remove_member(const CallPtr& call);
+
+// access.cc
+void get_access(const CallPtr& call);
+void enable_access(const CallPtr& call);
+void explain_access(const CallPtr& call);
+// The name of a member that could speak plain to this one from another machine; empty: none.
+std::string plain_member_elsewhere(const Call& call, const Status& status);
+// identities.cc
+void list_policies(const CallPtr& call);
+void get_policy(const CallPtr& call);
+void set_policy(const CallPtr& call);
+void remove_policy(const CallPtr& call);
+void list_identities(const CallPtr& call);
+void get_identity(const CallPtr& call);
+void set_identity(const CallPtr& call);
+void remove_identity(const CallPtr& call);
+// tokens.cc
+void list_tokens(const CallPtr& call);
+void create_token(const CallPtr& call);
+void revoke_token(const CallPtr& call);
+void invite_member(const CallPtr& call);
 
 // upgrade.cc
 void upgrade(const CallPtr& call);
@@ -182,6 +206,9 @@ std::size_t bytes_to_tell(const std::vector<Item>& items) {
     return bytes;
 }
 
+// On the core thread, before anything is read. True: that state forbids the call, which is refused.
+bool is_refused_by(const statemachine::Machine& state, const CallPtr& call);
+
 // Reads the state: `take` copies out, on the core thread, what `then` needs, on the HTTP thread.
 // `refused` is called instead, also there, when the state could not be read. `then` may start a
 // watch: exactly the changes above the slot that the query ran at come after it.
@@ -196,6 +223,7 @@ void query(const CallPtr& call, ReadOptions options, Take take, Then then, Refus
                     [call, refused, why = failure.value_or(Failure{})] { refused(call, why); });
                 return;
             }
+            if (is_refused_by(*state, call)) return;
             mailbox.post_fenced([call, then, taken = take(*state), applied = state->applied()] {
                 call->revision = applied;
                 then(call, taken, applied);
@@ -215,6 +243,7 @@ void read(const CallPtr& call, ReadOptions options, Take take, Render render) {
             });
             return;
         }
+        if (is_refused_by(*state, call)) return;
         mailbox.post([call, render, taken = take(*state), applied = state->applied()]() mutable {
             call->revision = applied;
             const std::size_t bytes = bytes_to_tell(taken);

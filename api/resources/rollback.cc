@@ -10,6 +10,7 @@
 #include "api/resources/key_response.h"
 #include "api/resources/resources.h"
 #include "base/complete.h"
+#include "statemachine/access/needs.h"
 
 namespace gavel::api {
 namespace {
@@ -81,7 +82,7 @@ Result<RollBack, Problem> parse_roll_back(const Call& call) {
 }
 
 // The outcome does not say which revision is the newest.
-Problem problem_of(const statemachine::Outcome& outcome, Revision to, Revision newest) {
+Problem roll_back_problem(const statemachine::Outcome& outcome, Revision to, Revision newest) {
     using Refused = statemachine::RollBackRefused;
     const auto* refused = std::get_if<Refused>(&outcome);
     const bool is_future = refused != nullptr && refused->reason == Refused::Reason::future;
@@ -133,7 +134,8 @@ void plan(const CallPtr& call, const RollBack& command) {
         [deadline](const CallPtr& back, const std::shared_ptr<const Planned>& planned,
                    std::uint64_t) {
             const auto& refused = planned->plan.refused;
-            if (refused) return respond(back, problem_of(*refused, planned->to, planned->applied));
+            if (refused)
+                return respond(back, roll_back_problem(*refused, planned->to, planned->applied));
             judge(back, planned->plan, deadline,
                   [planned](const CallPtr& after, const RestoredVerdict& verdict) {
                       if (verdict.problem) return respond(after, *verdict.problem);
@@ -146,20 +148,12 @@ void plan(const CallPtr& call, const RollBack& command) {
         [](const CallPtr& back, Failure failure) { respond(back, to_problem(failure, false)); });
 }
 
-}  // namespace
-
-void roll_back(const CallPtr& call) {
-    if (const auto problem = bad_idempotency_key(*call)) return respond(call, *problem);
-    auto command = parse_roll_back(*call);
-    if (!command) return respond(call, command.error());
-    const auto dry_run = call->parameters.flag("dry_run");
-    if (!dry_run) return respond(call, dry_run.error());
-    if (*dry_run) return plan(call, *command);
-    const Revision to = command->to;
-    execute(call, *std::move(command), [to](const CallPtr& back, const Executed& executed) {
+void carry_out_roll_back(const CallPtr& call, const RollBack& command) {
+    const Revision to = command.to;
+    execute(call, command, [to](const CallPtr& back, const Executed& executed) {
         const auto* counts = std::get_if<RolledBack>(&executed.outcome);
         if (counts == nullptr) {
-            auto problem = problem_of(executed.outcome, to, executed.revision - 1);
+            auto problem = roll_back_problem(executed.outcome, to, executed.revision - 1);
             return respond(back, refusal(*back, executed, std::move(problem)));
         }
         JsonWriter json;
@@ -169,6 +163,25 @@ void roll_back(const CallPtr& call) {
         response.applied = executed.applied;
         back->respond(std::move(response));
     });
+}
+
+}  // namespace
+
+void roll_back(const CallPtr& call) {
+    if (const auto problem = bad_idempotency_key(*call)) return respond(call, *problem);
+    auto command = parse_roll_back(*call);
+    if (!command) return respond(call, command.error());
+    const auto dry_run = call->parameters.flag("dry_run");
+    if (!dry_run) return respond(call, dry_run.error());
+    // What it would bring back is read before any command is judged.
+    statemachine::Needs needs = needs_of(*command);
+    if (*dry_run)
+        std::erase_if(needs,
+                      [](const auto& need) { return need.verbs == statemachine::verb::write; });
+    require(call, std::move(needs),
+            [command = *std::move(command), dry_run = *dry_run](const CallPtr& allowed) {
+                dry_run ? plan(allowed, command) : carry_out_roll_back(allowed, command);
+            });
 }
 
 }  // namespace gavel::api

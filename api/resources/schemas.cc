@@ -26,9 +26,20 @@ constexpr std::size_t conflicts_max = 100;
 struct SchemaList {
     std::vector<Ptr<Schema>> schemas{};
     statemachine::Revision revision{};
+    bool is_partial{};
 
     std::size_t bytes() const { return schemas.size() * item_bytes; }
 };
+
+SchemaList take_schemas(const Machine& state, const statemachine::Rights& rights) {
+    constexpr auto config = statemachine::Realm::config;
+    constexpr statemachine::Verbs verbs = statemachine::verb::read | statemachine::verb::schema;
+    SchemaList list{state.schemas(), state.applied(), !rights.allows_all(config, verbs, {})};
+    std::erase_if(list.schemas, [&](const Ptr<Schema>& schema) {
+        return !rights.allows({statemachine::Need::Kind::some, config, verbs, schema->prefix});
+    });
+    return list;
+}
 
 Response schemas_listed(const Call&, const SchemaList& list) {
     static_assert(fields_of<Schema> == 5);
@@ -39,7 +50,7 @@ Response schemas_listed(const Call&, const SchemaList& list) {
         json.text("set_at", format_time(schema->set_at)).number("bytes", schema->text.size());
         json.close('}');
     }
-    return json_response(200, json.close(']').close('}').take());
+    return partial_if(list.is_partial, json_response(200, json.close(']').close('}').take()));
 }
 
 Problem no_such_schema() { return {ProblemCode::schema_not_found, "none is set for that prefix"}; }
@@ -209,9 +220,7 @@ void read_more(const CallPtr& call, const CheckPtr& check) {
 void list_schemas(const CallPtr& call) {
     read(
         call,
-        [](const Machine& state) {
-            return SchemaList{state.schemas(), state.applied()};
-        },
+        [call](const Machine& state) { return take_schemas(state, *rights_in(state, call->pass)); },
         schemas_listed);
 }
 
@@ -250,8 +259,13 @@ void set_schema(const CallPtr& call) {
         check->deadline = std::chrono::steady_clock::now() + back->services.options.request_timeout;
         read_more(back, check);
     };
-    if (*only_checks) return look(call);
-    answer_if_repeated(call, finish_by(schema_was_set), look);
+    // The check tells of the values that are there.
+    statemachine::Needs needs = call->pass.needs;
+    needs.push_back({statemachine::Need::Kind::prefix, statemachine::Realm::config,
+                     statemachine::verb::read, call->name});
+    require(call, std::move(needs), [look, only_checks = *only_checks](const CallPtr& allowed) {
+        only_checks ? look(allowed) : answer_if_repeated(allowed, finish_by(schema_was_set), look);
+    });
 }
 
 void remove_schema(const CallPtr& call) {

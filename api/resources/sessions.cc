@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <charconv>
 
 #include "api/durations.h"
@@ -5,6 +6,7 @@
 #include "api/names.h"
 #include "api/numbers.h"
 #include "api/resources/resources.h"
+#include "api/watch/event_text.h"
 #include "base/complete.h"
 #include "statemachine/limits.h"
 
@@ -27,6 +29,9 @@ struct SessionView {
     std::size_t keys{};
     statemachine::Revision leader_start{};
     statemachine::Revision revision{};  // Of the state.
+    std::string identity{};             // Empty: anonymous, or gone.
+    bool is_partial{};
+    std::optional<statemachine::Denied> denied{};
 
     std::size_t bytes() const {
         return session ? session->metadata.size() + (held.size() + waiting.size()) * item_bytes : 0;
@@ -46,7 +51,73 @@ SessionView view(const Machine& state, SessionId id, std::size_t names = SIZE_MA
     view.held_count = state.held_count_of(id);
     view.waiting_count = state.waited_for_count_of(id);
     view.keys = state.key_count_of(id);
+    if (view.session->owner != statemachine::anonymous_id) {
+        const auto owner = state.access()->rights_of(view.session->owner);
+        if (owner != nullptr) view.identity = owner->identity().name;
+    }
     return view;
+}
+
+// Locks show the sessions around them anyway.
+bool sees_all_sessions(const statemachine::Rights& rights) {
+    return rights.allows_all(statemachine::Realm::locks, statemachine::verb::read, {});
+}
+
+// Others may have used a session of anonymous, for names that this caller may not know.
+SessionView view_for(const statemachine::Rights& rights, const Machine& state, SessionId id,
+                     std::size_t names = SIZE_MAX) {
+    using statemachine::Realm;
+    namespace verb = statemachine::verb;
+    SessionView shown = view(state, id, names);
+    if (shown.session == nullptr || sees_all_sessions(rights) ||
+        shown.session->owner != statemachine::anonymous_id) {
+        return shown;
+    }
+    const auto is_hidden = [&](const std::string& lock) {
+        return !rights.allows(Realm::locks, verb::read | verb::acquire, lock);
+    };
+    std::erase_if(shown.held, is_hidden);
+    std::erase_if(shown.waiting, is_hidden);
+    shown.held_count = shown.held.size();
+    shown.waiting_count = shown.waiting.size();
+    shown.keys = 0;
+    shown.is_partial = true;
+    return shown;
+}
+
+SessionView take_session(const Machine& state, const Call& call, SessionId id) {
+    const auto [caller, rights] = identify(*state.access(), call.pass.shown);
+    const auto denied = state.denial_of_keep_alive(caller, id);
+    if (denied && !sees_all_sessions(*rights)) return {.denied = denied};
+    return view_for(*rights, state, id);
+}
+
+struct SessionList {
+    std::vector<SessionView> views{};  // One more than the page has, if there are more.
+    bool is_partial{};
+
+    std::size_t bytes() const { return bytes_to_tell(views); }
+};
+
+SessionList take_sessions(const Machine& state, const Call& call, SessionId after,
+                          std::size_t limit) {
+    const auto rights = rights_in(state, call.pass);
+    SessionList list{.is_partial = !sees_all_sessions(*rights)};
+    const auto add = [&](SessionId id) {
+        list.views.push_back(view_for(*rights, state, id, names_shown_in_a_list));
+    };
+    if (list.is_partial) {
+        if (rights->id() == statemachine::anonymous_id &&
+            !rights->allows({.kind = statemachine::Need::Kind::sessions}))
+            return list;
+        std::ranges::for_each(state.sessions_of(rights->id(), after, limit + 1), add);
+        return list;
+    }
+    const auto& sessions = state.sessions();
+    for (auto at = sessions.upper_bound(after); at != sessions.end() && list.views.size() <= limit;
+         ++at)
+        add(at->first);
+    return list;
 }
 
 void write_names(JsonWriter& json, std::string_view field, const std::vector<std::string>& names) {
@@ -57,12 +128,13 @@ void write_names(JsonWriter& json, std::string_view field, const std::vector<std
 
 void write_session(JsonWriter& json, const SessionView& view, const Leases& leases,
                    bool listed = false) {
-    static_assert(fields_of<Session> == 8);
+    static_assert(fields_of<Session> == 9);
     const auto& session = *view.session;
     json.open('{').text("id", session_id(session.id)).text("name", session.name);
     json.text("ttl", format_duration(milliseconds(session.ttl)));
     json.text("lock_delay", format_duration(milliseconds(session.lock_delay)));
     json.raw("metadata", session.metadata.empty() ? "{}" : session.metadata);
+    write_identity(json, view.identity);
     if (session.ends_with_locks) json.flag("ends_with_locks", true);
     json.text("created_at", format_time(session.created_at));
     write_expires_in(json, leases, session.id);
@@ -74,6 +146,20 @@ void write_session(JsonWriter& json, const SessionView& view, const Leases& leas
     json.number("keys", view.keys);
     if (!listed) json.number("revision", view.revision);  // A list says it once.
     json.close('}');
+}
+
+Response sessions_listed(const Call& call, const SessionList& list, const Leases& leases,
+                         std::size_t limit) {
+    const auto& views = list.views;
+    JsonWriter json;
+    json.open('{').number("revision", call.revision).key("sessions").open('[');
+    std::size_t count = 0;
+    for (; count < std::min(limit, views.size()) && json.size() < page_bytes_max; ++count) {
+        write_session(json, views[count], leases, true);
+    }
+    const bool more = views.size() > count;
+    return partial_if(list.is_partial,
+                      end_page(json, call, more ? session_id(views[count - 1].session->id) : ""));
 }
 
 std::string session_path(SessionId id) { return "/v1/sessions/" + session_id(id); }
@@ -160,7 +246,10 @@ void answer_opened(const CallPtr& call, SessionId id, const Executed& executed) 
                            .min_revision = executed.revision,
                            .timeout = call->services.options.request_timeout};
     query(
-        call, here, [id](const Machine& state) { return view(state, id); },
+        call, here,
+        [call, id](const Machine& state) {
+            return view_for(*rights_in(state, call->pass), state, id);
+        },
         [id, repeated = executed.repeated](const CallPtr& back, const SessionView& found,
                                            std::uint64_t applied) {
             const auto answer = [back, id, found, applied](const Leases& leases) {
@@ -201,16 +290,17 @@ void get_session(const CallPtr& call) {
     const auto id = session_of(call);
     if (!id) return;
     read_with_leases(
-        call, [id = *id](const Machine& state) { return view(state, id); },
+        call, [call, id = *id](const Machine& state) { return take_session(state, *call, id); },
         [](const SessionView& found) {
             return found.session != nullptr ? std::vector{found.session->id}
                                             : std::vector<SessionId>();
         },
-        [id = *id](const Call& back, const SessionView& found, const Leases& leases) {
+        [id = *id](Call& back, const SessionView& found, const Leases& leases) {
+            if (found.denied) return refusal_of_caller(back, problem_of(back, *found.denied));
             if (found.session == nullptr) return problem_response(back, not_found(id));
             JsonWriter json;
             write_session(json, found, leases);
-            return json_response(200, json.take());
+            return partial_if(found.is_partial, json_response(200, json.take()));
         });
 }
 
@@ -220,51 +310,45 @@ void list_sessions(const CallPtr& call) {
     const auto after = asked->after.empty() ? 0 : parse_session_id(asked->after);
     if (!after) return respond(call, bad_parameter("cursor", "is none that was given out"));
     const auto limit = asked->limit;
-    read_with_leases(
-        call,
-        [after = *after, limit](const Machine& state) {
-            std::vector<SessionView> views;
-            const auto& sessions = state.sessions();
-            for (auto at = sessions.upper_bound(after);
-                 at != sessions.end() && views.size() <= limit; ++at) {
-                views.push_back(view(state, at->first, names_shown_in_a_list));
-            }
-            return views;
-        },
-        [limit](const std::vector<SessionView>& views) {
-            std::vector<SessionId> shown;
-            for (std::size_t i = 0; i < std::min(limit, views.size()); ++i) {
-                shown.push_back(views[i].session->id);
-            }
-            return shown;
-        },
-        [limit](const Call& back, const std::vector<SessionView>& views, const Leases& leases) {
-            JsonWriter json;
-            json.open('{').number("revision", back.revision).key("sessions").open('[');
-            std::size_t count = 0;
-            for (; count < std::min(limit, views.size()) && json.size() < page_bytes_max; ++count) {
-                write_session(json, views[count], leases, true);
-            }
-            const bool more = views.size() > count;
-            return end_page(json, back, more ? session_id(views[count - 1].session->id) : "");
-        });
+    const auto list = [after = *after, limit](const CallPtr& allowed) {
+        read_with_leases(
+            allowed,
+            [=](const Machine& state) { return take_sessions(state, *allowed, after, limit); },
+            [limit](const SessionList& taken) {
+                std::vector<SessionId> shown;
+                for (std::size_t i = 0; i < std::min(limit, taken.views.size()); ++i) {
+                    shown.push_back(taken.views[i].session->id);
+                }
+                return shown;
+            },
+            [limit](const Call& back, const SessionList& taken, const Leases& leases) {
+                return sessions_listed(back, taken, leases, limit);
+            });
+    };
+    if (sees_all_sessions(*call->pass.who.rights)) return list(call);
+    require(call, {{.kind = statemachine::Need::Kind::sessions}}, list);
 }
 
 void keep_session_alive(const CallPtr& call) {
     const auto id = session_of(call);
     if (!id) return;
     const auto timeout = call->services.options.request_timeout;
-    call->services.gateway.keep_alive(*id, timeout, [call, id = *id](KeepAliveResult result) {
-        call->services.mailbox.post([call, id, result] {
-            if (const auto* failure = std::get_if<Failure>(&result)) {
-                // Nothing is replicated by a keep-alive: whatever became of it, it can be repeated.
-                return respond(call, to_problem(*failure, true));
-            }
-            const auto& answer = std::get<KeptAlive>(result);
-            if (!answer.found) return respond(call, not_found(id));
-            call->respond(kept(id, answer));
+    call->services.gateway.keep_alive(
+        *id, call->pass.who.caller, timeout, [call, id = *id](KeepAliveResult result) {
+            call->services.mailbox.post([call, id, result] {
+                if (const auto* failure = std::get_if<Failure>(&result)) {
+                    // Nothing is replicated by a keep-alive: whatever became of it, it can be
+                    // repeated.
+                    return respond(call, to_problem(*failure, true));
+                }
+                if (const auto* denied = std::get_if<statemachine::Denied>(&result)) {
+                    return refuse_caller(call, problem_of(*call, *denied));
+                }
+                const auto& answer = std::get<KeptAlive>(result);
+                if (!answer.found) return respond(call, not_found(id));
+                call->respond(kept(id, answer));
+            });
         });
-    });
 }
 
 namespace {

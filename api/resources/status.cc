@@ -1,5 +1,6 @@
 #include <chrono>
 
+#include "api/access/ledger.h"
 #include "api/durations.h"
 #include "api/json/json.h"
 #include "api/resources/resources.h"
@@ -39,6 +40,37 @@ void write_tls_status(JsonWriter& json, const TlsStatus& tls) {
     json.close(']').close('}');
 }
 
+void write_access_status(JsonWriter& json, const Call& call) {
+    const auto book = call.services.gateway.access();
+    if (!book->is_on() || book == statemachine::closed_book()) return;
+    Ledger& ledger = call.services.ledger;
+    json.key("access").open('{').flag("narrowed", book->is_narrowed());
+    json.number("refusals", ledger.refusals)
+        .number("anonymous_requests", ledger.anonymous_requests);
+    write_texts(json, "anonymous_addresses",
+                ledger.anonymous_addresses(std::chrono::steady_clock::now()));
+    json.close('}');
+}
+
+void add_access_alarms(const Call& call, Status& status) {
+    const AccessOptions& options = call.services.options.access;
+    if (options.alarms) {
+        for (auto& alarm : options.alarms()) status.alarms.push_back(std::move(alarm));
+    }
+    const auto book = call.services.gateway.access();
+    if (!book->is_on() || book == statemachine::closed_book()) return;
+    if (!book->is_narrowed()) {
+        status.alarms.emplace_back(
+            "anonymous may still do everything: gavel access status tells who comes without an "
+            "identity");
+    }
+    if (!plain_member_elsewhere(call, status).empty()) {
+        status.alarms.emplace_back(
+            "whoever reaches the peers' port can get around access control: it needs --peer-tls "
+            "require");
+    }
+}
+
 Response described(const Call& call, const Status& status) {
     using namespace std::chrono;
     const auto now = duration_cast<milliseconds>(system_clock::now().time_since_epoch());
@@ -66,8 +98,15 @@ Response described(const Call& call, const Status& status) {
     json.number("version_bytes", status.version_bytes);
     json.number("versions_floor", status.versions_floor).number("elections", status.elections);
     if (const auto& tls = call.services.options.tls.status) write_tls_status(json, tls());
+    write_access_status(json, call);
     write_texts(json, "alarms", status.alarms);
     return json_response(200, json.close('}').take());
+}
+
+bool may_read_members(const Call& call) {
+    const auto& rights = call.pass.who.rights;
+    return rights != nullptr &&
+           rights->allows(statemachine::Realm::members, statemachine::verb::read, {});
 }
 
 Response text_response(std::string text) {
@@ -99,6 +138,7 @@ void look_at_status(const CallPtr& call, StatusThen then) {
             if (const auto& tls = call->services.options.tls.status) {
                 for (auto& alarm : tls().alarms) status.alarms.push_back(std::move(alarm));
             }
+            add_access_alarms(*call, status);
             call->revision = status.applied;
             then(call, status);
         });
@@ -130,7 +170,9 @@ void get_readyz(const CallPtr& call) {
     if (!verbose) return respond(call, verbose.error());
     with_status(call, [verbose = *verbose](const Call& back, const Status& status) {
         if (!status.ready) {
-            const auto why = back.is_of_a_stranger ? "not ready" : status.not_ready_reason;
+            const auto why = back.is_of_a_stranger || !may_read_members(back)
+                                 ? "not ready"
+                                 : status.not_ready_reason;
             return problem_response(back, {ProblemCode::not_ready, why});
         }
         return text_response(verbose ? checks(status) : "ok\n");

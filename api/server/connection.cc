@@ -5,6 +5,8 @@
 #include <optional>
 #include <utility>
 
+#include "api/access/audit_line.h"
+#include "api/access/gate.h"
 #include "api/router.h"
 #include "api/server/door.h"
 #include "api/server/output.h"
@@ -60,6 +62,7 @@ public:
         if (is_sending()) note_progress(now);
         if (now >= deadline_ || is_in_the_way(now)) return on_deadline();
         stream_.keep_caller_known(now);
+        if (phase_ == Phase::streaming) witness_.keep_known(*this, now);
         if (stream_.is_to_be_judged_again()) judge_in_turn();
         // A wait that goes on: find out if the client has gone. Short ones need not ask.
         if (phase_ != Phase::handling) return;
@@ -93,6 +96,7 @@ public:
         place_.reset();
         waiting.reset();
         watching.reset();
+        pass.place.reset();
         worker_->remove(this);
     }
 
@@ -100,9 +104,10 @@ public:
     bool is_gone() const override { return phase_ == Phase::closed; }
 
     void respond(Response response) override {
-        if (phase_ != Phase::handling) return;
+        if (phase_ != Phase::handling) return tell_witness(response.status);
         phase_ = Phase::writing;
         waiting.reset();
+        pass.place.reset();
         note(response.status);
         let_go_of_body();
         closing_ = closing_ || response.close || !request.keep_alive || worker_->draining();
@@ -384,11 +389,15 @@ private:
         deadline_ = steady_clock::time_point::max();
         revision = services.gateway.applied();
         name.clear();
+        parameters = {};
         waiting.reset();
         watching.reset();
         route = routes().size();
         const auto given = given_request_id(request);
         request_id = given.empty() ? worker_->make_request_id() : std::string(given);
+        begin_pass(*this, stream_.proofs());
+        is_untold_ = true;
+        if (!witness_.knows_address()) witness_.set_address(stream_.address());
     }
 
     void handle() {
@@ -454,20 +463,29 @@ private:
 
     CommonFields common(const Response& response, bool streamed) {
         const auto& origins = services.options.origins;
+        const bool hides = is_of_a_stranger || pass.is_outsider();
         return {.date = worker_->date(),
                 .request_id = request_id,
-                .applied = is_of_a_stranger ? 0 : response.applied.value_or(revision),
-                .leader = is_of_a_stranger ? std::uint16_t{0} : services.gateway.leader(),
+                .applied = hides ? 0 : response.applied.value_or(revision),
+                .leader = hides ? std::uint16_t{0} : services.gateway.leader(),
                 .http_1_0 = request.http_1_0,
                 .keep_alive = !closing_,
                 .streamed = streamed,
                 .origin = listed_origin(request, origins),
-                .depends_on_origin = !origins.empty()};
+                .depends_on_origin = !origins.empty(),
+                .depends_on_caller = pass.is_judged,
+                .is_partial = pass.is_partial && response.status == 200};
+    }
+
+    // Also when the client has gone: what it asked for may have been done.
+    void tell_witness(unsigned status) {
+        if (std::exchange(is_untold_, false)) witness_.tell(*this, status);
     }
 
     void note(unsigned status) {
         const auto took = steady_clock::now() - started_;
         services.metrics.count(route, status, took);
+        tell_witness(status);
         const auto& log = services.options.access_log;
         if (!log) return;
         const auto* trace = request.header("traceparent");
@@ -591,6 +609,8 @@ private:
     bool continued_{};    // 100 was sent for the present request.
     bool half_closed_{};  // The client sends no more.
     bool awaits_judgement_{};
+    bool is_untold_{};
+    Witness witness_{};
     std::size_t sent_ahead_{};  // Bytes of the next answer that left before it was made.
     unsigned probes_due_{};     // Ever fewer of them are sent.
     Phase phase_{Phase::reading};

@@ -98,6 +98,15 @@ std::optional<Problem> refuse(const Request& request, const DoorRules& rules) {
     return std::nullopt;
 }
 
+bool is_of_another_site(const Request& request) {
+    // An image or a link comes without an Origin.
+    const auto* site = request.header("sec-fetch-site");
+    if (site != nullptr && *site != "same-origin" && *site != "none") return true;
+    const auto* origin = request.header("origin");
+    const auto* host = request.header("host");
+    return origin != nullptr && !is_own_origin(*origin, host != nullptr ? *host : "");
+}
+
 bool is_origin(std::string_view text) {
     constexpr std::string_view mark = "://";
     const auto scheme_end = text.find(mark);
@@ -123,9 +132,9 @@ std::string_view listed_origin(const Request& request, std::span<const std::stri
 }
 
 void answer_preflight(std::string_view methods, Response& response) {
-    // Without credentials "*" stands for every field; ten minutes without asking again.
+    // Without credentials "*" stands for every field but Authorization.
     response.add("Access-Control-Allow-Methods", methods);
-    response.add("Access-Control-Allow-Headers", "*");
+    response.add("Access-Control-Allow-Headers", "*, Authorization");
     response.add("Access-Control-Max-Age", "600");
 }
 

@@ -23,6 +23,9 @@ std::optional<Problem> refuse(const Request& request, const DoorRules& rules);
 // The client's X-Request-Id, when it is 1 to 128 of letters, digits and -_.:+/=@; else empty.
 std::string_view given_request_id(const Request& request);
 
+// A browser sends it for a page of another origin.
+bool is_of_another_site(const Request& request);
+
 // Whether `text` is an origin as a browser writes it (RFC 6454, section 6.2): "https://ui.example"
 // or "http://localhost:3000", in lower case, without a path.
 bool is_origin(std::string_view text);

@@ -2,6 +2,8 @@
 
 #include <charconv>
 
+#include "api/access/discretion.h"
+
 namespace gavel::api {
 namespace {
 
@@ -12,6 +14,17 @@ void append_number(std::string& out, std::uint64_t number) {
 
 bool has_content(unsigned status) { return status != 204 && status != 304; }
 
+// The response's own fields stand in `head` from `fields` on.
+void keep_from_shared_caches(std::string& head, std::size_t fields) {
+    constexpr std::string_view own = "\r\nCache-Control: ";
+    const std::size_t at = head.find(own, fields - 2);
+    if (at == std::string::npos) {
+        head += "Cache-Control: no-store\r\n";
+    } else if (head.compare(at + own.size(), 8, "no-store") != 0) {
+        head.insert(at + own.size(), "private, ");
+    }
+}
+
 }  // namespace
 
 void append_head(std::string& out, const Response& response, const CommonFields& common) {
@@ -19,6 +32,8 @@ void append_head(std::string& out, const Response& response, const CommonFields&
     append_number(out, response.status);
     out.append(" ").append(reason_phrase(response.status)).append("\r\nDate: ");
     out.append(common.date).append("\r\n").append(response.fields);
+    if (common.depends_on_caller) keep_from_shared_caches(out, out.size() - response.fields.size());
+    if (common.is_partial) out += partial_field;
     if (!common.streamed && has_content(response.status)) {
         out += "Content-Length: ";
         append_number(out, response.content().size());

@@ -19,6 +19,8 @@ struct CommonFields {
     bool streamed{};            // Ends with the connection: no Content-Length.
     std::string_view origin{};  // Of the page that may read it; empty: of none.
     bool depends_on_origin{};
+    bool depends_on_caller{};  // No shared cache may keep it.
+    bool is_partial{};
 };
 
 // Appends the status line and the header with its empty line. A serializer of our own, because it

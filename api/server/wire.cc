@@ -3,6 +3,7 @@
 #include <boost/asio/ip/tcp.hpp>
 #include <cstring>
 #include <utility>
+#include <vector>
 
 namespace gavel::api {
 namespace {
@@ -67,6 +68,18 @@ std::optional<Problem> Wire::admit(const Request& request) {
 
 void Wire::keep_caller_known(std::chrono::steady_clock::time_point now) {
     if (told_at_ && now - *told_at_ >= caller_interval) tell_of_caller();
+}
+
+const WireProofs& Wire::proofs() {
+    const tls::Certificate* shown = session() != nullptr ? session()->certificate() : nullptr;
+    if (shown == nullptr || proofs_.certificate != nullptr) return proofs_;
+    const tls::Names names = shown->names();
+    std::vector<std::string> listed;
+    for (const auto& uri : names.uris) listed.push_back("uri:" + uri);
+    for (const auto& name : names.dns) listed.push_back("dns:" + lower(name));
+    if (!names.common.empty()) listed.push_back("cn:" + names.common);
+    proofs_.certificate = std::make_shared<const std::vector<std::string>>(std::move(listed));
+    return proofs_;
 }
 
 std::string Wire::address() {

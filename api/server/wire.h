@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "api/access/pass.h"
 #include "api/problem.h"
 #include "api/server/worker.h"
 #include "tls/stream.h"
@@ -34,15 +35,19 @@ public:
     // A watch may outlast all memory of its request.
     void keep_caller_known(std::chrono::steady_clock::time_point now);
 
+    // Once the handshake is done.
+    const WireProofs& proofs();
+    std::string address();
+
 private:
     bool is_by_socket() const { return arrival_.by == Arrival::By::socket; }
-    std::string address();
     void tell_of_caller();
 
     const Arrival arrival_;
     const TlsOptions& options_;
     Metrics& metrics_;
     std::optional<std::chrono::steady_clock::time_point> told_at_{};
+    WireProofs proofs_{.is_operator_at_socket = arrival_.is_of_an_operator};
 };
 
 }  // namespace gavel::api

@@ -75,7 +75,9 @@ Services Worker::services() {
             shared_->backups,
             shared_->options,
             shared_->schemas,
-            shared_->answers};
+            shared_->answers,
+            shared_->ledger,
+            second_look_};
 }
 
 bool Worker::put_in(Mail mail) {
@@ -129,6 +131,7 @@ void Worker::gather(Mail& mail, const Gateway::Changes& changes) {
         mail.cut = true;
         return;
     }
+    mail.access_changed = mail.access_changed || changes->empty();
     for (const auto& change : *changes) {
         const auto bytes = statemachine::footprint(*change);
         mail.cut = mail.cut || change_bytes_ + bytes > shared_->options.change_bytes_max;
@@ -150,6 +153,7 @@ void Worker::take_mail() {
         if (!mail.changes.empty()) {
             tell_watchers([&] { hub_.on_changes(mail.changes, shared_->gateway.history_id()); });
         }
+        if (mail.access_changed) tell_watchers([this] { hub_.on_access_changed(); });
         if (mail.cut) tell_watchers([this] { hub_.end_all(); });
         for (const auto& change : mail.changes) handed_out += statemachine::footprint(*change);
         mail = {};  // What it holds is let go of in the order of the mail.

@@ -14,6 +14,8 @@
 #include <unordered_set>
 #include <vector>
 
+#include "api/access/ledger.h"
+#include "api/access/second_look.h"
 #include "api/call.h"
 #include "api/json/schema_book.h"
 #include "api/metrics.h"
@@ -52,6 +54,7 @@ struct ServerShared {
     Budget bodies{options.bodies_bytes_max};
     Budget answers{options.answers_bytes_max};
     SchemaBook schemas;
+    Ledger ledger;
 };
 
 // One HTTP thread: its loop, its connections, its watchers. Results of the core thread come in
@@ -102,6 +105,7 @@ private:
         Task task{};
         std::vector<statemachine::Ptr<statemachine::Change>> changes{};
         bool cut{};  // Changes behind these were left out, up to the next fenced task.
+        bool access_changed{};
     };
 
     void post_changes(const Gateway::Changes& changes);
@@ -123,6 +127,7 @@ private:
     bool tells_watchers_{};
     std::size_t watchers_told_{};
     WatchHub hub_{};
+    SecondLook second_look_{};
     std::shared_ptr<void> subscription_{};
     std::unordered_map<Connection*, std::shared_ptr<Connection>> connections_{};
     std::unordered_set<Connection*> late_{};  // Came after drain().

@@ -46,7 +46,7 @@ std::string_view change_name(const MemberEvent& event) {
 
 void write_body(JsonWriter& json, const KeyPutEvent& put) {
     static_assert(fields_of<KeyPutEvent> == 1);
-    static_assert(fields_of<statemachine::KeyValue> == 12);
+    static_assert(fields_of<statemachine::KeyValue> == 13);
     json.text("key", put.value->key);
     write_value(json, *put.value);
     json.text("content_type", put.value->content_type).number("version", put.value->version);
@@ -59,11 +59,12 @@ void write_body(JsonWriter& json, const KeyDeletedEvent& deleted) {
 }
 
 void write_body(JsonWriter& json, const LockEvent& lock) {
-    static_assert(fields_of<LockEvent> == 7);
+    static_assert(fields_of<LockEvent> == 8);
     json.text("lock", lock.lock).text("change", change_name(lock.change));
     json.text("session", session_id(lock.session)).number("token", lock.token);
     json.text("mode", lock.mode == statemachine::LockMode::shared ? "shared" : "exclusive");
     if (lock.is_forced()) json.text("author", lock.author).text("comment", lock.comment);
+    write_identity(json, lock.identity);
 }
 
 void write_body(JsonWriter& json, const MemberEvent& member) {
@@ -84,6 +85,10 @@ void write_rest(JsonWriter& json, const statemachine::Event& event, bool of_snap
 }
 
 }  // namespace
+
+void write_identity(JsonWriter& json, const std::string& identity) {
+    if (!identity.empty()) json.text("identity", identity);
+}
 
 void write_value(JsonWriter& json, const statemachine::KeyValue& value) {
     const auto bytes = value.value.view();

@@ -19,6 +19,9 @@ std::string_view event_name(const statemachine::EventBody& body);
 // The data of an event, with its name as a field "event", for those who get many in one document.
 void write_event(JsonWriter& json, const statemachine::Event& event);
 
+// Of a change; nothing where anonymous or the cluster made it.
+void write_identity(JsonWriter& json, const std::string& identity);
+
 // One event of a stream (WHATWG, server-sent events). `id` stands only on the last event of a
 // revision, so that a stream is never resumed in the middle of one.
 std::string stream_event(std::string_view name, std::string_view data, std::optional<Position> id);

@@ -25,6 +25,7 @@ bool HistoryIndex::Stretch::concerns(const WatchFilter& filter) const {
     return has(Subject::Kind::key, filter.keys, true) ||
            has(Subject::Kind::key, filter.prefixes, false) ||
            has(Subject::Kind::lock, filter.locks, false) ||
+           has(Subject::Kind::lock, filter.lock_names, true) ||
            (filter.members && has(Subject::Kind::member, {""}, false));
 }
 

@@ -10,6 +10,7 @@
 #include "api/watch/event_text.h"
 #include "api/watch/history_stream.h"
 #include "api/watch/snapshot_stream.h"
+#include "api/watch/watch_rights.h"
 
 namespace gavel::api {
 namespace {
@@ -38,6 +39,7 @@ struct WatchRequest {
     std::optional<milliseconds> wait{};          // A long poll instead of a stream.
     steady_clock::time_point wait_end{};         // When that is over.
     std::shared_ptr<const Snapshot> snapshot{};  // What is there is to come first.
+    bool wants_snapshot{};
     WatchHub::Attention attention{};
     std::shared_ptr<void> place{};  // Of a stream, among the bounded number of them.
     bool begins_anew{};             // It resumed too late, and is to get the snapshot after all.
@@ -117,7 +119,7 @@ Result<WatchRequest, Problem> parse_watch(const Call& call) {
     if (*snapshot && (asked.wait || call.parameters.find("since") != nullptr)) {
         return bad_parameter("snapshot", "goes with a stream, and without since or wait");
     }
-    if (*snapshot) asked.snapshot = std::make_shared<const Snapshot>(filter);
+    asked.wants_snapshot = *snapshot;
     return asked;
 }
 
@@ -157,8 +159,12 @@ public:
         timer_ = call_->services.mailbox.after(wait, [weak = weak_from_this()] {
             if (const auto self = weak.lock()) self->finish(nullptr);
         });
+        on_access_changed();
     }
 
+    void on_access_changed() override {
+        if (objection_now(*call_)) finish(nullptr);
+    }
     void on_changes(const Matched& matched) override { finish(&matched); }
     void on_tick(steady_clock::time_point) override {}
     void on_passed_over() override { finish(nullptr); }
@@ -167,7 +173,10 @@ public:
 private:
     void finish(const Matched* matched) {
         const auto self = shared_from_this();  // The hub's may be the last one.
-        if (!done_ && answer_(call_, matched)) leave();
+        if (done_) return;
+        const auto problem = objection_now(*call_);
+        if (problem) refuse_caller(call_, *problem);
+        if (problem || answer_(call_, matched)) leave();
     }
 
     void leave() {
@@ -407,6 +416,11 @@ void watch(const CallPtr& call) {
     auto parsed = parse_watch(*call);
     if (!parsed) return respond(call, parsed.error());
     WatchRequest& asked = *parsed;
+    WatchFilter part = readable_part(asked.filter, *call->pass.who.rights);
+    // A second look may find the right, and then it begins again.
+    if (part == WatchFilter{}) return require(call, {first_need_of(asked.filter)}, watch);
+    bind_to_rights(*call, std::exchange(asked.filter, part), part);
+    if (asked.wants_snapshot) asked.snapshot = std::make_shared<const Snapshot>(asked.filter);
     // Before it costs the core anything. A poll that finds something does not wait.
     if (!asked.wait && call->request.method != Method::head) {
         if (call->services.hub.stopped()) return stopping(call, asked);

@@ -23,6 +23,13 @@ void keep_shortest(std::vector<std::string>& prefixes) {
     prefixes = std::move(kept);
 }
 
+void tidy_names(std::vector<std::string>& prefixes, std::vector<std::string>& names) {
+    keep_shortest(prefixes);
+    std::erase_if(names, [&](const std::string& name) { return any_prefix(prefixes, name); });
+    std::sort(names.begin(), names.end());
+    names.erase(std::unique(names.begin(), names.end()), names.end());
+}
+
 }  // namespace
 
 Subject subject_of(const statemachine::EventBody& body) {
@@ -37,17 +44,17 @@ Subject subject_of(const statemachine::EventBody& body) {
 }
 
 void WatchFilter::tidy() {
-    keep_shortest(prefixes);
-    keep_shortest(locks);
-    std::erase_if(keys, [this](const std::string& key) { return any_prefix(prefixes, key); });
-    std::sort(keys.begin(), keys.end());
-    keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
+    tidy_names(prefixes, keys);
+    tidy_names(locks, lock_names);
 }
 
 bool WatchFilter::matches(const statemachine::EventBody& body) const {
     const auto [kind, name] = subject_of(body);
     if (kind == Subject::Kind::member) return members;
-    if (kind == Subject::Kind::lock) return any_prefix(locks, name);
+    if (kind == Subject::Kind::lock) {
+        return any_prefix(locks, name) ||
+               std::binary_search(lock_names.begin(), lock_names.end(), name);
+    }
     return any_prefix(prefixes, name) || std::binary_search(keys.begin(), keys.end(), name);
 }
 

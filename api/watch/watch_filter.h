@@ -15,8 +15,11 @@ struct WatchFilter {
     std::vector<std::string> keys{};
     std::vector<std::string> locks{};  // Prefixes of lock names.
     bool members{};
+    std::vector<std::string> lock_names{};  // What rights leave of a prefix.
 
-    std::size_t names() const { return prefixes.size() + keys.size() + locks.size(); }
+    std::size_t names() const {
+        return prefixes.size() + keys.size() + locks.size() + lock_names.size();
+    }
     // Sorts the names, and leaves out those that a prefix covers.
     void tidy();
     // Of a filter that is tidy.

@@ -13,7 +13,7 @@ using statemachine::Revision;
 struct WatchHub::Group {
     WatchFilter filter{};
     std::vector<std::shared_ptr<Watcher>> watchers{};
-    // The seats are those of its keys, prefixes, locks and members, in that order.
+    // The seats are those of its keys, lock names, prefixes, locks and members, in that order.
     std::vector<Entry::iterator> seats{};
     std::vector<Selections::List> lists{};  // Of the present batch.
 };
@@ -32,6 +32,7 @@ WatchHub::Group& WatchHub::group_of(WatchFilter filter) {
             seats.push_back(entry.insert(entry.end(), group.get()));
         };
         for (const auto& key : filter.keys) sit_in(by_key_[key]);
+        for (const auto& name : filter.lock_names) sit_in(by_lock_name_[name]);
         for (const auto& prefix : filter.prefixes) sit_in(by_prefix_.at(prefix));
         for (const auto& prefix : filter.locks) sit_in(by_lock_.at(prefix));
         if (filter.members) sit_in(of_members_);
@@ -45,11 +46,13 @@ void WatchHub::erase(Group& group) {
     const WatchFilter filter = std::move(group.filter);
     names_ -= filter.names();
     auto seat = group.seats.begin();
-    for (const auto& key : filter.keys) {
-        const auto at = by_key_.find(key);
+    const auto leave_name = [&seat](Index& index, const std::string& name) {
+        const auto at = index.find(name);
         at->second.erase(*seat++);
-        if (at->second.empty()) by_key_.erase(at);
-    }
+        if (at->second.empty()) index.erase(at);
+    };
+    for (const auto& key : filter.keys) leave_name(by_key_, key);
+    for (const auto& name : filter.lock_names) leave_name(by_lock_name_, name);
     const auto leave = [&seat](PrefixIndex& index, const std::string& prefix) {
         Entry& entry = index.at(prefix);
         entry.erase(*seat++);
@@ -106,10 +109,11 @@ void WatchHub::match(const Event& event) {
     const auto [kind, name] = subject_of(event.body);
     if (kind == Subject::Kind::member) return note(of_members_);
     const auto note_it = [this](const Entry& groups) { note(groups); };
-    if (kind == Subject::Kind::lock) return by_lock_.visit_prefixes_of(name, note_it);
-    const auto at = by_key_.find(name);
-    if (at != by_key_.end()) note(at->second);
-    by_prefix_.visit_prefixes_of(name, note_it);
+    const bool is_lock = kind == Subject::Kind::lock;
+    const Index& by_name = is_lock ? by_lock_name_ : by_key_;
+    const auto at = by_name.find(name);
+    if (at != by_name.end()) note(at->second);
+    (is_lock ? by_lock_ : by_prefix_).visit_prefixes_of(name, note_it);
 }
 
 void WatchHub::on_changes(const std::vector<statemachine::Ptr<statemachine::Change>>& changes,
@@ -175,6 +179,10 @@ std::vector<std::shared_ptr<WatchHub::Watcher>> WatchHub::everyone() const {
 
 void WatchHub::tick(std::chrono::steady_clock::time_point now) {
     for (const auto& watcher : everyone()) watcher->on_tick(now);
+}
+
+void WatchHub::on_access_changed() {
+    for (const auto& watcher : everyone()) watcher->on_access_changed();
 }
 
 void WatchHub::end_all() {

@@ -54,6 +54,8 @@ public:
         virtual void on_tick(std::chrono::steady_clock::time_point now) = 0;
         // A quarter of the history has passed since the last call.
         virtual void on_aged() {}
+        // Its caller may have lost a right. May call remove().
+        virtual void on_access_changed() {}
         // Nothing more is handed out, from the hub's position on: a last word, no more.
         virtual void on_end() = 0;
     };
@@ -79,6 +81,7 @@ public:
     void on_changes(const std::vector<statemachine::Ptr<statemachine::Change>>& changes,
                     HistoryId history);
     void tick(std::chrono::steady_clock::time_point now);
+    void on_access_changed();
     // Ends all watchers there are, with their position: changes that come next are not to be had.
     void end_all();
     // The same, for the server stops: nobody may be added any more.
@@ -126,6 +129,7 @@ private:
     std::chrono::steady_clock::time_point told_of_age_at_{};
     Places attention_{std::numeric_limits<std::size_t>::max()};
     Index by_key_{};
+    Index by_lock_name_{};
     HistoryIndex index_{};
     StartLine start_line_{};
     PrefixIndex by_prefix_{};

@@ -41,7 +41,7 @@ Snapshot::Snapshot(const WatchFilter& filter, PieceLimits limits)
     : limits_(limits),
       members_(filter.members),
       keys_(disjoint(filter.prefixes, filter.keys)),
-      locks_(disjoint(filter.locks, {})) {}
+      locks_(disjoint(filter.locks, filter.lock_names)) {}
 
 // In the order of the names that they hold, none of which is in two.
 Snapshot::Ranges Snapshot::disjoint(const std::vector<std::string>& prefixes,
@@ -128,13 +128,13 @@ void Snapshot::read_keys(const Machine& state, const Range& range, Budget& budge
 }
 
 void Snapshot::read_locks(const Machine& state, const Range& range, Budget& budget, Piece& piece) {
-    static_assert(fields_of<statemachine::LockEvent> == 7);
+    static_assert(fields_of<statemachine::LockEvent> == 8);
     Place& next = piece.next;
     // One by one: a lock may have many holders, and is shown whole.
     const Machine::LockShown all_holders{.holders = SIZE_MAX, .waiters = 0};
     for (;;) {
         const auto found = state.locks(range.text, next.after, 1, all_holders);
-        if (found.empty()) break;
+        if (found.empty() || (!range.is_prefix && found.front().name != range.text)) break;
         const auto& lock = found.front();
         budget.spend(lock.name.size() * (1 + lock.holder_count));
         for (const auto& holder : lock.holders) {

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "api/access/gate.h"
 #include "api/metrics.h"
 #include "api/watch/event_text.h"
 
@@ -30,6 +31,11 @@ void Stream::start(NewStream given) {
                                           .on_drained = [self] { self->on_drained(); },
                                           .idle_piece = ":\n"});
     last_bookmark_ = std::chrono::steady_clock::now();
+    call_->pass.on_refused = [weak = weak_from_this()](const Problem& problem) {
+        if (const auto stream = weak.lock()) stream->end_with(problem);
+    };
+    // The book may have changed since its query, and the hub has told only those who were there.
+    if (!is_still_allowed()) return;
     if (!given.first.empty()) send(std::move(given.first));
     if (!gone_) begin();
 }
@@ -63,7 +69,24 @@ void Stream::on_end() {
 }
 
 void Stream::send(std::shared_ptr<const std::string> text) {
+    if (!is_still_allowed()) return;
     if (text == nullptr || !call_->write_stream(std::move(text))) cut();
+}
+
+bool Stream::is_still_allowed() {
+    const auto problem = objection_now(*call_);
+    if (problem) end_with(*problem);
+    return !problem;
+}
+
+// Without a position: the stream may have passed what other rights would show.
+void Stream::end_with(const Problem& problem) {
+    if (gone_) return;
+    JsonWriter json;
+    json.open('{').text("reason", slug(problem.code)).text("detail", problem.detail).close('}');
+    call_->write_stream(
+        std::make_shared<const std::string>(stream_event("access", json.take(), std::nullopt)));
+    finish();
 }
 
 void Stream::cut() {

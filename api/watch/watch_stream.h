@@ -40,6 +40,7 @@ public:
     void on_changes(const Matched& matched) override;
     void on_aged() override;
     void on_tick(std::chrono::steady_clock::time_point now) override;
+    void on_access_changed() override { static_cast<void>(is_still_allowed()); }
     void on_end() override;
 
 protected:
@@ -67,6 +68,9 @@ protected:
     void bookmark();
 
 private:
+    // False: it has ended.
+    bool is_still_allowed();
+    void end_with(const Problem& problem);
     void leave();
 
     CallPtr call_;

@@ -65,6 +65,7 @@ public:
     // For as long as the sink lives.
     void subscribe(std::weak_ptr<Sink> sink) { sinks_.push_back(std::move(sink)); }
     void publish(std::vector<statemachine::Ptr<statemachine::Change>> changes);
+    void tell_of_access() { tell_sinks(std::make_shared<Changes::element_type>()); }
     // What comes next does not follow what was published.
     void cut_watchers() { tell_sinks(nullptr); }
 

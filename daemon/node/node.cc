@@ -66,6 +66,7 @@ void Node::Impl::tick() {
     }
     if (core_) {
         tend_mark();
+        tend_first_access();
         // Of a crowded log only what the durable state holds can go.
         hand_state_over(disk_.log().is_crowded() || core_->owes_a_commit());
         core_->on_state_durable(disk_.durable_applied());
@@ -153,6 +154,7 @@ void Node::Impl::turn() {
     leader_.store(core_->leader().number, std::memory_order_relaxed);
     note_history();
     if (turn.schemas_changed) note_schemas(core_->machine());
+    note_access(core_->machine());
 
     if (!turn.roles.empty()) core_->report_soon();
     for (const auto& role : turn.roles) {
@@ -295,11 +297,13 @@ void Node::Impl::read(const api::ReadOptions& options, api::Query query) {
     core_->read(ticket, options);
 }
 
-void Node::Impl::keep_alive(statemachine::SessionId session, std::chrono::milliseconds timeout,
+void Node::Impl::keep_alive(statemachine::SessionId session, statemachine::Caller caller,
+                            std::chrono::milliseconds timeout,
                             std::function<void(api::KeepAliveResult)> done) {
     if (!core_) return done(api::Failure{unavailable()});
     const std::uint64_t ticket = clients_.await(std::move(done));
-    core_->keep_alive(ticket, session, static_cast<std::uint64_t>(timeout.count()));
+    core_->keep_alive(ticket, session, static_cast<std::uint64_t>(timeout.count()),
+                      std::move(caller));
 }
 
 void Node::Impl::leases(std::vector<statemachine::SessionId> sessions,
@@ -384,6 +388,7 @@ api::Status Node::Impl::status() const {
     status.claimable_from = globals().claimable_from;
     add_addresses_to(status);
     add_room_to(status);
+    add_access_to(status);
     status.messages_dropped = peers_->dropped() + messages_refused_;
     status.commits = disk_.commits();
     status.snapshots_sent = source_.snapshots_sent();
@@ -416,11 +421,13 @@ void Node::read(api::ReadOptions options, api::Query query) {
     });
 }
 
-void Node::keep_alive(statemachine::SessionId session, std::chrono::milliseconds timeout,
+void Node::keep_alive(statemachine::SessionId session, statemachine::Caller caller,
+                      std::chrono::milliseconds timeout,
                       std::function<void(api::KeepAliveResult)> done) {
-    impl_->enter([this, session, timeout, done = std::move(done)]() mutable {
-        impl_->keep_alive(session, timeout, std::move(done));
-    });
+    impl_->enter(
+        [this, session, caller = std::move(caller), timeout, done = std::move(done)]() mutable {
+            impl_->keep_alive(session, std::move(caller), timeout, std::move(done));
+        });
 }
 
 void Node::leases(std::vector<statemachine::SessionId> sessions, std::chrono::milliseconds patience,
@@ -460,6 +467,7 @@ std::shared_ptr<void> Node::subscribe(std::function<void(Changes)> sink) {
 }
 
 api::Gateway::Schemas Node::schemas() const { return impl_->schemas(); }
+statemachine::Ptr<statemachine::AccessBook> Node::access() const { return impl_->access(); }
 std::uint64_t Node::applied() const { return impl_->applied(); }
 statemachine::FormatLevel Node::level() const { return impl_->level(); }
 statemachine::TimeMs Node::time() const { return impl_->time(); }

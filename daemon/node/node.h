@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -43,6 +44,10 @@ public:
         statemachine::Limits state_limits{};
         std::set<paxos::Slot> skipped_slots{};  // As Core::Config::skipped.
         bool begins_by_clock = true;            // As a founder; false: at slot 1 (core/founding.h).
+        // Until the state has access control, nobody but an operator at the socket is served.
+        bool requires_access{};
+        bool joins_with_access{};                                // Likewise, until it has a state.
+        std::optional<statemachine::AddToken> first_operator{};  // Of a new cluster.
         // Called by open() when the directory is read, before any thread starts.
         std::function<void()> on_recovered{};
         // Called once, on the core thread: this member was removed from the cluster and has to end.
@@ -68,7 +73,8 @@ public:
 
     void submit(api::Submission submission, std::function<void(api::SubmitResult)> done) override;
     void read(api::ReadOptions options, api::Query query) override;
-    void keep_alive(statemachine::SessionId session, std::chrono::milliseconds timeout,
+    void keep_alive(statemachine::SessionId session, statemachine::Caller caller,
+                    std::chrono::milliseconds timeout,
                     std::function<void(api::KeepAliveResult)> done) override;
     void leases(std::vector<statemachine::SessionId> sessions, std::chrono::milliseconds patience,
                 std::function<void(api::Leases)> done) override;
@@ -80,6 +86,7 @@ public:
                 std::function<void(api::BackupResult)> done) override;
     std::shared_ptr<void> subscribe(std::function<void(Changes)> sink) override;
     Schemas schemas() const override;
+    statemachine::Ptr<statemachine::AccessBook> access() const override;
     std::uint64_t applied() const override;
     statemachine::FormatLevel level() const override;
     statemachine::TimeMs time() const override;

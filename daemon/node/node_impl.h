@@ -34,13 +34,15 @@ namespace gavel::daemon {
 
 // What a node has and does on the core thread. Its doors and its loop are in node.cc, the other
 // members in node_peers.cc, where they are in node_addresses.cc, its beginning, the one anew and
-// the end in node_life.cc, its room on the disk in node_room.cc.
+// the end in node_life.cc, its room on the disk in node_room.cc, and who is let in in
+// node_access.cc.
 class Node::Impl {
 public:
     Impl(Options options, persistence::LogStore log, persistence::StateStore state,
          statemachine::Machine machine, paxos::Durable durable);
 
     Result<std::uint16_t, ConfigError> listen() { return peers_->listen(options_.peer_listen); }
+    void note_first_state() { note_access(*machine_); }
     void start(std::uint16_t port);
     void hand_over(std::chrono::milliseconds patience);
     void stop();
@@ -50,7 +52,8 @@ public:
 
     void submit(api::Submission submission, std::function<void(api::SubmitResult)> done);
     void read(const api::ReadOptions& options, api::Query query);
-    void keep_alive(statemachine::SessionId session, std::chrono::milliseconds timeout,
+    void keep_alive(statemachine::SessionId session, statemachine::Caller caller,
+                    std::chrono::milliseconds timeout,
                     std::function<void(api::KeepAliveResult)> done);
     void leases(std::vector<statemachine::SessionId> sessions, std::chrono::milliseconds patience,
                 std::function<void(api::Leases)> done);
@@ -64,6 +67,7 @@ public:
 
     // From any thread.
     api::Gateway::Schemas schemas() const;
+    statemachine::Ptr<statemachine::AccessBook> access() const;
     std::uint64_t applied() const { return applied_.load(std::memory_order_relaxed); }
     statemachine::FormatLevel level() const { return level_.load(std::memory_order_relaxed); }
     statemachine::TimeMs time() const;
@@ -96,6 +100,13 @@ private:
 
     void note_history();
     void note_schemas(const statemachine::Machine& machine);
+
+    // Access.
+    void note_access(const statemachine::Machine& machine);
+    bool is_closed() const;
+    bool is_unused() const;
+    void tend_first_access();
+    void add_access_to(api::Status& status) const;
 
     // The loop.
     void tick();
@@ -214,6 +225,7 @@ private:
     bool was_left_behind_ = false;
     bool could_remember_ = true;    // False: the volume had no room for what a Hello told.
     bool keeps_addresses_ = false;  // They are on their way to the disk.
+    bool enables_access_ = false;
     bool has_left_ = false;
     bool retired_ = false;
     std::uint64_t messages_refused_ = 0;  // While the disk could not keep up.
@@ -241,6 +253,8 @@ private:
     // No atomic shared_ptr: in libstdc++ 12 its load() is not ordered before the next store.
     mutable std::mutex schemas_mutex_;
     api::Gateway::Schemas schemas_;
+    mutable std::mutex access_mutex_;
+    statemachine::Ptr<statemachine::AccessBook> access_;  // Only the core thread changes it.
     std::atomic<std::uint64_t> applied_{0};
     std::atomic<statemachine::FormatLevel> level_{0};
     // The agreed time when the monotonic clock showed 0.

@@ -39,6 +39,7 @@ Result<std::unique_ptr<Node>, persistence::StorageError> Node::open(Options opti
 
     auto impl = std::make_unique<Impl>(std::move(options), std::move(log), std::move(state),
                                        std::move(machine), std::move(*durable));
+    impl->note_first_state();
     auto port = impl->listen();
     if (!port) return persistence::StorageError{port.error().what};
     impl->peer_port = *port;
@@ -179,6 +180,7 @@ void Node::Impl::make_core() {
                               .skipped = options_.skipped_slots};
     disk_.allow_waiting(true);  // Not before: a founder writes on this thread.
     note_schemas(*machine_);
+    note_access(*machine_);
     undecodable_ = undecodable_in(durable_);
     core_.emplace(std::move(config), std::move(*machine_), durable_, monotonic_now(), wall_now());
     machine_.reset();

@@ -23,6 +23,7 @@
 #include "daemon/recover/testimony.h"
 #include "persistence/failure.h"
 #include "persistence/new_member.h"
+#include "statemachine/access/book.h"
 #include "statemachine/refounding.h"
 
 namespace gavel::daemon {
@@ -65,12 +66,17 @@ statemachine::Revision given_out(const RecoverOptions& options) {
 
 using Refusal = std::optional<std::string>;
 
-Refusal unfit_for_making(const RecoverOptions& options, const std::string& cluster) {
+Refusal unfit_for_making(const RecoverOptions& options, const std::string& cluster,
+                         const statemachine::Machine& state) {
     if (options.accept_loss != cluster) {
         const std::string want = "--accept-loss " + cluster + ", once you have read what is lost";
         if (!options.accept_loss) return "nothing was made: this needs " + want;
         return "nothing was made: this is not cluster " + *options.accept_loss + "; it needs " +
                want;
+    }
+    if (state.access()->is_on() && !options.keeps_access) {
+        return "nothing was made: this needs --access keep or --access reset, once you have read "
+               "who would get in";
     }
     if (const auto error = persistence::unfit_for_state(*options.make_cluster)) return error->what;
     return std::nullopt;
@@ -91,7 +97,7 @@ Refusal unfit(const RecoverOptions& options, std::span<const Witness> witnesses,
         return "no recovery is needed: these directories are those of a majority; start each with "
                "its gaveld, and with --peer-addresses if they have moved";
     }
-    return unfit_for_making(options, witnesses[recovery.best].identity.cluster_id);
+    return unfit_for_making(options, witnesses[recovery.best].identity.cluster_id, recovery.state);
 }
 
 using Whereabouts = std::multimap<statemachine::MemberNumber, Address>;
@@ -166,7 +172,10 @@ std::optional<persistence::StorageError> make(const RecoverOptions& options,
                                               .name = identity.name,
                                               .peer_address = identity.peer_address,
                                               .role = statemachine::Role::voter,
-                                              .incarnation = identity.incarnation});
+                                              .incarnation = identity.incarnation},
+                                             options.keeps_access.value_or(true)
+                                                 ? statemachine::OldAccess::kept
+                                                 : statemachine::OldAccess::dropped);
     const persistence::NewMember standard;
     const std::uint64_t map_bytes = std::max(standard.state_map_bytes, least_map_bytes);
     return persistence::make_member({*options.make_cluster, identity, map_bytes}, fresh.rows,
@@ -237,7 +246,7 @@ int restore(const RecoverOptions& options) {
     RestoreReport report{.file = *options.backup, .backup = *backup, .base = *base};
     if (!options.make_cluster) return print(options, report);
 
-    auto refusal = unfit_for_making(options, backup->header.cluster_id);
+    auto refusal = unfit_for_making(options, backup->header.cluster_id, backup->state);
     if (!refusal && !options.force) {
         std::vector<statemachine::Member> members;
         for (const auto& epoch : globals.epochs) {

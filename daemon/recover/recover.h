@@ -26,6 +26,7 @@ struct RecoverOptions {
     bool fill_gaps = false;
     Slots skipped_slots{};  // If their commands cannot be decoded.
     bool force = false;
+    std::optional<bool> keeps_access{};  // None: the operator has not chosen.
 
     std::optional<std::string> print{};  // Only that, and end: --help.
 };

@@ -19,6 +19,7 @@ struct Texts {
     std::string name{};
     std::string accept_loss{};
     std::string skip_slots{};
+    std::string access{};
 };
 
 // By the folders themselves, since links and mounts give one folder many names.
@@ -69,6 +70,8 @@ std::optional<ConfigError> check(const RecoverOptions& options) {
         return ConfigError{
             "--peer-address, --name, --accept-loss and --force go with --make-cluster"};
     }
+    if (options.keeps_access && !options.make_cluster)
+        return ConfigError{"--access goes with --make-cluster"};
     return std::nullopt;
 }
 
@@ -118,6 +121,10 @@ Result<RecoverOptions, ConfigError> parse_recover_options(std::span<const std::s
     app.add_option("--skip-slots", texts.skip_slots,
                    "skip these slots if their commands cannot be decoded, as members do")
         ->type_name("N,…");
+    app.add_option(
+           "--access", texts.access,
+           "keep identities, tokens and policies, or reset them so that only the socket gets in")
+        ->type_name("keep|reset");
     app.add_flag("--force", options.force,
                  "though somebody answers at an old member's address, or its name is unknown");
     try {
@@ -130,6 +137,12 @@ Result<RecoverOptions, ConfigError> parse_recover_options(std::span<const std::s
     }
     if (texts.output != "text" && texts.output != "json") {
         return ConfigError{"-o: '" + texts.output + "' is not right: text or json"};
+    }
+    if (app.count("--access") > 0) {
+        if (texts.access != "keep" && texts.access != "reset") {
+            return ConfigError{"--access: '" + texts.access + "' is not right: keep or reset"};
+        }
+        options.keeps_access = texts.access == "keep";
     }
     options.json = texts.output == "json";
     options.data_dirs.assign(texts.data_dirs.begin(), texts.data_dirs.end());

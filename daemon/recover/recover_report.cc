@@ -7,6 +7,7 @@
 #include "api/durations.h"
 #include "base/hex.h"
 #include "daemon/complaint.h"
+#include "daemon/recover/old_access.h"
 #include "daemon/recover/testimony.h"
 #include "statemachine/refounding.h"
 
@@ -406,6 +407,7 @@ std::string text_of(const Report& report) {
             ". With what the logs have beyond its state it leads to slot " +
             std::to_string(recovery.carried.last.number) + ".\n\n";
     text += sentences("Kept", balance.kept) + sentences("Lost", balance.lost) + "\n";
+    text += old_access_text(*recovery.state.access());
     return text + (report.made ? made_text(report, recovery) : verdict_text(report, recovery));
 }
 
@@ -416,6 +418,7 @@ std::string json_of(const Report& report) {
     }
     if (report.recovery) {
         whole["recovery"] = part_json(*report.recovery, report);
+        add_old_access(*report.recovery->state.access(), whole);
     } else {
         whole["error"] = report.recovery.error().what;
     }

@@ -6,6 +6,7 @@
 #include "api/durations.h"
 #include "base/hex.h"
 #include "daemon/complaint.h"
+#include "daemon/recover/old_access.h"
 #include "daemon/recover/recover_report.h"
 
 namespace gavel::daemon {
@@ -72,7 +73,7 @@ std::string text_of(const RestoreReport& report) {
             "    - all schemas and quotas: the early version that made this backup left them out. "
             "Set them again\n";
     }
-    text += "\n";
+    text += "\n" + old_access_text(*state.access());
     return text + (made ? restored_text(report) : advice(report));
 }
 
@@ -93,6 +94,7 @@ std::string json_of(const RestoreReport& report) {
                  {"without_rules", backup.without_rules}}},
                {"first_revision", report.base},
                {"longest_ttl_ms", nullptr}};
+    add_old_access(*backup.state.access(), whole);
     // Of no session nothing is known, and not that there was none.
     if (const auto ttl = longest_ttl(backup.state); ttl > 0) whole["longest_ttl_ms"] = ttl;
     if (report.made) {

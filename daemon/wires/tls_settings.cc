@@ -170,9 +170,10 @@ Result<void, ConfigError> check_tls(const Options& options) {
         if (tls.clients.mode() != TlsMode::require) {
             return open_to_all("--listen", options.listen, lack_of(tls.clients));
         }
-        if (!tls.needs_certificate()) {
-            return open_to_all("--listen", options.listen,
-                               "clients need no certificate (--tls-client-ca)");
+        if (!tls.needs_certificate() && !options.access.is_required) {
+            return open_to_all(
+                "--listen", options.listen,
+                "clients need no certificate (--tls-client-ca) or token (--require-access)");
         }
     }
     if (!is_loopback(options.peer_listen) && tls.peers.mode() != TlsMode::require) {

@@ -21,6 +21,8 @@ export async function cluster(gavel) {
     };
     const listed = /export GAVEL_ENDPOINTS=(\S+)\n/;
     await until('the playground does not start', () => listed.test(printed));
+    const folder = /data and logs are in (\S+)/;
+    await until('the playground names no folder', () => folder.test(printed));
     const endpoints = listed.exec(printed)[1].split(',');
     const succeeds = async (endpoint, target) => {
         try {
@@ -34,6 +36,7 @@ export async function cluster(gavel) {
     }
     return {
         endpoints,
+        socket: `unix:${folder.exec(printed)[1]}/n1.run/gaveld.sock`,
         async allLive() {
             if (/was ended|exited/.test(printed)) throw new Error(`a member ended: ${printed}`);
             for (const endpoint of endpoints) {

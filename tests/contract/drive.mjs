@@ -3,6 +3,7 @@
 // Starts three members by `GAVEL playground`, makes requests from the OpenAPI document that they serve,
 // and compares each answer with it. Prints what differs, with a command to send it again, and the
 // operations and the events that were never had; exits 1 if there is any of these.
+import {revokedStream, switchOn} from './access.mjs';
 import {cluster} from './cluster.mjs';
 import {Chance} from './chance.mjs';
 import {Document} from './document.mjs';
@@ -18,7 +19,7 @@ const option = (name, otherwise) => {
     return at < 0 ? otherwise : Number(options[at + 1]);
 };
 const seed = option('--seed', 1);
-const wanted = option('--requests', 2000);
+const wanted = option('--requests', 3000);
 const verbose = options.includes('--verbose');
 
 const members = await cluster(gavel);
@@ -44,7 +45,12 @@ async function drive() {
     events = judge.kinds;
     const operations = document.operations();
     for (const {id} of operations) statuses.set(id, new Map());
+    const watch = operations.find(({id}) => id === 'watch');
     for (let count = 0; count < wanted; ++count) {
+        if (count === Math.floor(wanted / 2)) {
+            await hearAll(watch, judge);
+            await switchOn(members.socket);
+        }
         const operation = operations[count % operations.length];
         const request = requests.make(operation);
         const endpoint = chance.pick(members.endpoints);
@@ -69,7 +75,10 @@ async function drive() {
         forget(memory, operation, request, answer.status);
     }
     await tryLimits(operations, judge);
-    await hearAll(operations.find(({id}) => id === 'watch'), judge);
+    await hearAll(watch, judge);
+    const revoked = {operation: watch, method: 'GET', kind: 'fit', target: '/v1/watch?prefix=', headers: {}};
+    const answer = await revokedStream(members.socket, members.endpoints[1], revoked);
+    for (const fault of judge.judge(revoked, answer).faults) found(revoked, fault, members.endpoints[1], revoked);
     const kinds = document.content.components.schemas.StreamEvent.discriminator.mapping;
     unseen = Object.keys(kinds).filter(kind => !events.has(kind));
 }

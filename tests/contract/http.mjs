@@ -5,15 +5,24 @@ const agent = new http.Agent({keepAlive: true, maxSockets: 1});
 // How long a stream of events is looked at.
 const glance = 150;
 
-export function call(endpoint, {method, target, headers, body, noHost}) {
-    const {hostname, port} = new URL(endpoint);
-    const fields = {};
+let carried = {};
+
+// All requests over TCP show that token from now on.
+export function carry(token) {
+    carried = {Authorization: `Bearer ${token}`};
+}
+
+// With `whenStreaming` a stream is read to its end.
+export function call(endpoint, {method, target, headers, body, noHost, whenStreaming}) {
+    const {hostname, port, protocol, pathname} = new URL(endpoint);
+    const place = protocol === 'unix:' ? {socketPath: pathname} : {hostname, port};
+    const fields = protocol === 'unix:' ? {} : {...carried};
     return new Promise((resolve, reject) => {
         // Node takes each character of a field for a byte.
         for (const [name, value] of Object.entries(headers)) fields[name] = Buffer.from(String(value)).toString('latin1');
         // Node frames no body of a DELETE by itself.
         const framed = body ? {...fields, 'Content-Length': body.length} : fields;
-        const sent = http.request({hostname, port, agent, method, path: target, headers: framed, setHost: !noHost, timeout: 30000});
+        const sent = http.request({...place, agent, method, path: target, headers: framed, setHost: !noHost, timeout: 30000});
         sent.on('error', reject);
         sent.on('timeout', () => sent.destroy(new Error('no answer within 30 s')));
         sent.on('response', answer => {
@@ -22,7 +31,9 @@ export function call(endpoint, {method, target, headers, body, noHost}) {
             answer.on('data', piece => pieces.push(piece));
             answer.on('end', done);
             answer.on('error', reject);
-            if (String(answer.headers['content-type']).startsWith('text/event-stream')) {
+            if (whenStreaming) {
+                whenStreaming().catch(reject);
+            } else if (String(answer.headers['content-type']).startsWith('text/event-stream')) {
                 setTimeout(() => {
                     answer.removeListener('error', reject);
                     answer.on('error', () => {});

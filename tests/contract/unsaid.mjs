@@ -2,10 +2,17 @@
 // has to live until the end.
 import {once} from 'node:events';
 import {createServer} from 'node:net';
+import {own} from './access.mjs';
 
 const conditions = ['If-Match', 'If-None-Match'];
 const founders = [1, 2, 3];
 const changes = ['addMember', 'updateMember', 'removeMember', 'promoteMember', 'demoteMember', 'replaceVoters'];
+
+const verbs = {
+    config: ['read', 'write', 'history', 'quota', 'schema', 'backup'],
+    locks: ['read', 'acquire', 'break'],
+    members: ['read', 'write'],
+};
 
 const addressBytesMax = 256;
 export const partsMax = 128;
@@ -124,12 +131,62 @@ const rules = {
         if (chance.often(20)) fillUp(body);
         setBody(request, body);
     },
+    // Until access control is on, watches are to hear everything from the beginning.
+    eraseHistory(request) {
+        if (!own.token) set(request, 'key', 'never/there');
+    },
+    explainAccess(request, values, chance) {
+        const realm = request.query.find(([name]) => name === 'realm')[1];
+        set(request, 'verb', chance.pick(verbs[realm]));
+    },
+    getPolicy: nameOneOfFew,
+    removePolicy: nameOneOfFew,
+    setPolicy(request, values, chance) {
+        const body = documentOf(request, values, chance);
+        for (const rule of body.rules ?? []) {
+            const realm = ['config', 'locks'].find(each => each in rule);
+            if (!realm) continue;
+            rule[realm] = chance.pick(['', 'app/', 'app']);
+            rule.allow = rule.allow.filter(each => each !== 'backup' && verbs[realm].includes(each)).concat('read').slice(-16);
+        }
+        setBody(request, body);
+    },
+    getIdentity: nameOneOfFew,
+    removeIdentity: nameOneOfFew,
+    setIdentity(request, values, chance) {
+        const body = documentOf(request, values, chance);
+        if (body.policies && chance.often(80)) body.policies = ['everything'];
+        if (body.certificates) body.certificates = body.certificates.map((_, at) => `cn:${request.path.name}${at}`);
+        setBody(request, body);
+    },
+    createToken(request, values, chance) {
+        const body = {...bodyOf(request), identity: chance.pick([own.identity, 'a'])};
+        if (body.ttl) body.ttl = chance.pick(['1s', '720h']);
+        setBody(request, body);
+    },
+    revokeToken(request) {
+        if (request.path.id === own.token) request.path.id = '0'.repeat(16);
+        drop(request, 'now');
+    },
     handLeadershipOver(request, values, chance) {
         drop(request, 'force');
         if (++transfers > 10) request.body = Buffer.from('{"member_id":60000}');
         else if (request.body && chance.often(80)) request.body = Buffer.from(JSON.stringify({member_id: chance.pick(founders)}));
     },
 };
+
+function nameOneOfFew(request, values, chance) {
+    oneCondition(request, values, chance);
+    if (chance.often(80) || Object.values(own).includes(request.path.name)) request.path.name = chance.pick(['a', 'b']);
+}
+
+// A policy or an identity may repeat the name in its path.
+function documentOf(request, values, chance) {
+    nameOneOfFew(request, values, chance);
+    const body = bodyOf(request);
+    if ('name' in body) body.name = request.path.name;
+    return body;
+}
 
 // Conditions that hold come first, until there are as many parts as there may be.
 function fillUp(body) {

@@ -7,7 +7,7 @@ set(borrowed
   cli/rfc3339.cc cli/saved_json.cc cli/sse.cc cli/text.cc core/roster.cc daemon/bootstrap.cc
   daemon/node/backup.cc daemon/peers/frame.cc daemon/undecodable.cc)
 set(helpers api/contract.cc api/desk.cc api/fake_gateway.cc persistence/scratch.cc
-  statemachine/chance.cc)
+  statemachine/chance.cc statemachine/chance_access.cc)
 list(TRANSFORM borrowed PREPEND ${CMAKE_SOURCE_DIR}/)
 list(TRANSFORM helpers PREPEND ${CMAKE_SOURCE_DIR}/tests/unit/)
 set(rooms gavel-api gavel-net gavel-persistence nlohmann_json::nlohmann_json)

@@ -32,6 +32,11 @@ public:
         if (verb == "script") return begin_script();
         if (verb == "limit") return set_limit(words);
         if (verb == "found") return found(words);
+        if (verb == "access-limits") {
+            return for_each_access_limit([this](std::string_view name, auto field) {
+                std::cout << " limit " << name << ' ' << limits_.*field << '\n';
+            });
+        }
         if (!machine_) throw std::invalid_argument("no state is founded");
         if (verb == "entry") {
             execute(boost::algorithm::unhex(line.substr(verb.size() + 1)));
@@ -57,9 +62,11 @@ private:
         std::string wanted;
         words >> wanted;
         bool is_set = false;
-        for_each_limit([&](std::string_view name, auto field) {
+        const auto set = [&](std::string_view name, auto field) {
             if (name == wanted) is_set = static_cast<bool>(words >> limits_.*field);
-        });
+        };
+        for_each_limit(set);
+        for_each_access_limit(set);
         if (!is_set) throw std::invalid_argument("cannot set the limit " + wanted);
     }
 

@@ -53,13 +53,25 @@ inline constexpr auto timed_limits =
         {{"version_ms", &Limits::version_ms},
          {"idempotency_ms", &Limits::idempotency_ms},
          {"idempotency_least_ms", &Limits::idempotency_least_ms}});
-static_assert(sizeof(Limits) <= 8 * (counted_limits.size() + timed_limits.size()),
+inline constexpr std::size_t access_limits = 4;
+static_assert(sizeof(Limits) <= 8 * (counted_limits.size() + timed_limits.size() + access_limits),
               "a new limit needs its name here");
 
 template <class Visit>
 void for_each_limit(Visit visit) {
     for (const auto& [name, field] : counted_limits) visit(name, field);
     for (const auto& [name, field] : timed_limits) visit(name, field);
+}
+
+// Those of level 3. A template, for the sources of older levels lack them.
+template <class Visit, class Of = Limits>
+void for_each_access_limit(Visit visit) {
+    if constexpr (requires { &Of::policies; }) {
+        visit("policies", &Of::policies);
+        visit("identities", &Of::identities);
+        visit("tokens", &Of::tokens);
+        visit("invitations", &Of::invitations);
+    }
 }
 
 inline std::vector<statemachine::Member> founders() {

@@ -36,3 +36,19 @@ expect 1 "$(on 3 'setpriv --reuid=1 env -u GAVEL_ENDPOINTS gavel get app/motd 2>
 # cli.md: Named clusters.
 from_page cli.md 'default = ' | on 2 'mkdir -p .config/gavel; cat >.config/gavel/config.toml'
 expect hello "$(on 2 'gavel --cluster prod get app/motd')"
+
+# access.md: Switch it on, Policies.
+as_root() { on 3 "unset GAVEL_ENDPOINTS; $1"; }
+as_root "$(from_page access.md 'gavel access enable')" >/dev/null
+as_root "$(from_page access.md GAVEL_TOKEN_FILE=)" >/dev/null
+as_root "$(from_page access.md 'gavel access status')" >/dev/null
+from_page access.md '{"rules"' | as_root 'gavel policy set deployers --file -' >/dev/null
+expect 1 "$(as_root 'gavel put other 1 --token-file ci.token 2>&1 || true' | grep -c 'ci lacks write')"
+expect admin "$(as_admin 2 'gavel access status -o value')"
+as_admin 2 'gavel doctor' >/dev/null
+
+# access.md: A cluster that begins closed.
+on 2 "$(from_page access.md '(umask 077')
+    gaveld --data-dir closed --listen 127.0.0.1:7410 --peer-listen 127.0.0.1:7510 --require-access \
+        --first-token-file admin.token 2>closed.log &"
+eventually on 2 'gavel --endpoint 127.0.0.1:7410 --token-file admin.token policy ls' >/dev/null

@@ -6,7 +6,7 @@ from pathlib import Path
 
 from answers import history_of
 from asking import await_that
-from levels import gaveld_of
+from levels import NEWEST, gaveld_of
 from parts import Run
 from rig import Cluster, Member
 from usage import await_level, call, change_program, expect_one_state, let_lead, start
@@ -128,7 +128,7 @@ def test_a_member_alone_keeps_all_and_dates_right_again_with_its_clock(run: Run)
         member = cluster.members[0]
         set_clock(member, 0)
         cluster.start()
-        await_level(cluster, 2)
+        await_level(cluster, NEWEST)
         witness = Witness(member)
         for error in ERRORS:
             set_clock(member, error)

@@ -3,7 +3,7 @@ import itertools
 import signal
 
 from asking import await_that
-from levels import gaveld_of
+from levels import NEWEST, gaveld_of
 from parts import Run
 from rig import Cluster
 from rise import TOLD_THE_LEVEL, expect_refusal_of_the_release, move_apart, upgrade_programs
@@ -22,7 +22,7 @@ def test_a_rise_that_all_members_die_in_goes_on_by_itself(run: Run) -> None:
         connection.close()
         expect_refusal_of_the_release(first)
         cluster.start()
-        await_level(cluster, 2)
+        await_level(cluster, NEWEST)
         expect_one_state(cluster)
 
 
@@ -47,12 +47,12 @@ def test_a_member_that_dies_while_it_marks_serves_with_the_release_or_is_told_th
                 assert first.status()['format_level'] == 1
             else:
                 assert TOLD_THE_LEVEL in last.log() and 'damaged' not in last.log()
-            has_marked = first.status()['format_level'] == 2
+            has_marked = first.status()['format_level'] == NEWEST
             last.stop()
             last.gaveld = first.gaveld
             cluster.start()
             gavel(cluster, 'upgrade')
-            await_level(cluster, 2)
+            await_level(cluster, NEWEST)
             expect_one_state(cluster)
         if has_marked:
             return
@@ -69,7 +69,7 @@ def test_a_rise_waits_for_room_and_the_cluster_serves_meanwhile(run: Run) -> Non
         assert first.status()['format_level'] == 1
         last.seam.set_full(False)
         await_that('the level rises', lambda: first.ask('POST', '/v1/upgrade').ok)
-        await_level(cluster, 2)
+        await_level(cluster, NEWEST)
         expect_one_state(cluster)
 
 

@@ -1,17 +1,17 @@
-"""The rise to level 2 as an operator makes it, and what the release does before and after."""
+"""The rise to the newest level as an operator makes it, and what the release does before and after."""
 import json
 import signal
 import subprocess
 
 from answers import expect_kept, told_by
 from asking import await_that
-from levels import gaveld_of
+from levels import NEWEST, gaveld_of
 from parts import Run
 from rig import Cluster, Member
 from usage import (await_level, call, change_program, expect_one_state, gavel, let_lead, let_sessions_lapse,
                    start, use_everything)
 
-TOLD_THE_LEVEL = 'written at format level 2, but this gaveld knows level 1'
+TOLD_THE_LEVEL = f'written at format level {NEWEST}, but this gaveld knows level 1'
 
 
 def upgrade_programs(cluster: Cluster) -> None:
@@ -52,7 +52,7 @@ def test_an_operator_is_told_each_step_and_all_data_stays(run: Run) -> None:
 
         change_program(cluster, first, run.programs / 'gaveld')
         await_that('the quiet state is compared', lambda: first.status()['compared'] > 0)
-        assert 'n2, n3: its program does not know format level 2' in gavel(cluster, 'doctor')
+        assert f'n2, n3: its program does not know format level {NEWEST}' in gavel(cluster, 'doctor')
         new, old = (line.split()[9:] for line in gavel(cluster, 'status').splitlines()[1:3])
         assert new[:2] == ['1', '1-2'] and int(new[2]) > 0 and old[:2] == ['1', '1'], (new, old)
         assert gavel(cluster, 'upgrade', code=125).count('knows only format level 1') == 2
@@ -70,11 +70,11 @@ def test_an_operator_is_told_each_step_and_all_data_stays(run: Run) -> None:
         cluster.start()
         assert [each.status()['marked_level'] for each in cluster.members] == [1, 1, 1]
 
-        assert 'rose from format level 1 to 2' in gavel(cluster, 'upgrade')
+        assert f'rose from format level 1 to {NEWEST}' in gavel(cluster, 'upgrade')
 
-        await_level(cluster, 2)
-        assert first.metric('gavel_format_level') == 2
-        await_that('the rise is logged', lambda: 'format_level=2' in first.log())
+        await_level(cluster, NEWEST)
+        assert first.metric('gavel_format_level') == NEWEST
+        await_that('the rise is logged', lambda: f'format_level={NEWEST}' in first.log())
         assert 'already' in gavel(cluster, 'upgrade')
         await_that('no alarm is left', lambda: not any(each.status()['alarms'] for each in cluster.members))
         expect_kept(before, told_by(first))
@@ -104,7 +104,7 @@ def test_a_new_cluster_rises_by_itself_unless_the_release_is_among_its_founders(
     for size in 1, 3:
         with Cluster(run, size) as cluster:
             cluster.start()
-            assert [each.status()['format_level'] for each in cluster.members] == size * [2]
+            assert [each.status()['format_level'] for each in cluster.members] == size * [NEWEST]
     with Cluster(run) as cluster:
         start(cluster, run.programs / 'gaveld', run.programs / 'gaveld', gaveld_of(1))
         change_program(cluster, cluster.members[2], run.programs / 'gaveld')
@@ -152,7 +152,7 @@ def test_a_recovered_cluster_has_the_level_of_its_state(run: Run) -> None:
     with Cluster(run) as cluster:
         upgrade_programs(cluster)
         first = cluster.members[0]
-        files = [cluster.folder / 'level-1', cluster.folder / 'level-2']
+        files = [cluster.folder / 'level-1', cluster.folder / 'newest']
         files[0].write_bytes(first.ask('GET', '/v1/backup').body)
         gavel(cluster, 'upgrade')
         cluster.write('after')
@@ -178,7 +178,7 @@ def test_a_recovered_cluster_has_the_level_of_its_state(run: Run) -> None:
         member = cluster.make_member()
         assert cluster.recover([first.directory], member)[0] == 0
         member.start()
-        assert member.serves() and member.status()['format_level'] == 2
+        assert member.serves() and member.status()['format_level'] == NEWEST
         assert member.ask('GET', '/v1/config/after').ok
 
 
@@ -196,14 +196,14 @@ def test_recover_reads_directories_of_both_levels_together(run: Run) -> None:
         member = cluster.make_member()
         assert cluster.recover([older, first.directory], member)[0] == 0
         member.start()
-        assert member.serves() and member.status()['format_level'] == 2
+        assert member.serves() and member.status()['format_level'] == NEWEST
         assert member.ask('GET', '/v1/config/after').ok
 
 
 def test_a_member_is_found_and_claimed_at_the_address_that_an_operator_records(run: Run) -> None:
     with Cluster(run) as cluster:
         cluster.start()
-        await_level(cluster, 2)
+        await_level(cluster, NEWEST)
         first = cluster.members[0]
         mistyped = cluster.make_member()
         newcomer = cluster.make_member()

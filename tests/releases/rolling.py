@@ -11,7 +11,7 @@ from pathlib import Path
 from answers import listed
 from asking import Answer, ask, await_that
 from history import Operation, flaw_in, operations_of
-from levels import gaveld_of
+from levels import LEVELS, NEWEST, Unavailable, gaveld_of
 from parts import Run
 from rig import Cluster
 from usage import await_level, change_program, expect_one_state, gavel, start
@@ -63,10 +63,11 @@ class Load:
                 connections.append(connections.pop(0))
 
 
-def upgrade(run: Run, order: tuple[int, ...]) -> list[float]:
+def upgrade(run: Run, order: tuple[int, ...], level: int = 1) -> list[float]:
     """Place 0 is the member that leads at first. Gives the longest wait of each round."""
     with Cluster(run) as cluster, ThreadPoolExecutor(CLIENTS) as pool:
-        start(cluster, *3 * [gaveld_of(1)])
+        start(cluster, *3 * [gaveld_of(level)])
+        await_level(cluster, level)
         leader = cluster.leader()
         places = sorted(cluster.members, key=lambda each: each is not leader)
         load = Load(cluster)
@@ -87,10 +88,10 @@ def upgrade(run: Run, order: tuple[int, ...]) -> list[float]:
         try:
             let_all_be_served()
             new = run.programs / 'gaveld'
-            waits = [change_all_to(program) for program in (new, gaveld_of(1), new)]
+            waits = [change_all_to(program) for program in (new, gaveld_of(level), new)]
             before = len(load.waits)
-            assert 'rose from format level 1 to 2' in gavel(cluster, 'upgrade')
-            await_level(cluster, 2)
+            assert f'rose from format level {level} to {NEWEST}' in gavel(cluster, 'upgrade')
+            await_level(cluster, NEWEST)
             let_all_be_served()
             waits.append(max(load.waits[before:], default=0))
         finally:
@@ -112,3 +113,14 @@ def test_no_write_is_lost_or_done_twice_in_any_order(run: Run) -> None:
     waits = [each for order in itertools.permutations(range(3)) for each in upgrade(run, order)]
     # Other tests that run meanwhile can cause a pause, so only a run by itself is held to the limit.
     assert not run.long or max(waits) <= LONGEST_PAUSE_S, f'a request took {max(waits):.2f} s'
+
+
+def test_no_write_is_lost_or_done_twice_from_any_level_between(run: Run) -> None:
+    for level in LEVELS[1:-1]:
+        try:
+            gaveld_of(level)
+        except Unavailable as why:
+            print(f'  level {level} is left out: {why}')
+            continue
+        for order in (0, 1, 2), (2, 1, 0):
+            upgrade(run, order, level)

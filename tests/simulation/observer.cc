@@ -254,11 +254,12 @@ void Observer::execute_chosen() {
 
 void Observer::tell(Revision slot, const statemachine::Entry& entry,
                     const statemachine::Applied& applied) {
-    constexpr std::array commands{"LeaderStart",  "OpenSession", "EndSession",     "ExpireSession",
-                                  "AcquireLock",  "ReleaseLock", "LeaveQueue",     "EndLockDelay",
-                                  "PutKey",       "DeleteKey",   "ChangeMembers",  "PinMembers",
-                                  "AcquireLocks", "Transact",    "DeletePrefix",   "RollBack",
-                                  "SetQuota",     "SetSchema",   "ExpireSessions", "RaiseLevel"};
+    constexpr std::array commands{
+        "LeaderStart",   "OpenSession",   "EndSession",   "ExpireSession",  "AcquireLock",
+        "ReleaseLock",   "LeaveQueue",    "EndLockDelay", "PutKey",         "DeleteKey",
+        "ChangeMembers", "PinMembers",    "AcquireLocks", "Transact",       "DeletePrefix",
+        "RollBack",      "SetQuota",      "SetSchema",    "ExpireSessions", "RaiseLevel",
+        "ChangeAccess",  "NoteTokenUses", "ErasePast"};
 
     trace_.line(schedule_.now(), "chosen", slot, commands.at(entry.command.index()), "of",
                 entry.request.member, entry.request.boot, entry.request.number, "outcome",

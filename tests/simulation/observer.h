@@ -105,6 +105,7 @@ public:
     bool all_seen_after(statemachine::Revision revision) const {
         return changes_.upper_bound(revision) == changes_.end();
     }
+    const Permits& permits() const { return rules_.permits(); }
     const Archive& archive() const { return archive_; }
     static std::string text_of(const statemachine::Change& change);
 

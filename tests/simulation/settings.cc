@@ -152,6 +152,12 @@ void set_squeeze(Settings& settings) {
     if (prng.chance(35)) settings.squeeze_every = prng.between(30, 300) * millisecond;
 }
 
+// By numbers of its own.
+void set_access(Settings& settings) {
+    Prng prng(settings.seed ^ 0x6163'6365'7373ULL);
+    if (prng.chance(40)) settings.access_every = prng.between(15, 120) * millisecond;
+}
+
 // What operators set up unlike on each member, a window as large as it may be, and machines whose
 // clocks do not run equally fast: a client's and a leader's differ by less than the tenth of a TTL
 // that clients leave as a margin. Not in most seeds, and in none that once found something; by
@@ -253,6 +259,7 @@ Settings Settings::of_seed(std::uint64_t seed) {
     set_past(settings);
     set_crowd(settings);
     set_squeeze(settings);
+    set_access(settings);
     set_differences(settings);
     set_bulk(settings);
     set_accidents(settings);

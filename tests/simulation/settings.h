@@ -110,6 +110,7 @@ struct Settings {
     std::uint64_t locks{};
     Time crowd_every{};    // Of clients that vanish at once.
     Time squeeze_every{};  // Of what a tenant does under quotas that are tight.
+    Time access_every{};   // Of what a warden and its guests do.
     Time think{};
     Time request_timeout{};
     std::uint64_t session_ttl_ms{};

@@ -14,7 +14,9 @@ using statemachine::Revision;
 void StateRules::check(const statemachine::Entry& entry, const statemachine::Applied& applied) {
     check_guard(entry, applied);
     room_.check(entry, applied);
+    permits_.check(entry, applied);
     turns_.check(entry, applied);
+    permits_.forget_ended_waits();
     check_schema(entry, applied);
     check_ephemeral(entry, applied);
     check_ending(entry, applied);
@@ -33,6 +35,7 @@ void StateRules::check_guard(const statemachine::Entry& entry,
     const auto guard = std::visit(guard_of, entry.command);
     const bool executed = !std::holds_alternative<RequestTooOld>(applied.outcome) &&
                           !std::holds_alternative<IdempotencyKeyReused>(applied.outcome) &&
+                          !std::holds_alternative<Denied>(applied.outcome) &&
                           !std::holds_alternative<LimitReached>(applied.outcome);
     if (!guard || applied.repeated || !executed) return;
     const bool live = turns_.is_live(guard->lock, guard->token, guard->session);
@@ -146,6 +149,7 @@ void StateRules::check_ephemeral(const statemachine::Entry& entry,
         }
     }
     const bool ends = std::holds_alternative<ExpireSessions>(entry.command) ||
+                      std::holds_alternative<ChangeAccess>(entry.command) ||
                       std::holds_alternative<EndSession>(entry.command);
     if (!ends) return;
     for (const auto& [key, session] : ephemeral_) {

@@ -4,24 +4,31 @@
 #include <string>
 
 #include "statemachine/machine.h"
+#include "tests/simulation/permits.h"
 #include "tests/simulation/reached.h"
 #include "tests/simulation/room.h"
 #include "tests/simulation/turns.h"
 
 namespace gavel::simulation {
 
-// What must hold of each command that is executed: of locks (Turns), quotas (Room), sessions,
-// ephemeral keys and schemas. What it compares with it keeps itself, by what commands ask and
-// events tell, and takes from no index of the state machine's where it can be wrong with that.
+// What must hold of each command that is executed: of locks (Turns), quotas (Room), access
+// (Permits), sessions, ephemeral keys and schemas. What it compares with it keeps itself, by what
+// commands ask and events tell, and takes from no index of the state machine's where it can be
+// wrong with that.
 class StateRules {
 public:
     // Both must outlive it.
     StateRules(const statemachine::Machine& machine, Reached& reached)
-        : machine_(machine), reached_(reached), room_(machine, reached), turns_(machine, reached) {}
+        : machine_(machine),
+          reached_(reached),
+          room_(machine, reached),
+          permits_(machine, reached),
+          turns_(machine, reached, &permits_) {}
 
     // The machine has just executed the entry.
     void check(const statemachine::Entry& entry, const statemachine::Applied& applied);
 
+    const Permits& permits() const { return permits_; }
     // That session was granted the lock with that token by then, and had it still.
     bool was_held(const std::string& lock, statemachine::Token token,
                   statemachine::SessionId session, statemachine::Revision at) const {
@@ -46,6 +53,7 @@ private:
     const statemachine::Machine& machine_;
     Reached& reached_;
     Room room_;
+    Permits permits_;
     Turns turns_;
     std::map<std::string, statemachine::Revision> schemas_;     // By prefix, as commands set them.
     std::map<std::string, statemachine::SessionId> ephemeral_;  // Keys, and whose they are.

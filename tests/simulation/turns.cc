@@ -28,7 +28,7 @@ void Turns::check(const Entry& entry, const Applied& applied) {
     // In the order in which one command does it: who has ended or gives up is out of the queues
     // before anything is handed on.
     leave(entry, applied, asked);
-    lose_the_ended();
+    lose_the_ended(entry.command);
     end_delay(entry, applied.outcome);
     follow(applied, asked);
     answer(applied, asked);
@@ -73,11 +73,16 @@ Turns::Asked Turns::asked_by(const Entry& entry, const Outcome& outcome) {
 
 // ---- Who is no longer in a queue, and what nobody could have ------------------------------------
 
-void Turns::lose_the_ended() {
+void Turns::lose_the_ended(const Command& command) {
+    const bool ends_rights =
+        permits_ != nullptr && (std::holds_alternative<ChangeAccess>(command) ||
+                                std::holds_alternative<NoteTokenUses>(command));
     std::vector<Revision> places;
     for (const auto& [name, lock] : locks_) {
         for (const auto& [place, waiting] : lock.queue) {
-            if (machine_.session(waiting.session) == nullptr) places.push_back(place);
+            const bool has_no_right = ends_rights && !permits_->may_wait(name, waiting.session);
+            if (has_no_right || machine_.session(waiting.session) == nullptr)
+                places.push_back(place);
         }
     }
     for (const Revision place : places) dequeue(place);

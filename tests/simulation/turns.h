@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "statemachine/machine.h"
+#include "tests/simulation/permits.h"
 #include "tests/simulation/reached.h"
 
 namespace gavel::simulation {
@@ -19,9 +20,9 @@ namespace gavel::simulation {
 // next one can have goes to him with the very command that makes it so.
 class Turns {
 public:
-    // Both must outlive it.
-    Turns(const statemachine::Machine& machine, Reached& reached)
-        : machine_(machine), reached_(reached) {}
+    // All must outlive it. Without permits everybody may wait.
+    Turns(const statemachine::Machine& machine, Reached& reached, const Permits* permits = nullptr)
+        : machine_(machine), reached_(reached), permits_(permits) {}
 
     // The machine has just executed the entry.
     void check(const statemachine::Entry& entry, const statemachine::Applied& applied);
@@ -61,7 +62,7 @@ private:
     };
 
     static Asked asked_by(const statemachine::Entry& entry, const statemachine::Outcome& outcome);
-    void lose_the_ended();
+    void lose_the_ended(const statemachine::Command& command);
     void leave(const statemachine::Entry& entry, const statemachine::Applied& applied,
                const Asked& asked);
     void leave(const Asked& asked, const statemachine::LockHeld& held);
@@ -94,6 +95,7 @@ private:
 
     const statemachine::Machine& machine_;
     Reached& reached_;
+    const Permits* permits_;
     std::map<std::string, Lock> locks_;
     std::map<statemachine::Revision, std::set<std::string>> waits_;  // By place, the locks.
     std::map<statemachine::SessionId, statemachine::DurationMs> lock_delays_;

@@ -22,6 +22,7 @@
 #include "tests/simulation/schedule.h"
 #include "tests/simulation/settings.h"
 #include "tests/simulation/tenant.h"
+#include "tests/simulation/warden.h"
 #include "tests/simulation/watcher.h"
 
 namespace gavel::simulation {
@@ -129,6 +130,7 @@ private:
     Bulk bulk_{*this};
     Crowd crowd_{*this};
     Tenant tenant_{*this};
+    Warden warden_{*this};
     Hardship hardship_{*this};
     std::map<std::string, statemachine::Token> tokens_;
     std::uint64_t newcomers_ = 0;

@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "core/roster.h"
+#include "statemachine/access/book.h"
 #include "tests/simulation/failure.h"
 #include "tests/simulation/world.h"
 
@@ -150,7 +151,9 @@ void World::demand_end_of_lock_delays() {
 }
 
 void World::demand_agreement() {
-    const Time deadline = schedule_.now() + patience() + 4 * settings_.session_ttl_ms * millisecond;
+    const Time of_tokens = settings_.access_every != 0 ? Warden::longest_ttl_ms * millisecond : 0;
+    const Time deadline =
+        schedule_.now() + patience() + 4 * settings_.session_ttl_ms * millisecond + of_tokens;
     // Sessions that nobody keeps alive lapse, newcomers get their votes, and the last change of
     // members comes to govern; then nothing changes any more.
     const auto& state = observer_.machine();
@@ -170,7 +173,7 @@ void World::demand_agreement() {
     const auto settled = [&] {
         return state.sessions().empty() && state.ending_sessions().empty() &&
                state.globals().epochs.size() == 1 && !waits_for_a_vote() && !rise_is_open() &&
-               !ages_stand_still();
+               !ages_stand_still() && !state.access()->next_expiry;
     };
     while (schedule_.now() < deadline && (!all_agree() || !settled())) {
         run_until(schedule_.now() + 100 * millisecond);
@@ -184,6 +187,7 @@ void World::demand_agreement() {
     expect(!rise_is_open(), "healed, a rise that has begun is done");
     expect(!ages_stand_still(), "healed, things age by the leader's clock");
     expect(!waits_for_a_vote(), "healed, a newcomer that is to vote does");
+    expect(!state.access()->next_expiry, "healed, tokens expire though nobody writes");
     expect(state.sessions().empty(), "healed, sessions lapse that nobody keeps");
     expect(state.ending_sessions().empty(), "healed, what ended sessions held is free");
     expect(state.globals().epochs.size() == 1, "healed, a change of members comes to govern");

@@ -105,8 +105,10 @@ def private_names(texts: Texts) -> Iterator[str]:
                 yield f'{name}: {private} is a name of {other}, too'
 
 
-ROWS = ['statemachine/types.h', 'statemachine/state.h', 'statemachine/outcomes.h']
-MESSAGES = ['statemachine/commands.h', 'paxos/messages.h', 'proto/peer_message.h']
+ROWS = ['statemachine/types.h', 'statemachine/state.h', 'statemachine/outcomes.h',
+        'statemachine/access/records.h']
+MESSAGES = ['statemachine/commands.h', 'statemachine/access/changes.h', 'paxos/messages.h',
+            'proto/peer_message.h']
 NEVER_ENCODED = {'Row', 'Envelope', 'Refusal'}
 
 
@@ -122,4 +124,13 @@ def counted_fields(texts: Texts) -> Iterator[str]:
                 yield f'{header}: the hash does not count the fields of {struct}'
 
 
-RULES = [includes, purity, citations, private_names, counted_fields]
+def kept_header_fields(texts: Texts) -> Iterator[str]:
+    """The parser forgets other fields, and tests without a connection would not notice."""
+    kept = texts['api/server/request_parser.cc']
+    for name, text in sources(texts):
+        for field in re.findall(r'request\.header\("(?!gavel-)([^"]+)"\)', text):
+            if room_of(name) == 'api' and f'"{field}"' not in kept:
+                yield f'{name}: the parser does not keep the field {field}'
+
+
+RULES = [includes, purity, citations, private_names, counted_fields, kept_header_fields]

@@ -3,7 +3,7 @@ import http.client
 import json
 import time
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any
 
 
@@ -12,6 +12,7 @@ class Answer:
     status: int = 0  # 0: none came.
     body: bytes = b''
     etag: str = ''
+    headers: dict[str, str] = field(default_factory=dict, compare=False, repr=False)
 
     @property
     def ok(self) -> bool:
@@ -34,7 +35,8 @@ def ask(connection: http.client.HTTPConnection, method: str, target: str, body: 
     try:
         connection.request(method, target, body or None, headers or {})
         response = connection.getresponse()
-        return Answer(response.status, response.read(), response.headers.get('ETag', ''))
+        return Answer(response.status, response.read(), response.headers.get('ETag', ''),
+                      dict(response.headers))
     except (OSError, http.client.HTTPException):
         connection.close()
         return Answer()

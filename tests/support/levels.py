@@ -12,7 +12,8 @@ from checkout import ROOT
 COMMITS = {1: '705a2b5cf90c5fa4f82aabcfa76594997e2759d2',
            2: 'bbada881bbde20a6cc8826caa44227c2373f2f28'}
 # The last one has no commit while it may still change.
-LEVELS = [1, 2]
+LEVELS = [1, 2, 3]
+NEWEST = LEVELS[-1]
 GIT = ['git', '-C', str(ROOT)]
 
 

@@ -8,6 +8,7 @@
 #include "api/numbers.h"
 #include "base/address.h"
 #include "base/hex.h"
+#include "statemachine/access/book.h"
 #include "statemachine/limits.h"
 
 namespace gavel {
@@ -36,7 +37,13 @@ std::string joined(const std::vector<std::string>& parts) {
 
 DrawnRequest Requests::next(const Machine& state) {
     drawn_ = {};
-    switch (prng_.below(16)) {
+    const bool knows_access = state.globals().level >= statemachine::access_level;
+    switch (prng_.below(knows_access ? 19 : 16)) {
+        case 16:
+        case 17:
+        case 18:
+            change_access(state);
+            break;
         case 0:
             open_session();
             break;
@@ -426,6 +433,54 @@ void Requests::change_members(const Machine& state) {
                       .body = '{' + joined(fields) + '}'};
 }
 
+void Requests::change_access(const Machine& state) {
+    using statemachine::access_name_bytes_max;
+    const auto access_name = [this] { return std::string(around(1, access_name_bytes_max), 'a'); };
+    const auto several = [this](std::size_t most, const auto& element) {
+        return '[' + joined(std::vector<std::string>(around(1, most), element)) + ']';
+    };
+    api::Request& request = drawn_.request;
+    switch (state.access()->is_on() ? prng_.below(4) : 4) {
+        case 0: {
+            const std::string rule =
+                '{' + field("config", text_of(name('k'))) + R"(,"allow":["read"]})";
+            request = {
+                .method = Method::put,
+                .target = "/v1/access/policies/" + access_name(),
+                .body =
+                    '{' + field("rules", several(statemachine::rules_per_policy_max, rule)) + '}'};
+            break;
+        }
+        case 1: {
+            std::string listed = "cn:";
+            listed.resize(around(4, statemachine::label_bytes_max), 'c');
+            const auto all = several(statemachine::listed_per_identity_max, text_of(listed));
+            request = {.method = Method::put,
+                       .target = "/v1/access/identities/" + access_name(),
+                       .body = '{' + field("certificates", all) + '}'};
+            break;
+        }
+        case 2: {
+            const auto ttl =
+                duration(milliseconds(1'000), milliseconds(statemachine::token_ttl_ms_max));
+            request = {.method = Method::post,
+                       .target = "/v1/access/tokens",
+                       .body = '{' +
+                               joined({field("identity", text_of(access_name())),
+                                       field("note", text_of(text(statemachine::label_bytes_max))),
+                                       field("ttl", text_of(ttl))}) +
+                               '}'};
+            break;
+        }
+        case 3:
+            request = {.method = Method::remove, .target = "/v1/history?key=" + name('k')};
+            break;
+        default:
+            request = {.method = Method::post, .target = "/v1/access/enable"};
+    }
+    drawn_.is_at_socket = true;
+}
+
 statemachine::Command Requests::own_command(const Machine& state) {
     using namespace statemachine;  // NOLINT(google-build-using-namespace)
     const auto& sessions = state.sessions();
@@ -433,7 +488,9 @@ statemachine::Command Requests::own_command(const Machine& state) {
     const Revision started = state.globals().leader_start;
     const auto waiters = state.waiters();
     const auto delayed = state.delayed_locks();
-    switch (prng_.below(7)) {
+    switch (prng_.below(state.globals().level < access_level ? 7 : 8)) {
+        case 7:
+            return NoteTokenUses{std::vector<TokenId>(noted_tokens_max, ~TokenId{0})};
         case 6:
             return RaiseLevel{newest_level, state.globals().epochs.back().number};
         case 0:

@@ -15,6 +15,7 @@ namespace gavel {
 struct DrawnRequest {
     api::Request request{};
     bool fits = true;  // Nothing in it is beyond its limit.
+    bool is_at_socket = false;
 };
 
 // Random requests of every kind that changes something, whose values are at their limits, just
@@ -52,6 +53,7 @@ private:
     void set_schema();
     void set_quota();
     void change_members(const statemachine::Machine& state);
+    void change_access(const statemachine::Machine& state);
     std::string condition(const statemachine::Machine& state);
     std::string operation(const std::string& key);
 

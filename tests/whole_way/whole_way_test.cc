@@ -39,7 +39,7 @@ void look(Desk& desk, Use use) {
 // went in, wherever it goes.
 void send_requests(std::uint64_t seed, Met& met) {
     Way way;
-    Desk desk;
+    Desk desk({.access = {.peers_need_tls = true}});
     desk.gateway.on_applied = [&way](const auto& entry, const auto& applied) {
         way.take(entry, applied);
     };
@@ -55,6 +55,7 @@ void send_requests(std::uint64_t seed, Met& met) {
         const api::Request& asked = drawn.request;
         const std::size_t before = way.count();
 
+        desk.wire.is_operator_at_socket = drawn.is_at_socket;
         const auto call = desk.ask(asked.method, asked.target, asked.body, asked.headers);
 
         const bool let_through = way.count() > before;
@@ -82,7 +83,7 @@ TEST(WholeWay, IsOpenToEverythingThatTheApiLetsThrough) {
     }
     if (seeds < 6) return;  // Too few to meet everything.
     EXPECT_EQ(met.commands.size(), std::variant_size_v<statemachine::Command>);
-    EXPECT_EQ(met.tables.size(), static_cast<std::size_t>(statemachine::Table::holders));
+    EXPECT_EQ(met.tables.size(), static_cast<std::size_t>(statemachine::Table::access));
     EXPECT_GT(met.refused, 100);
 }
 

@@ -23,10 +23,12 @@ public:
            statemachine::FormatLevel level = statemachine::first_level)
         : machine_(limits, alpha, founders()) {
         std::cout << "script " << name << '\n';
-        for_each_limit([&](std::string_view limit, auto field) {
+        const auto print = [&](std::string_view limit, auto field) {
             if (limits.*field == Limits{}.*field) return;
             std::cout << "limit " << limit << ' ' << limits.*field << '\n';
-        });
+        };
+        for_each_limit(print);
+        for_each_access_limit(print);
         std::cout << "found " << alpha << '\n';
         if (level > statemachine::first_level) run(statemachine::RaiseLevel{level, 1});
     }

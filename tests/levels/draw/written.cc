@@ -184,6 +184,36 @@ void print_what_level_2_changed(FormatLevel level) {
     Script::restart();
 }
 
+void print_access_at_its_bounds(FormatLevel level) {
+    Script script("access", {}, 8, level);
+    std::cout << "access-limits\n";
+    const auto change = [&script](AccessChange what) {
+        script.run({.command = ChangeAccess{std::move(what)}, .caller = {Caller::By::socket}});
+    };
+    const std::string digest(32, 'd');
+    change(SetPolicy{{.name = "too early"}});
+    change(EnableAccess{});
+    for (const std::size_t more : {0U, 1U}) {
+        const auto text = [more](std::size_t bound) { return std::string(bound + more, 'x'); };
+        change(SetPolicy{{.name = text(63)}});
+        change(SetPolicy{{.name = "p", .rules = {{Realm::config, text(400), verb::read}}}});
+        change(SetPolicy{{.name = "p", .rules = std::vector<Rule>(64 + more)}});
+        change(SetIdentity{{.name = text(63)}});
+        change(SetIdentity{{.name = "i", .policies = std::vector<std::string>(16 + more, "p")}});
+        change(SetIdentity{{.name = "i", .certificates = {text(256)}}});
+        change(AddToken{1 + more, digest, "i", "", text(256)});
+        change(AddToken{3 + more, text(32), "i"});
+        const auto ten_years = static_cast<DurationMs>(316'224'000'000 + more);
+        change(AddToken{5 + more, digest, "i", "", "", ten_years});
+        script.run(NoteTokenUses{std::vector<TokenId>(1'024 + more, 1)});
+    }
+    for (const char* value : {"old", "secret", "new"}) {
+        script.run(PutKey{.key = "k", .value = value});
+    }
+    script.run({.command = ErasePast{"k"}, .caller = {Caller::By::socket}});
+    Script::restart();
+}
+
 }  // namespace
 
 void print_written_scripts(FormatLevel level) {
@@ -197,6 +227,7 @@ void print_written_scripts(FormatLevel level) {
     print_writes_under_a_lost_lock(level);
     print_json_compared(level);
     if (level > first_level) print_what_level_2_changed(level);
+    if (level >= access_level) print_access_at_its_bounds(level);
 }
 
 }  // namespace gavel::levels

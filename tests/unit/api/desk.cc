@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "api/access/gate.h"
 #include "tests/unit/api/contract.h"
 
 namespace gavel::api::testing {
@@ -91,10 +92,30 @@ void Desk::pass(std::chrono::milliseconds time) {
     take_mail();
 }
 
+void Desk::change_access(statemachine::AccessChange change) {
+    using statemachine::Caller;
+    if (gateway.level() < statemachine::access_level) gateway.raise_level();
+    const auto applied =
+        gateway.run(statemachine::ChangeAccess{std::move(change)}, {.by = Caller::By::socket});
+    EXPECT_TRUE(std::holds_alternative<statemachine::AccessChanged>(applied.outcome));
+    take_mail();
+}
+
+Header Desk::enrol(const std::string& name, statemachine::Policy policy,
+                   statemachine::Allowance allowance) {
+    policy.name = name;
+    change_access(statemachine::SetPolicy{std::move(policy)});
+    change_access(statemachine::SetIdentity{{name, {name}, {}, allowance}});
+    const std::string token = tls::make_token();
+    const auto proof = tls::proof_of(token).value();
+    change_access(statemachine::AddToken{proof.id, std::string(proof.digest_text()), name});
+    return {"authorization", "Bearer " + token};
+}
+
 std::shared_ptr<FakeCall> Desk::send(Method method, const std::string& target,
                                      const std::string& body, Headers headers) {
-    const Services services{gateway, *this,   hub,     metrics, waits,
-                            watches, backups, options, schemas, answers};
+    const Services services{gateway, *this,   hub,     metrics, waits,  watches,
+                            backups, options, schemas, answers, ledger, second_look};
     auto call = std::make_shared<FakeCall>(services);
     call->request.method = method;
     call->request.target = target;
@@ -103,6 +124,7 @@ std::shared_ptr<FakeCall> Desk::send(Method method, const std::string& target,
     call->request_id = "r1";
     call->revision = gateway.applied();
     calls_.push_back(call);
+    begin_pass(*call, wire);
     dispatch(call);
     return call;
 }

@@ -7,6 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "api/access/ledger.h"
+#include "api/access/second_look.h"
 #include "api/json/schema_book.h"
 #include "api/metrics.h"
 #include "api/router.h"
@@ -78,6 +80,13 @@ public:
                                    Headers headers = {});
     std::shared_ptr<FakeCall> remove(const std::string& target, Headers headers = {});
 
+    // Raises the level, and does that as an operator at the socket.
+    void change_access(statemachine::AccessChange change);
+    // Makes the identity, with a policy of its name. Gives the field with its token.
+    Header enrol(const std::string& name, statemachine::Policy policy,
+                 statemachine::Allowance allowance = {});
+
+    WireProofs wire{};  // Of the requests from now on.
     ServerOptions options;
     FakeGateway gateway;
     WatchHub hub{};
@@ -86,6 +95,8 @@ public:
     Places waits{options.waits_max};
     Places watches{options.watches_max};
     Places backups{options.backups_max};
+    Ledger ledger{};
+    SecondLook second_look{};
     Budget answers{options.answers_bytes_max};
 
 private:

@@ -72,13 +72,14 @@ FakeGateway::~FakeGateway() = default;
 void FakeGateway::submit(Submission submission, std::function<void(SubmitResult)> done) {
     const std::lock_guard lock(mutex_);
     submissions.push_back(submission);
-    const Entry entry{{1, 1, ++number_},
-                      now,
-                      std::move(submission.idempotency),
-                      std::move(submission.command),
-                      spares_room};
+    const Entry entry{
+        {1, 1, ++number_}, now, std::move(submission.idempotency), std::move(submission.command),
+        spares_room,       {},  std::move(submission.caller)};
     expect_to_travel(entry);
     if (failure) return done(*failure);
+    if (refuses_what_the_level_lacks && proto::level_of(entry) > level()) {
+        return done(Failure{Failure::Kind::needs_level});
+    }
     EXPECT_LE(proto::level_of(entry), level()) << "command " << entry.command.index();
     if (hold_submits) return held_.push_back(std::move(done));
     auto applied = execute(entry);
@@ -118,10 +119,11 @@ void FakeGateway::read(ReadOptions options, Query query) {
     query(&machine_, std::nullopt);
 }
 
-void FakeGateway::keep_alive(statemachine::SessionId session, std::chrono::milliseconds,
-                             std::function<void(KeepAliveResult)> done) {
+void FakeGateway::keep_alive(statemachine::SessionId session, statemachine::Caller caller,
+                             std::chrono::milliseconds, std::function<void(KeepAliveResult)> done) {
     const std::lock_guard lock(mutex_);
     if (failure) return done(*failure);
+    if (const auto denied = machine_.denial_of_keep_alive(caller, session)) return done(*denied);
     const auto found = machine_.session(session);
     done(KeptAlive{found != nullptr, std::chrono::milliseconds(found != nullptr ? found->ttl : 0),
                    machine_.globals().leader_start});
@@ -147,6 +149,11 @@ void FakeGateway::hand_over(HandOverWish wish, std::chrono::milliseconds,
     status_.leader_id = to != 0 ? to : std::uint16_t{2};
     status_.ballot += 65'536;
     done(Led{status_.leader_id, status_.ballot});
+}
+
+statemachine::Ptr<statemachine::AccessBook> FakeGateway::access() const {
+    const std::lock_guard lock(mutex_);
+    return is_closed ? statemachine::closed_book() : machine_.access();
 }
 
 void FakeGateway::begin_rise() {
@@ -219,9 +226,9 @@ Gateway::Schemas FakeGateway::schemas() const {
         std::move(all));
 }
 
-statemachine::Applied FakeGateway::run(statemachine::Command command) {
+statemachine::Applied FakeGateway::run(statemachine::Command command, statemachine::Caller caller) {
     const std::lock_guard lock(mutex_);
-    const Entry entry{{1, 1, ++number_}, now, {}, std::move(command)};
+    const Entry entry{{1, 1, ++number_}, now, {}, std::move(command), false, {}, std::move(caller)};
     expect_to_travel(entry);
     return execute(entry);
 }
@@ -261,7 +268,11 @@ void FakeGateway::end_waits(const statemachine::LockHeld& held) {
 
 statemachine::Applied FakeGateway::execute(const Entry& entry) {
     const auto slot = machine_.applied() + 1;
+    const auto book = machine_.access();
     auto applied = machine_.apply(slot, entry);
+    if (machine_.access() != book) {
+        for (auto& [id, sink] : sinks_) sink(std::make_shared<Changes::element_type>());
+    }
     level_ = machine_.globals().level;
     if (on_applied) on_applied(entry, applied);
     if (applied.revision == 0) applied.revision = slot;

@@ -34,8 +34,8 @@ public:
 
     void submit(Submission submission, std::function<void(SubmitResult)> done) override;
     void read(ReadOptions options, Query query) override;
-    void keep_alive(statemachine::SessionId session, std::chrono::milliseconds,
-                    std::function<void(KeepAliveResult)> done) override;
+    void keep_alive(statemachine::SessionId session, statemachine::Caller caller,
+                    std::chrono::milliseconds, std::function<void(KeepAliveResult)> done) override;
     void leases(std::vector<statemachine::SessionId> sessions, std::chrono::milliseconds,
                 std::function<void(Leases)> done) override;
     void hand_over(HandOverWish wish, std::chrono::milliseconds,
@@ -51,9 +51,10 @@ public:
     HistoryId history_id() const override { return history; }
     statemachine::TimeMs time() const override { return now; }
     Schemas schemas() const override;
+    statemachine::Ptr<statemachine::AccessBook> access() const override;
 
     // What other clients do.
-    statemachine::Applied run(statemachine::Command command);
+    statemachine::Applied run(statemachine::Command command, statemachine::Caller caller = {});
     statemachine::Revision put(const std::string& key, const std::string& value,
                                const std::string& type = "text/plain");
     void skip_slots(std::size_t count);
@@ -70,12 +71,14 @@ public:
     // Told of everything that was executed.
     std::function<void(const Entry&, const statemachine::Applied&)> on_applied{};
     HistoryId history = 0xc1a2b3c4;
-    bool lags{};                       // In what it knows of schemas, until a read is confirmed.
-    Schemas behind{};                  // Those that it knows then.
-    bool spares_room{};                // As if a member had no room for a larger state.
-    std::optional<Failure> failure{};  // Of everything that follows.
-    bool hold_submits{};               // Take them and never answer.
-    bool fills = true;                 // A leader makes new sets govern, with no-ops.
+    bool lags{};                          // In what it knows of schemas, until a read is confirmed.
+    Schemas behind{};                     // Those that it knows then.
+    bool spares_room{};                   // As if a member had no room for a larger state.
+    std::optional<Failure> failure{};     // Of everything that follows.
+    bool hold_submits{};                  // Take them and never answer.
+    bool is_closed{};                     // It does not know yet who may do what.
+    bool refuses_what_the_level_lacks{};  // As the core does; else that fails the test.
+    bool fills = true;                    // A leader makes new sets govern, with no-ops.
     std::map<statemachine::MemberNumber, MemberView> views{};  // What is known of the members.
     std::optional<std::uint64_t> settled{};                    // None: all that is executed.
     std::vector<Submission> submissions{};

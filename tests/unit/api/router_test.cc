@@ -9,6 +9,7 @@
 
 #include "tests/unit/api/contract.h"
 #include "tests/unit/api/desk.h"
+#include "tests/unit/api/route_samples.h"
 
 namespace gavel::api {
 namespace {
@@ -583,6 +584,63 @@ void see_levels(Rounds& rounds) {
     rounds.see(desk, M::put, "/v1/members/2", moved);
 }
 
+// Without a proof, without a right, and beyond the rate.
+void see_callers(Rounds& rounds) {
+    using statemachine::Policy;
+    for (const auto& route : routes()) {
+        Desk desk;
+        desk.change_access(statemachine::EnableAccess{.is_closed = true});
+        const auto nobody = desk.enrol("nobody", {});
+        const auto hasty = desk.enrol("hasty", Policy{.is_operator = true}, {.rate = 1});
+        auto [target, body] = testing::sample_of(route);
+        if (target == "/livez" || target == "/readyz") target += "?verbose";
+        rounds.see(desk, route.method, target, body, {{"authorization", "Bearer wrong"}});
+        rounds.see(desk, route.method, target, body, {nobody});
+        while (desk.get("/v1/access", {hasty})->status() != 429) {
+        }
+        rounds.see(desk, route.method, target, body, {hasty});
+        desk.gateway.is_closed = true;
+        rounds.see(desk, route.method, target, body, {nobody});
+    }
+}
+
+void see_access(Rounds& rounds) {
+    using M = Method;
+    const Desk::Headers gzip{{"content-encoding", "gzip"}}, key{{"idempotency-key", "k"}};
+    for (const auto& route : routes()) {
+        const bool erases = route.template_text() == "/v1/history" && route.method == M::remove;
+        if (!erases && !route.template_text().starts_with("/v1/access")) continue;
+        const auto [target, body] = testing::sample_of(route);
+        Desk desk({}, {.idempotency_keys = 1}, {testing::a_member(1)});
+        desk.wire.is_operator_at_socket = true;
+        desk.gateway.refuses_what_the_level_lacks = true;
+        rounds.see(desk, route.method, target, body);
+        desk.change_access(statemachine::EnableAccess{});
+        rounds.see(desk, route.method, target, body);
+        desk.change_access(statemachine::SetPolicy{{.name = "s1"}});
+        desk.change_access(statemachine::SetIdentity{{.name = "s1"}});
+        desk.change_access(statemachine::AddToken{0xff, std::string(32, 'd'), "s1"});
+        rounds.see(desk, route.method, target, body, gzip);
+        rounds.see(desk, route.method, target, body, {{"if-match", "\"1\""}});
+        rounds.see(desk, route.method, target, body, key);
+        rounds.see(desk, route.method, target, body, key);
+        rounds.see(desk, route.method, target, body, {{"idempotency-key", "another"}});
+        const std::string path = target.substr(0, target.find('?'));
+        rounds.see(desk, route.method, path + "?nonsense=1", body);
+        for (const auto kind : {Failure::Kind::no_leader, Failure::Kind::timed_out}) {
+            desk.gateway.failure = Failure{kind};
+            rounds.see(desk, route.method, target, body);
+        }
+        Desk used({}, {}, {testing::a_member(1)});
+        used.wire.is_operator_at_socket = true;
+        used.change_access(statemachine::EnableAccess{});
+        used.put("/v1/config/other", "1", key);
+        rounds.see(used, route.method, target, body, key);
+        rounds.see(used, M::put, "/v1/access/identities/x", R"({"policies":["x"]})");
+        rounds.see(used, M::get, "/v1/access/can?identity=x&realm=locks&verb=read");
+    }
+}
+
 TEST(OpenApi, HasEachStatusThatComesUpAndNoOther) {
     Rounds rounds;
 
@@ -596,6 +654,8 @@ TEST(OpenApi, HasEachStatusThatComesUpAndNoOther) {
     see_levels(rounds);
     see_operations(rounds);
     see_members(rounds);
+    see_callers(rounds);
+    see_access(rounds);
 
     for (std::size_t i = 0; i < routes().size(); ++i) {
         const auto& route = routes()[i];
@@ -626,30 +686,13 @@ TEST(OpenApi, HasEachHeaderFieldThatIsLookedAtAndNoOther) {
         }
         Desk desk;
         const std::string path = route.template_text();
-        auto target = path.substr(0, path.find('{'));
-        const bool members = path.starts_with("/v1/members");
-        if (target != path) target += (members ? "1" : "s1") + std::string(route.tail);
-        if (members && route.method != Method::get) target += "?force";
-        if (path == "/v1/watch") target += "?prefix=";
-        if (path == "/v1/history") target += "?key=a";
-        if (route.method == Method::remove)
-            target += path.starts_with("/v1/locks") ? "?token=1" : "";
-        const std::string body = path == "/v1/locks" ? R"({"session":"s1","locks":[{"name":"a"}]})"
-                                 : path.starts_with("/v1/locks") ? R"({"session":"s1"})"
-                                 : path == "/v1/transactions" ? R"({"then":[{"get":{"key":"a"}}]})"
-                                 : path == "/v1/rollback"     ? R"({"key":"a","to_revision":0})"
-                                 : path.starts_with("/v1/quotas")  ? R"({"keys":1})"
-                                 : path.starts_with("/v1/schemas") ? "{}"
-                                 : !members                        ? ""
-                                 : path == "/v1/members/{id}" ? R"({"peer_address":"db1:7500"})"
-                                 : route.method == Method::put
-                                     ? R"({"voters":[1]})"
-                                     : R"({"name":"n3","peer_address":"db3:7500"})";
+        if (path.starts_with("/v1/access") || path == "/v1/history") desk.gateway.raise_level();
+        desk.wire.is_operator_at_socket = true;
+        const auto [target, body] = testing::sample_of(route);
         for (const auto& [name, value] : wrong) {
             std::string lower = name;
             for (char& c : lower) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-            const auto call =
-                desk.ask(route.method, target, route.takes_body ? body : "", {{lower, value}});
+            const auto call = desk.ask(route.method, target, body, {{lower, value}});
             if (call->status() == 400 && call->code() == "bad-header") looked_at.insert(name);
         }
         EXPECT_EQ(documented, looked_at) << to_string(route.method) << path;

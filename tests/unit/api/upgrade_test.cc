@@ -5,14 +5,20 @@
 namespace gavel::api {
 namespace {
 
+using statemachine::newest_level;
+
+const std::string all_levels = "1-" + std::to_string(newest_level);
+
 class UpgradeOverHttp : public ::testing::Test {
 protected:
     using Ms = std::chrono::milliseconds;
 
     UpgradeOverHttp() {
         for (std::uint16_t id = 2; id <= 3; ++id) {
-            desk.gateway.views[id] = {
-                .applied = 0, .last_contact = Ms(50), .newest_level = 2, .last_report = Ms(50)};
+            desk.gateway.views[id] = {.applied = 0,
+                                      .last_contact = Ms(50),
+                                      .newest_level = newest_level,
+                                      .last_report = Ms(50)};
         }
     }
     std::shared_ptr<testing::FakeCall> upgrade(const std::string& query = "") {
@@ -40,7 +46,7 @@ protected:
     std::shared_ptr<testing::FakeCall> add_behind(const statemachine::MemberChange& change,
                                                   const std::string& body) {
         const auto based_on = desk.get("/v1/members")->json()["epoch"].get<std::uint64_t>();
-        auto call = desk.send(Method::post, "/v1/members", body, {{"gavel-levels", "1-2"}});
+        auto call = desk.send(Method::post, "/v1/members", body, {{"gavel-levels", all_levels}});
         desk.take_one();  // The status is taken.
         desk.gateway.run(statemachine::ChangeMembers{.based_on = based_on, .changes = {change}});
         desk.take_mail();
@@ -54,7 +60,7 @@ TEST_F(UpgradeOverHttp, RaisesTheLevelOnceAndNotInADryRun) {
     EXPECT_EQ(upgrade("?dry_run=true")->json()["dry_run"], true);
     EXPECT_EQ(desk.gateway.level(), 1U);
     EXPECT_EQ(upgrade()->json()["from_level"], 1);
-    EXPECT_EQ(upgrade()->json()["from_level"], 2);
+    EXPECT_EQ(upgrade()->json()["from_level"], newest_level);
     EXPECT_EQ(desk.gateway.rises_begun, 1);
 }
 
@@ -78,7 +84,7 @@ TEST_F(UpgradeOverHttp, CountsNoReportFromBeforeTheRequest) {
 
 TEST_F(UpgradeOverHttp, SaysThatARiseGoesOnWhenItTakesTooLong) {
     desk.gateway.rises = false;
-    desk.gateway.views[1].marked = desk.gateway.views[2].marked = 2;
+    desk.gateway.views[1].marked = desk.gateway.views[2].marked = newest_level;
     const auto call = upgrade();
     EXPECT_EQ(call->code(), "outcome-unknown");
     EXPECT_THAT(call->json()["detail"], ::testing::EndsWith("not marked yet: n3"));
@@ -87,17 +93,17 @@ TEST_F(UpgradeOverHttp, SaysThatARiseGoesOnWhenItTakesTooLong) {
 TEST_F(UpgradeOverHttp, PromisesNoRiseBeforeADirectoryIsMarked) {
     desk.gateway.rises = false;
     EXPECT_THAT(upgrade()->json()["detail"], ::testing::HasSubstr("repeat the request"));
-    desk.gateway.views[2].marked = 2;
+    desk.gateway.views[2].marked = newest_level;
     EXPECT_THAT(upgrade()->json()["detail"], ::testing::HasSubstr("goes on by itself"));
 }
 
 TEST_F(UpgradeOverHttp, SaysOfAnObstacleWhetherTheRiseHasBegun) {
     desk.gateway.views[3].last_report.reset();
     EXPECT_EQ(upgrade()->json()["has_begun"], false);
-    desk.gateway.edit_status().wanted_level = 2;
+    desk.gateway.edit_status().wanted_level = newest_level;
     EXPECT_EQ(upgrade()->json()["has_begun"], true);
     desk.gateway.edit_status().wanted_level = 1;
-    desk.gateway.views[2].marked = 2;
+    desk.gateway.views[2].marked = newest_level;
     const auto answer = upgrade()->json();
     EXPECT_EQ(answer["has_begun"], true);
     EXPECT_THAT(answer["detail"], ::testing::HasSubstr("n2 cannot go back"));
@@ -130,21 +136,22 @@ TEST_F(UpgradeOverHttp, IsNeededBeforeAnAddressIsChanged) {
 }
 
 TEST_F(UpgradeOverHttp, KeepsAnOldNewcomerOutFromTheMarkOn) {
-    desk.gateway.edit_status().marked = 2;
+    desk.gateway.edit_status().marked = newest_level;
     EXPECT_EQ(join({})->json()["reason"], "old-program");
     upgrade();
     EXPECT_EQ(join({})->json()["reason"], "old-program");
     for (const auto* levels : {"2", "0-2", "1-0", "1-100000"})
         EXPECT_EQ(join({{"gavel-levels", levels}})->code(), "bad-header") << levels;
-    EXPECT_EQ(join({{"gavel-levels", "2-3"}})->status(), 202U);
-    EXPECT_EQ(join({{"gavel-levels", "1-2"}})->json()["format_level"], 2);
+    EXPECT_EQ(join({{"gavel-levels", "1-2"}})->json()["reason"], "old-program");
+    EXPECT_EQ(join({{"gavel-levels", "2-99"}})->status(), 202U);
+    EXPECT_EQ(join({{"gavel-levels", all_levels}})->json()["format_level"], newest_level);
 }
 
 TEST_F(UpgradeOverHttp, LetsANewcomerAskAgainWhenTheRiseOvertookIt) {
     const auto call =
         desk.send(Method::post, "/v1/members",
                   R"({"name":"n4","peer_address":"db4:1","incarnation":"00000000000000ff"})",
-                  {{"gavel-levels", "1-2"}});
+                  {{"gavel-levels", all_levels}});
     desk.take_one();  // The status is taken at level 1.
     desk.gateway.raise_level();
     desk.take_mail();
@@ -200,12 +207,12 @@ TEST_F(UpgradeOverHttp, LetsANewcomerThatHasMovedAskAgainWhenTheMembersChanged) 
                    R"({"name":"n4","peer_address":"db4:1","incarnation":"00000000000000ff"})");
 
     EXPECT_EQ(call->code(), "not-ready");
-    EXPECT_EQ(join({{"gavel-levels", "1-2"}})->json()["member_id"], 4);
+    EXPECT_EQ(join({{"gavel-levels", all_levels}})->json()["member_id"], 4);
 }
 
 TEST_F(UpgradeOverHttp, BlamesNoDirectoryForAnAddressThatIsRecordedMeanwhile) {
     upgrade();
-    join({{"gavel-levels", "1-2"}});
+    join({{"gavel-levels", all_levels}});
 
     const auto call =
         add_behind(statemachine::SetAddress{4, "new:1"}, R"({"name":"n4","peer_address":"db4:1"})");

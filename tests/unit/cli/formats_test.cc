@@ -30,6 +30,8 @@ FakeServer cluster_for_formats() {
         "items":[{"key":"a","value":"x","revision":7},{"key":"b","value":"y","revision":8}],
         "schemas":[{"prefix":"a/"},{"prefix":"b/"}],"keys_checked":1,"complete":true,
         "conflicts":[{"key":"a","violations":[{"pointer":"","reason":"x"}]}],
+        "policies":[{"name":"a"}],"identities":[{"name":"a"}],"tokens":[{"id":"a"}],
+        "identity":"a","allowed":true,"erased":1,
         "quotas":[{"prefix":""},{"prefix":"a/"}],"prefix":"a/",
         "locks":[{"name":"a","holders":[]}],"sessions":[{"id":"s1"}],"pending":[],
         "changes":[{"kind":"put","revision":7}],"from":{"value":"x"},"to":{"value":"y"},
@@ -46,10 +48,8 @@ FakeServer cluster_for_formats() {
 // What a command needs beside its required arguments.
 const std::map<std::string, std::vector<std::string>>& needs() {
     static const std::map<std::string, std::vector<std::string>> all{
-        {"locks release", {"--token", "7"}},
-        {"put", {"x"}},
-        {"quota set", {"--keys", "1"}},
-        {"top", {"--interval", "100ms"}},
+        {"locks release", {"--token", "7"}}, {"policy set", {"--operator"}},   {"put", {"x"}},
+        {"quota set", {"--keys", "1"}},      {"top", {"--interval", "100ms"}},
     };
     return all;
 }
@@ -58,8 +58,8 @@ const std::map<std::string, std::vector<std::string>>& needs() {
 // print what has a form of its own. Their own tests look at what they print.
 const std::vector<std::string>& others() {
     static const std::vector<std::string> all{
-        "lock",   "watch",   "playground",  "completion",  "edit",
-        "backup", "cert ca", "cert member", "cert client", "cert show"};
+        "lock",    "watch",       "playground",  "completion", "edit", "backup",
+        "cert ca", "cert member", "cert client", "cert show",  "login"};
     return all;
 }
 
@@ -70,7 +70,8 @@ std::vector<std::string> line_for(const CommandNode& command) {
     for (const auto& argument : command.arguments) {
         if (!argument.required) continue;
         const bool member = argument.value.starts_with("MEMBER");
-        line.push_back(member ? "n1" : argument.value == "FILE" ? "/dev/null" : "a");
+        const char* other = argument.value.starts_with("VERB") ? "read" : "a";
+        line.push_back(member ? "n1" : argument.value == "FILE" ? "/dev/null" : other);
     }
     for (const auto& option : command.options) {
         if (option.required) line.insert(line.end(), {option.flags.back(), "7"});
@@ -130,10 +131,14 @@ TEST(Formats, AreBareValuesForScripts) {
         const auto value = run(line, {server.endpoint()});
 
         EXPECT_NE(value.out, "");
-        if (command.path == "schema get") return;  // The document is the value.
+        for (const char* document : {"schema get", "policy get", "identity get"}) {
+            if (command.path == document) return;  // The document is the value.
+        }
         EXPECT_THAT(value.out, testing::Not(testing::HasSubstr("  "))) << "no columns";
         EXPECT_FALSE(json::parse(value.out, nullptr, false).is_object()) << value.out;
-        EXPECT_TRUE(command.path == "get" || value.out != table.out) << value.out;
+        const bool is_bare_anyway = command.path == "get" || command.path == "token create" ||
+                                    command.path == "member invite";
+        EXPECT_TRUE(is_bare_anyway || value.out != table.out) << value.out;
     });
 }
 

@@ -34,7 +34,7 @@ TEST(CoreLevels, RisesInANewClusterUnlessAFounderIsOld) {
     all_new.run_for(50);
     mixed.run_for(5'000);
     for (std::uint16_t id = 1; id <= 3; ++id) {
-        EXPECT_EQ(all_new.globals(id).level, 2U);
+        EXPECT_EQ(all_new.globals(id).level, statemachine::newest_level);
         EXPECT_EQ(mixed.core(id).mark_wanted(), 1U);
         EXPECT_THAT(mixed.core(id).status().alarms, IsEmpty());
     }
@@ -45,7 +45,7 @@ TEST(CoreLevels, DoesNotRiseByItselfWhereAnOlderProgramTookPartInTheFounding) {
         Core core({.self = {1}, .boot = 1, .rises_if_new = rises},
                   statemachine::Machine({}, 8, {{.id = 1, .name = "n1"}}), {}, {}, 1);
         core.tick({10}, 11);
-        EXPECT_EQ(core.mark_wanted(), rises ? 2U : 1U);
+        EXPECT_EQ(core.mark_wanted(), rises ? statemachine::newest_level : 1U);
     }
 }
 
@@ -53,15 +53,15 @@ TEST(CoreLevels, ProposesTheRiseOnlyWhenAllHaveMarked) {
     CoreCluster cluster = at_level_one();
     const std::uint16_t last = cluster.follower();
     for (std::uint16_t id = 1; id <= 3; ++id) {
-        if (id != last) cluster.core(id).on_marked(2);
+        if (id != last) cluster.core(id).on_marked(statemachine::newest_level);
     }
     cluster.run_for(4'000);
     EXPECT_EQ(cluster.globals(last).level, 1U);
     EXPECT_THAT(cluster.core(last).status().alarms, ElementsAre(HasSubstr("has begun")));
 
-    cluster.core(last).on_marked(2);
+    cluster.core(last).on_marked(statemachine::newest_level);
     cluster.run_for(300);
-    EXPECT_EQ(cluster.globals(last).level, 2U);
+    EXPECT_EQ(cluster.globals(last).level, statemachine::newest_level);
     EXPECT_THAT(cluster.core(last).status().alarms, IsEmpty());
 }
 
@@ -120,7 +120,7 @@ TEST_P(WrongClock, OfALeaderRepeatsNoWriteAndDatesNothingAtEitherLevel) {
         EXPECT_FALSE(is_repeated_at(cluster, leader));
         cluster.clock_errors[leader] = GetParam();
         cluster.run_for(3'000);
-        ASSERT_EQ(cluster.globals(leader).level, rises ? 2U : 1U);
+        ASSERT_EQ(cluster.globals(leader).level, rises ? statemachine::newest_level : 1U);
         EXPECT_TRUE(is_repeated_at(cluster, leader));
         EXPECT_LT(error_of_date(cluster, leader), 100);
     }
@@ -209,7 +209,7 @@ TEST(CoreLevels, RisesThoughTheLeaderDoesNotHearOneMember) {
     cluster.marks = true;
     cluster.run_for(2'500);
     EXPECT_EQ(cluster.leader(), leader);
-    EXPECT_EQ(cluster.globals(leader).level, 2U);
+    EXPECT_EQ(cluster.globals(leader).level, statemachine::newest_level);
 }
 
 TEST(CoreLevels, LetsNoTwoNewProgramsVouchForEachOtherBesideAnOldOne) {

@@ -131,8 +131,8 @@ TEST_F(DataDirectory, OfANewerFormatIsRefusedAndLeftAlone) {
     }
     const std::string before = file_bytes(log_file);
 
-    EXPECT_THAT(refusal(), HasSubstr("format level 3, but this gaveld knows level 2"));
-    EXPECT_THAT(refusal(std::nullopt), HasSubstr("format level 3"));
+    EXPECT_THAT(refusal(), HasSubstr("format level 4, but this gaveld knows level 3"));
+    EXPECT_THAT(refusal(std::nullopt), HasSubstr("format level 4"));
     EXPECT_EQ(file_bytes(log_file), before);
 }
 

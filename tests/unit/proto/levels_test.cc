@@ -32,6 +32,17 @@ TEST(CodecAtLevelOne, NeitherWritesNorReadsWhatLevelTwoBrought) {
     }
 }
 
+TEST(CodecAtLevelTwo, NeitherWritesNorReadsWhatLevelThreeBrought) {
+    for (const Entry& entry : {Entry{.command = ChangeAccess{}}, Entry{.command = NoteTokenUses{}},
+                               Entry{.command = ErasePast{"k"}},
+                               Entry{.command = PutKey{}, .caller = {Caller::By::socket}}}) {
+        EXPECT_FALSE(encode_at(2, entry));
+        const std::string bytes = encode_at(3, entry).value();
+        EXPECT_FALSE(decode_entry(bytes, 2));
+        EXPECT_EQ(decode_entry(bytes, 3).value(), entry);
+    }
+}
+
 TEST(CodecAtLevelTwo, RefusesALevelThatThisProgramDoesNotKnow) {
     EXPECT_FALSE(decode_entry(encode(Entry{.command = RaiseLevel{newest_level + 1, 1}})));
     EXPECT_FALSE(decode_globals(encode(Globals{.level = newest_level + 1})));

@@ -173,7 +173,20 @@ std::vector<Command> command_samples() {
         SetSchema{.prefix = "app/", .text = "{}", .only_replaces = true},
         SetQuota{.prefix = "app/", .bounds = {.keys = 1}, .only_replaces = true},
         ChangeMembers{1, {AddMember{"n4", "n4:1", 4, true, 2}}},
-        ChangeMembers{1, {SetAddress{2, "n2:7500"}}}};
+        ChangeMembers{1, {SetAddress{2, "n2:7500"}}},
+        ChangeAccess{EnableAccess{}},
+        ChangeAccess{EnableAccess{true, AddToken{1, std::string(32, 'd'), "admin"}}},
+        ChangeAccess{SetPolicy{{"p", {{Realm::locks, "a/", verb::acquire}}, true, 2}},
+                     {Precondition::Kind::matches, {3}},
+                     true},
+        ChangeAccess{RemovePolicy{"p"}},
+        ChangeAccess{SetIdentity{{"i", {"p"}, {"cn:i"}, {1, 2, 3, 4, 5}, 6, 7}}},
+        ChangeAccess{RemoveIdentity{"i"}},
+        ChangeAccess{AddToken{~0ULL, std::string(32, 'd'), "", "n4", "note", 9}},
+        ChangeAccess{RemoveToken{}},
+        NoteTokenUses{{1, ~0ULL}},
+        NoteTokenUses{},
+        ErasePast{"k"}};
 }
 
 Entry entry_sample(Command command) {
@@ -232,6 +245,12 @@ std::vector<PeerMessage> peer_samples() {
                         .verdict = KeepAliveAnswer::Verdict::kept,
                         .expires_in = 12,
                         .leader_start = 13},
+        KeepAlive{10, 11, {.by = Caller::By::token, .token = 12}},
+        KeepAlive{10, 11, {.by = Caller::By::certificate, .certificate = "cn:a"}},
+        KeepAlive{10, 11, {.by = Caller::By::socket}},
+        KeepAliveAnswer{.number = 10, .verdict = KeepAliveAnswer::Verdict::unproved},
+        KeepAliveAnswer{.number = 10, .verdict = KeepAliveAnswer::Verdict::no_sessions},
+        KeepAliveAnswer{.number = 10, .verdict = KeepAliveAnswer::Verdict::not_owner},
         KeepAliveAnswer{.number = 10, .verdict = KeepAliveAnswer::Verdict::not_found},
         KeepAliveAnswer{.number = 10, .verdict = KeepAliveAnswer::Verdict::not_leader},
         Standing{.clock = 1'700'000'000'000, .marked = 2, .state = {13, 14}, .marked_too = {3, 5}},
@@ -259,48 +278,54 @@ std::vector<PeerMessage> peer_samples() {
 }
 
 std::vector<Outcome> outcome_samples() {
-    std::vector<Outcome> outcomes{Done{},
-                                  SessionOpened{.session = 1},
-                                  SessionEnded{},
-                                  SessionNotFound{.session = 2},
-                                  LockGranted{.token = 3, .since = 4, .fresh = true},
-                                  LockGranted{.token = 3, .session = 5},
-                                  LockQueued{.attempt = 5, .position = 6},
-                                  LockQueued{.attempt = 5, .position = 6, .session = 5},
-                                  LockHeld{.holder = 7, .token = 8, .position = 9},
-                                  LockHeld{.holder = 7, .others = 2, .lock = "a"},
-                                  Deadlock{.cycle = {{1, "a"}, {2, "b"}}, .length = 2},
-                                  Deadlock{},
-                                  LockReleased{.token = 10},
-                                  LeftQueue{},
-                                  NotHolder{.holder = 11},
-                                  NotHolder{.holder = 11, .sharing = 2},
-                                  KeyPut{.version = 12, .created = true},
-                                  KeyDeleted{},
-                                  KeyNotFound{},
-                                  PreconditionFailed{.present = 13},
-                                  IdempotencyKeyReused{},
-                                  RequestTooOld{},
-                                  MembersChanged{.epoch = 2, .first_slot = 90, .added = {4, 5}},
-                                  MembersChanged{},
-                                  EpochMismatch{.present = 9},
-                                  Transacted{},
-                                  Transacted{.succeeded = true,
-                                             .results = {{Transacted::Result::Kind::put, 2},
-                                                         {Transacted::Result::Kind::deleted, 0},
-                                                         {Transacted::Result::Kind::got, 17}}},
-                                  Transacted{.failed = 3},
-                                  StaleToken{.live = 4},
-                                  PrefixDeleted{.count = 5},
-                                  TooMuch{.what = TooMuch::What::keys_deleted},
-                                  TooMuch{.what = TooMuch::What::bytes_got},
-                                  TooMuch{.what = TooMuch::What::bytes_compared},
-                                  RolledBack{.restored = 14, .deleted = 15},
-                                  StorageFull{},
-                                  RuleNotFound{},
-                                  SchemaChanged{.present = 9},
-                                  SessionEnding{.left = 14},
-                                  SessionEnding{}};
+    std::vector<Outcome> outcomes{
+        Done{},
+        SessionOpened{.session = 1},
+        SessionEnded{},
+        SessionNotFound{.session = 2},
+        LockGranted{.token = 3, .since = 4, .fresh = true},
+        LockGranted{.token = 3, .session = 5},
+        LockQueued{.attempt = 5, .position = 6},
+        LockQueued{.attempt = 5, .position = 6, .session = 5},
+        LockHeld{.holder = 7, .token = 8, .position = 9},
+        LockHeld{.holder = 7, .others = 2, .lock = "a"},
+        Deadlock{.cycle = {{1, "a"}, {2, "b"}}, .length = 2},
+        Deadlock{},
+        LockReleased{.token = 10},
+        LeftQueue{},
+        NotHolder{.holder = 11},
+        NotHolder{.holder = 11, .sharing = 2},
+        KeyPut{.version = 12, .created = true},
+        KeyDeleted{},
+        KeyNotFound{},
+        PreconditionFailed{.present = 13},
+        IdempotencyKeyReused{},
+        RequestTooOld{},
+        MembersChanged{.epoch = 2, .first_slot = 90, .added = {4, 5}},
+        MembersChanged{},
+        EpochMismatch{.present = 9},
+        Transacted{},
+        Transacted{.succeeded = true,
+                   .results = {{Transacted::Result::Kind::put, 2},
+                               {Transacted::Result::Kind::deleted, 0},
+                               {Transacted::Result::Kind::got, 17}}},
+        Transacted{.failed = 3},
+        StaleToken{.live = 4},
+        PrefixDeleted{.count = 5},
+        TooMuch{.what = TooMuch::What::keys_deleted},
+        TooMuch{.what = TooMuch::What::bytes_got},
+        TooMuch{.what = TooMuch::What::bytes_compared},
+        RolledBack{.restored = 14, .deleted = 15},
+        StorageFull{},
+        RuleNotFound{},
+        SchemaChanged{.present = 9},
+        SessionEnding{.left = 14},
+        SessionEnding{},
+        Denied{},
+        Denied{Denied::Why::not_invited, Realm::locks, verb::acquire, "a/", true},
+        AccessChanged{true, 1, 2},
+        AccessRefused{AccessRefused::Reason::last_operator, "i"},
+        PastErased{3}};
     for (int reason = 0; reason <= static_cast<int>(RollBackRefused::Reason::too_large); ++reason) {
         outcomes.emplace_back(
             RollBackRefused{static_cast<RollBackRefused::Reason>(reason), "app/a", 16});
@@ -398,6 +423,13 @@ std::vector<std::pair<Table, RowValue>> row_samples() {
                                          .prefix = "app/", .bounds = {.bytes = 1, .keys = 0}}));
     rows.emplace_back(Table::quotas,
                       std::make_shared<const Quota>(Quota{.bounds = {.sessions = 2}}));
+    const auto add_of_access = [&rows]<class Record>(Record record) {
+        rows.emplace_back(Table::access, std::make_shared<const Record>(std::move(record)));
+    };
+    add_of_access(AccessSwitch{1, 2});
+    add_of_access(Policy{"p", {{Realm::config, "a", verb::backup}}, true, 2});
+    add_of_access(Identity{"i", {"p"}, {"cn:i"}, {1, 2, 3, 4, 5}, 6, 7});
+    add_of_access(AccessToken{1, std::string(32, 'd'), "i", "", "note", 2, 3, 4, 5});
     for (const auto reason : {ReleaseReason::released, ReleaseReason::session_ended,
                               ReleaseReason::session_expired, ReleaseReason::forced}) {
         rows.emplace_back(Table::locks, std::make_shared<const Lock>(

@@ -109,6 +109,14 @@ TEST(RowCodec, GivesBackEveryField) {
             EXPECT_TRUE(equal(*schema, *decoded));
         } else if (const auto* quota = std::get_if<Ptr<Quota>>(&value)) {
             EXPECT_TRUE(equal(*quota, *decoded));
+        } else if (const auto* switched = std::get_if<Ptr<AccessSwitch>>(&value)) {
+            EXPECT_TRUE(equal(*switched, *decoded));
+        } else if (const auto* policy = std::get_if<Ptr<Policy>>(&value)) {
+            EXPECT_TRUE(equal(*policy, *decoded));
+        } else if (const auto* identity = std::get_if<Ptr<Identity>>(&value)) {
+            EXPECT_TRUE(equal(*identity, *decoded));
+        } else if (const auto* token = std::get_if<Ptr<AccessToken>>(&value)) {
+            EXPECT_TRUE(equal(*token, *decoded));
         } else {
             const auto& before = *std::get<Ptr<IdempotencyRecord>>(value);
             const auto& after = *std::get<Ptr<IdempotencyRecord>>(*decoded);
@@ -119,12 +127,12 @@ TEST(RowCodec, GivesBackEveryField) {
             EXPECT_EQ(after.outcome, before.outcome);
         }
     }
-    EXPECT_EQ(compared, 16U);
+    EXPECT_EQ(compared, 20U);
 }
 
 TEST(RowCodec, RefusesAnUnknownTableAndARecordWithoutItsOutcome) {
     EXPECT_TRUE(decode_row(static_cast<Table>(0), "").has_error());
-    EXPECT_TRUE(decode_row(static_cast<Table>(12), "").has_error());
+    EXPECT_TRUE(decode_row(static_cast<Table>(13), "").has_error());
     EXPECT_TRUE(decode_row(Table::requests, "\x08\x01").has_error());
     EXPECT_TRUE(decode_row(Table::requests, std::string("\x08\x01\x2A\0", 4)).has_error());
     EXPECT_TRUE(decode_row(Table::idempotency, "").has_error());

@@ -15,6 +15,7 @@ Entry Chance::entry(const Machine& machine) {
         entry.idempotency = IdempotencyKey{name("k", 9), prng_.below(3)};
     }
     if (level_ > first_level) add_level_2(machine, entry);
+    if (level_ >= access_level) add_level_3(machine, entry);
     if (prng_.chance(10) && !sent_.empty()) return sent_[prng_.below(sent_.size())];
     sent_.push_back(entry);
     if (sent_.size() > 20) sent_.pop_front();
@@ -25,6 +26,8 @@ void Chance::add_level_2(const Machine& machine, Entry& entry) {
     const Globals& globals = machine.globals();
     if (prng_.chance(globals.level < level_ ? 3 : 1)) {
         entry.command = RaiseLevel{level_, globals.epochs.back().number - prng_.below(2)};
+        // Some clusters stop at the level between.
+        if (level_ >= access_level && percent(25)) std::get<RaiseLevel>(entry.command).level = 2;
     }
     if (globals.level == first_level) return;
     // Leaders come and go, and some commands are those of the last one, or of level 1.

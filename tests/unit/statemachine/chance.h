@@ -36,7 +36,11 @@ inline constexpr Limits tight{.sessions = 5,
                               .idempotency_ms = 2'000,
                               .ended_per_command = 2,
                               .quotas = 3,
-                              .schemas = 2};
+                              .schemas = 2,
+                              .policies = 4,
+                              .identities = 4,
+                              .tokens = 5,
+                              .invitations = 1};
 
 // Random commands over a handful of names, sessions and tokens, many of them senseless, some of
 // them repeats.
@@ -68,6 +72,12 @@ private:
     std::uint64_t limit(LockMode mode);
     Command open_session();
     void add_level_2(const Machine& machine, Entry& entry);
+    void add_level_3(const Machine& machine, Entry& entry);
+    Caller caller(const Machine& machine, SessionId session);
+    Policy policy();
+    Identity identity();
+    AddToken new_token(bool invites);
+    Command access_change(const Machine& machine);
     bool is_lonely(const Machine& machine);
     Command quota();
     Command schema();

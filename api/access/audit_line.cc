@@ -1,0 +1,108 @@
+#include "api/access/audit_line.h"
+
+#include "api/access/ledger.h"
+#include "api/access/proxies.h"
+#include "api/access/words.h"
+#include "api/resources/resources.h"
+#include "api/router.h"
+#include "base/hex.h"
+
+namespace gavel::api {
+
+std::string_view audited_as(const Call& call) {
+    if (call.route >= routes().size()) return {};
+    const Route& route = routes()[call.route];
+    const bool writes = route.method != Method::get && route.handle != keep_session_alive;
+    if (!writes && route.handle != get_backup) return {};
+    const Pass& pass = call.pass;
+    if (pass.who.rights == nullptr) return {};
+    // These are worth as much as an operator's acts, whoever does them.
+    const bool is_weighty =
+        route.right.realm == statemachine::Realm::members || !writes || breaks_a_lock(call);
+    if (route.handle == enable_access ||
+        (pass.is_judged && (pass.who.rights->is_operator() || is_weighty))) {
+        return "operator";
+    }
+    return call.services.options.access.audits_writes ? "write" : "";
+}
+
+bool breaks_a_lock(const Call& call) {
+    if (routes()[call.route].handle != release_lock) return false;
+    const auto force = call.parameters.permission("force");
+    return force && *force;
+}
+
+std::string subject_of(const statemachine::Needs& needs) {
+    constexpr std::size_t names_max = 8;
+    std::string subject;
+    std::size_t count = 0;
+    for (const auto& need : needs) {
+        const bool changes =
+            (need.verbs & (statemachine::verb::read | statemachine::verb::history)) == 0;
+        if (!changes || need.name.empty() || ++count > names_max) continue;
+        subject += (subject.empty() ? "" : ", ") + need.name;
+    }
+    if (count > names_max) subject += " and " + std::to_string(count - names_max) + " more";
+    return subject;
+}
+
+void Witness::tell(const Call& call, unsigned status) {
+    const Pass& pass = call.pass;
+    Ledger& ledger = call.services.ledger;
+    if (!pass.refusal.empty()) {
+        ledger.refusals.fetch_add(1, std::memory_order_relaxed);
+        audit(call, "refusal", status);
+    } else if (const auto event = audited_as(call); !event.empty()) {
+        audit(call, event, status);
+    }
+    if (!pass.is_judged || pass.who.rights == nullptr ||
+        pass.who.rights->id() != statemachine::anonymous_id || !pass.refusal.empty() ||
+        call.route >= routes().size() || routes()[call.route].right.way == RouteRight::Way::open) {
+        return anonymous_.clear();
+    }
+    ledger.anonymous_requests.fetch_add(1, std::memory_order_relaxed);
+    const auto now = std::chrono::steady_clock::now();
+    if (std::string address = address_of(call); address != anonymous_) {
+        anonymous_ = std::move(address);
+        noted_at_ = now;
+        if (ledger.note_anonymous(anonymous_, now)) audit(call, "anonymous", status);
+    }
+}
+
+void Witness::keep_known(const Call& call, std::chrono::steady_clock::time_point now) {
+    if (anonymous_.empty() || now - noted_at_ < std::chrono::minutes(1)) return;
+    noted_at_ = now;
+    call.services.ledger.note_anonymous(anonymous_, now);
+}
+
+std::string Witness::address_of(const Call& call) const {
+    const auto& proxies = call.services.options.access.proxies;
+    const auto* forwarded = proxies.empty() ? nullptr : call.request.header("x-forwarded-for");
+    return forwarded != nullptr ? client_behind(proxies, address_, *forwarded) : address_;
+}
+
+void Witness::audit(const Call& call, std::string_view event, unsigned status) const {
+    const auto& write = call.services.options.access.audit;
+    if (!write) return;
+    const Pass& pass = call.pass;
+    std::string proof = proof_text(pass.who.caller);
+    if (pass.shown.has_authorization && pass.who.caller.by != statemachine::Caller::By::token) {
+        proof = pass.shown.token ? "unknown token " + hex(pass.shown.token->id) : "malformed token";
+    }
+    const bool is_first_operator = !pass.is_judged && pass.shown.wire.is_operator_at_socket;
+    const std::string_view identity = pass.who.rights == nullptr ? std::string_view()
+                                      : is_first_operator        ? statemachine::socket_name
+                                                                 : pass.who.rights->identity().name;
+    write({.event = event,
+           .identity = identity,
+           .proof = is_first_operator ? statemachine::socket_name : proof,
+           .address = address_of(call),
+           .request_id = call.request_id,
+           .method = to_string(call.request.method),
+           .target = call.request.target,
+           .subject = pass.subject,
+           .status = status,
+           .reason = pass.refusal});
+}
+
+}  // namespace gavel::api

@@ -1,0 +1,76 @@
+#include "api/access/discretion.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "api/json/json.h"
+
+namespace gavel::api {
+namespace {
+
+// `detail` takes the place of all that the problem told.
+Problem hushed(const Problem& problem, std::string detail, std::string members = {}) {
+    return {problem.code, std::move(detail), std::move(members), std::string(partial_field)};
+}
+
+}  // namespace
+
+Problem discreet(const Call& call, const statemachine::Outcome& outcome, Problem problem) {
+    using namespace statemachine;  // NOLINT(google-build-using-namespace)
+    const auto book = call.services.gateway.access();
+    if (!book->is_on()) return problem;
+    const auto rights = identify(*book, call.pass.shown).rights;
+    const auto may_read = [&](std::string_view lock) {
+        return rights != nullptr && rights->allows(Realm::locks, verb::read, lock);
+    };
+    // A guard's lock is known only from the needs.
+    const auto may_read_its_locks = [&] {
+        const Needs& needs = call.pass.needs;
+        const auto is_of_a_lock = [](const Need& need) { return need.realm == Realm::locks; };
+        if (std::ranges::none_of(needs, is_of_a_lock))
+            return rights != nullptr && rights->allows_all(Realm::locks, verb::read, {});
+        return std::ranges::all_of(
+            needs, [&](const Need& need) { return !is_of_a_lock(need) || may_read(need.name); });
+    };
+
+    if (const auto* held = std::get_if<LockHeld>(&outcome)) {
+        if (held->lock.empty() ? may_read_its_locks() : may_read(held->lock)) return problem;
+        JsonWriter json;
+        json.key("holders").open('[').close(']');
+        if (!held->lock.empty()) json.text("lock", held->lock);
+        return hushed(problem, "another session has it, or comes first", ',' + json.take());
+    }
+    if (std::holds_alternative<NotHolder>(outcome) && !may_read(call.name)) {
+        return hushed(problem, "session and token name no single holder of the lock");
+    }
+    if (std::holds_alternative<StaleToken>(outcome) && !may_read_its_locks()) {
+        return hushed(problem, "that token does not hold the lock");
+    }
+    if (const auto* deadlock = std::get_if<Deadlock>(&outcome)) {
+        const auto is_readable = [&](const Deadlock::Wait& wait) { return may_read(wait.lock); };
+        if (std::ranges::all_of(deadlock->cycle, is_readable)) return problem;
+        return hushed(problem, "the session would wait for one that waits for it");
+    }
+    if (const auto* exceeded = std::get_if<QuotaExceeded>(&outcome)) {
+        const bool may_see =
+            rights != nullptr &&
+            rights->allows_all(Realm::config, verb::read | verb::quota, exceeded->prefix);
+        if (!may_see) return hushed(problem, "a quota leaves no room for that");
+    }
+    return problem;
+}
+
+bool may_see_schema_of(const Call& call, std::string_view key) {
+    using namespace statemachine;  // NOLINT(google-build-using-namespace)
+    const auto rights = identify(*call.services.gateway.access(), call.pass.shown).rights;
+    return rights != nullptr && rights->allows(Realm::config, verb::read | verb::schema, key);
+}
+
+Response partial_if(bool is_partial, Response response) {
+    if (is_partial) response.fields += partial_field;
+    return response;
+}
+
+}  // namespace gavel::api

@@ -1,0 +1,247 @@
+#include "api/access/documents.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+#include <vector>
+
+#include "api/access/words.h"
+#include "api/numbers.h"
+#include "api/resources/resources.h"
+#include "base/complete.h"
+#include "statemachine/access/rights.h"
+#include "statemachine/limits.h"
+
+namespace gavel::api {
+namespace {
+
+using statemachine::Allowance;
+using statemachine::Realm;
+
+constexpr std::uint64_t allowance_max = 1'000'000'000;
+constexpr std::array<std::pair<std::string_view, std::uint64_t Allowance::*>, 5> allowance_fields{
+    {{"rate", &Allowance::rate},
+     {"sessions", &Allowance::sessions},
+     {"idempotency_keys", &Allowance::idempotency_keys},
+     {"waits", &Allowance::waits},
+     {"streams", &Allowance::streams}}};
+
+Result<std::vector<JsonField>, Problem> elements_of(const JsonField& field, std::size_t most) {
+    if (field.kind != JsonField::Kind::array) return bad_field(field.name, "is not a list");
+    auto elements = parse_json_array(field.raw, most);
+    if (!elements) return bad_field(field.name, elements.error().why);
+    return *std::move(elements);
+}
+
+// Each once, in the order in which they first stand.
+template <class Check>
+Result<std::vector<std::string>, Problem> texts_of(const JsonField& field, Check check) {
+    const auto elements = elements_of(field, statemachine::listed_per_identity_max);
+    if (!elements) return elements.error();
+    std::vector<std::string> texts;
+    for (const JsonField& element : *elements) {
+        if (element.kind != JsonField::Kind::text)
+            return bad_field(field.name, "is not a list of texts");
+        std::string text = element.text;
+        if (const auto unfit = check(text)) return bad_field(field.name, unfit->why);
+        if (std::ranges::count(texts, text) == 0) texts.push_back(std::move(text));
+    }
+    return texts;
+}
+
+// Also folds a DNS name to lower case, as certificates are looked up.
+std::optional<Unfit> check_certificate_name(std::string& name) {
+    if (auto unfit = check_label(name)) return unfit;
+    if (name.starts_with("dns:")) name = lower(name);
+    for (const std::string_view kind : {"uri:", "dns:", "cn:"}) {
+        if (name.starts_with(kind) && name.size() > kind.size()) return std::nullopt;
+    }
+    return Unfit{"a certificate is listed as uri:URI, dns:NAME or cn:NAME"};
+}
+
+std::optional<Unfit> check_rule_name(std::string_view name) {
+    if (name.empty()) return std::nullopt;
+    if (name.ends_with('*'))
+        return Unfit{R"(has no wildcards: "app/" covers all below app, and "" all)"};
+    if (auto unfit = check_prefix(name)) return unfit;
+    return check_name(name.substr(0, name.size() - (name.ends_with('/') ? 1 : 0)));
+}
+
+std::optional<Problem> add_verb(const JsonField& word, statemachine::Rule& rule) {
+    const statemachine::Verbs possible = verbs_of(rule.realm);
+    const statemachine::Verbs named =
+        word.kind == JsonField::Kind::text ? verb_called(word.text) : 0;
+    if ((named & possible) == 0) {
+        return bad_field("rules", "a verb of " + std::string(word_of(rule.realm)) + " is " +
+                                      any_of_words(possible));
+    }
+    rule.verbs |= named;
+    return std::nullopt;
+}
+
+Result<statemachine::Rule, Problem> parse_rule(const JsonField& element) {
+    const Problem misshapen = bad_field(
+        "rules",
+        R"(a rule is {"config": NAME, "allow": [VERB, …]}, the same with "locks", or {"members": VERB})");
+    const auto fields = parse_json_object(element.raw);
+    if (!fields || fields->empty()) return misshapen;
+    const bool begins_with_verbs = fields->front().name == "allow";
+    const JsonField& target = begins_with_verbs ? fields->back() : fields->front();
+    const JsonField& allowed = begins_with_verbs ? fields->front() : fields->back();
+    const auto realm = realm_called(target.name);
+    if (!realm || target.kind != JsonField::Kind::text) return misshapen;
+    statemachine::Rule rule{.realm = *realm};
+    if (rule.realm == Realm::members) {
+        if (fields->size() != 1) return misshapen;
+        // Plans and answers of changes show the members anyway.
+        rule.verbs = statemachine::verb::read;
+        if (auto problem = add_verb(target, rule)) return *std::move(problem);
+        return rule;
+    }
+    if (fields->size() != 2 || allowed.name != "allow") return misshapen;
+    if (const auto unfit = check_rule_name(target.text)) return bad_field(target.name, unfit->why);
+    rule.name = target.text;
+    const auto words = elements_of(allowed, 16);
+    if (!words) return words.error();
+    for (const JsonField& word : *words) {
+        if (auto problem = add_verb(word, rule)) return *std::move(problem);
+    }
+    if (rule.verbs == 0) return bad_field("allow", "is empty");
+    if ((rule.verbs & statemachine::verb::backup) != 0 && !rule.name.empty()) {
+        return bad_field("allow", R"(a backup holds everything, so backup goes with "config": "")");
+    }
+    return rule;
+}
+
+std::optional<Problem> read_allowance(const JsonField& field, Allowance& into) {
+    static_assert(fields_of<Allowance> == allowance_fields.size());
+    const auto bounds = parse_json_object(field.raw);
+    if (!bounds) return bad_field("limits", "is not an object");
+    for (const JsonField& bound : *bounds) {
+        const auto* known = std::ranges::find_if(
+            allowance_fields, [&](const auto& one) { return one.first == bound.name; });
+        if (known == allowance_fields.end()) {
+            return bad_field(
+                bound.name,
+                "there is no such limit; there are: rate sessions idempotency_keys waits streams");
+        }
+        const auto number = parse_number(bound.raw);
+        if (!number || *number == 0 || *number > allowance_max) {
+            return bad_field(bound.name,
+                             "is not a number from 1 to " + std::to_string(allowance_max));
+        }
+        into.*known->second = *number;
+    }
+    return std::nullopt;
+}
+
+// Without the name and the revision, which a document that was read has.
+Result<std::vector<JsonField>, Problem> own_fields(const std::string& name, std::string_view body) {
+    auto fields = parse_json_object(body);
+    if (!fields) return Problem{ProblemCode::malformed_body, "the body " + fields.error().why};
+    for (const JsonField& field : *fields) {
+        if (field.name == "name" && field.text != name) return bad_field("name", "is not " + name);
+    }
+    std::erase_if(*fields, [](const JsonField& field) {
+        return field.name == "name" || field.name == "revision";
+    });
+    return *std::move(fields);
+}
+
+}  // namespace
+
+std::optional<Unfit> check_access_name(std::string_view name) {
+    const auto is_plain = [](char c) { return is_digit(c) || (c >= 'a' && c <= 'z'); };
+    const auto fits = [&](char c) { return is_plain(c) || c == '-' || c == '_' || c == '.'; };
+    if (!name.empty() && name.size() <= statemachine::access_name_bytes_max &&
+        is_plain(name.front()) && std::ranges::all_of(name, fits)) {
+        return std::nullopt;
+    }
+    return Unfit{
+        "a name is 1 to 63 of a-z, 0-9, '-', '_' and '.', and begins with a letter or digit"};
+}
+
+Result<statemachine::Policy, Problem> parse_policy(const std::string& name, std::string_view body) {
+    static_assert(fields_of<statemachine::Policy> == 4);
+    const auto fields = own_fields(name, body);
+    if (!fields) return fields.error();
+    statemachine::Policy policy{.name = name};
+    for (const JsonField& field : *fields) {
+        if (field.name == "operator") {
+            if (field.kind != JsonField::Kind::boolean)
+                return bad_field("operator", "is not a boolean");
+            policy.is_operator = field.raw == "true";
+            continue;
+        }
+        if (field.name != "rules")
+            return bad_field(field.name, "there is no such field; there are: rules operator");
+        const auto elements = elements_of(field, statemachine::rules_per_policy_max);
+        if (!elements) return elements.error();
+        for (const JsonField& element : *elements) {
+            auto rule = parse_rule(element);
+            if (!rule) return rule.error();
+            policy.rules.push_back(*std::move(rule));
+        }
+    }
+    return policy;
+}
+
+Result<statemachine::Identity, Problem> parse_identity(const std::string& name,
+                                                       std::string_view body) {
+    static_assert(fields_of<statemachine::Identity> == 6);
+    const auto fields = own_fields(name, body);
+    if (!fields) return fields.error();
+    statemachine::Identity identity{.name = name};
+    for (const JsonField& field : *fields) {
+        if (field.name == "limits") {
+            if (auto problem = read_allowance(field, identity.allowance))
+                return *std::move(problem);
+        } else if (field.name == "policies" || field.name == "certificates") {
+            const bool are_policies = field.name == "policies";
+            auto texts = are_policies ? texts_of(field, check_access_name)
+                                      : texts_of(field, check_certificate_name);
+            if (!texts) return texts.error();
+            (are_policies ? identity.policies : identity.certificates) = *std::move(texts);
+        } else {
+            return bad_field(field.name,
+                             "there is no such field; there are: policies certificates limits");
+        }
+    }
+    return identity;
+}
+
+void write_rule(JsonWriter& json, const statemachine::Rule& rule) {
+    json.open('{');
+    if (rule.realm == Realm::members) {
+        json.text("members", (rule.verbs & statemachine::verb::write) != 0 ? "write" : "read");
+    } else {
+        json.text(word_of(rule.realm), rule.name).key("allow").open('[');
+        for (const auto word : words_of(rule.verbs)) json.text(word);
+        json.close(']');
+    }
+    json.close('}');
+}
+
+void write_document(JsonWriter& json, const statemachine::Policy& policy) {
+    json.open('{')
+        .text("name", policy.name)
+        .flag("operator", policy.is_operator)
+        .key("rules")
+        .open('[');
+    for (const auto& rule : policy.rules) write_rule(json, rule);
+    json.close(']').number("revision", policy.revision).close('}');
+}
+
+void write_document(JsonWriter& json, const statemachine::Identity& identity) {
+    json.open('{').text("name", identity.name).key("policies").open('[');
+    for (const auto& policy : identity.policies) json.text(policy);
+    json.close(']').key("certificates").open('[');
+    for (const auto& certificate : identity.certificates) json.text(certificate);
+    json.close(']').key("limits").open('{');
+    for (const auto& [name, bound] : allowance_fields) {
+        if (identity.allowance.*bound != 0) json.number(name, identity.allowance.*bound);
+    }
+    json.close('}').number("revision", identity.revision).close('}');
+}
+
+}  // namespace gavel::api

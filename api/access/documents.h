@@ -1,0 +1,26 @@
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "api/json/json.h"
+#include "api/problem.h"
+#include "base/result.h"
+#include "statemachine/access/records.h"
+
+// Policies and identities as JSON. What is written can be read again.
+namespace gavel::api {
+
+// Of an identity or a policy.
+std::optional<Unfit> check_access_name(std::string_view name);
+
+Result<statemachine::Policy, Problem> parse_policy(const std::string& name, std::string_view body);
+Result<statemachine::Identity, Problem> parse_identity(const std::string& name,
+                                                       std::string_view body);
+
+void write_rule(JsonWriter& json, const statemachine::Rule& rule);
+void write_document(JsonWriter& json, const statemachine::Policy& policy);
+void write_document(JsonWriter& json, const statemachine::Identity& identity);
+
+}  // namespace gavel::api

@@ -1,0 +1,85 @@
+#include "api/access/pass.h"
+
+#include <algorithm>
+#include <string_view>
+
+#include "api/access/words.h"
+#include "api/server/door.h"
+
+namespace gavel::api {
+namespace {
+
+// RFC 6750, section 2.1.
+std::optional<tls::TokenProof> bearer_token(std::string_view field) {
+    constexpr std::string_view scheme = "bearer ";
+    if (lower(field.substr(0, scheme.size())) != scheme) return std::nullopt;
+    field.remove_prefix(std::min(field.find_first_not_of(' ', scheme.size()), field.size()));
+    return tls::proof_of(field);
+}
+
+statemachine::Caller caller_by_wire(const statemachine::AccessBook& book, const WireProofs& wire) {
+    using By = statemachine::Caller::By;
+    if (wire.is_operator_at_socket) return {.by = By::socket};
+    if (wire.certificate == nullptr) return {};
+    for (const std::string& name : *wire.certificate) {
+        if (book.certificates.contains(name)) return {.by = By::certificate, .certificate = name};
+    }
+    return {};
+}
+
+}  // namespace
+
+Shown shown_by(const Request& request, const WireProofs& wire) {
+    Shown shown;
+    if (const auto* field = request.header("authorization")) {
+        shown.has_authorization = true;
+        shown.token = bearer_token(*field);
+    }
+    const bool proves = wire.certificate != nullptr || wire.is_operator_at_socket;
+    if (proves && !is_of_another_site(request)) shown.wire = wire;
+    return shown;
+}
+
+Identified identify(const statemachine::AccessBook& book, const Shown& shown) {
+    statemachine::Caller caller;
+    if (book.is_on() && shown.has_authorization) {
+        const auto known = shown.token ? book.tokens.find(shown.token->id) : book.tokens.end();
+        if (known != book.tokens.end() && shown.token->has_digest(known->second->digest)) {
+            caller = {.by = statemachine::Caller::By::token, .token = known->first};
+        } else if (book.is_narrowed()) {
+            return {};
+        }
+    } else if (book.is_on()) {
+        caller = caller_by_wire(book, shown.wire);
+    }
+    auto rights = book.rights_of(caller);
+    return {std::move(caller), std::move(rights)};
+}
+
+bool Pass::is_outsider() const {
+    return is_judged && (who.rights == nullptr || (who.rights->id() == statemachine::anonymous_id &&
+                                                   who.rights->identity().policies.empty()));
+}
+
+std::optional<Problem> objection(const statemachine::AccessBook& book,
+                                 statemachine::Revision history_floor, const Pass& pass) {
+    using statemachine::Denied;
+    if (!book.is_on()) return std::nullopt;
+    const auto rights = identify(book, pass.shown).rights;
+    if (rights == nullptr) return problem_of(Denied{Denied::Why::unproved}, {});
+    if (const auto denied = rights->denial(pass.needs, history_floor)) {
+        return problem_of(*denied, rights->identity().name);
+    }
+    if (pass.still_fits && rights != pass.fitted && !pass.still_fits(*rights)) {
+        return Problem{ProblemCode::rights_changed,
+                       "the caller may now see more or less of what it watches; ask again"};
+    }
+    return std::nullopt;
+}
+
+statemachine::Ptr<statemachine::Rights> rights_in(const statemachine::Machine& state,
+                                                  const Pass& pass) {
+    return identify(*state.access(), pass.shown).rights;
+}
+
+}  // namespace gavel::api

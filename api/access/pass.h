@@ -1,0 +1,70 @@
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "api/problem.h"
+#include "statemachine/access/book.h"
+#include "tls/token.h"
+
+namespace gavel::api {
+
+// What a connection proves by itself.
+struct WireProofs {
+    // As identities list them, the most telling first. Null: it has shown no certificate.
+    std::shared_ptr<const std::vector<std::string>> certificate{};
+    bool is_operator_at_socket{};
+};
+
+// All that a request shows of who sends it.
+struct Shown {
+    bool has_authorization{};
+    std::optional<tls::TokenProof> token{};
+    WireProofs wire{};
+};
+// A page of another site gets nothing from the browser's certificate.
+Shown shown_by(const Request& request, const WireProofs& wire);
+
+struct Identified {
+    statemachine::Caller caller{};
+    statemachine::Ptr<statemachine::Rights> rights{};  // Null: the token is wrong.
+};
+Identified identify(const statemachine::AccessBook& book, const Shown& shown);
+
+// Who sends one request, and what that needs.
+struct Pass {
+    // The core thread reads these four, so they rest while a query is under way.
+    Shown shown{};
+    statemachine::Needs needs{};
+    // Of a watch: whether other rights than `fitted` leave its filter as it is.
+    std::function<bool(const statemachine::Rights&)> still_fits{};
+    statemachine::Ptr<statemachine::Rights> fitted{};
+
+    // By this member's book, when the request was last looked at.
+    Identified who{};
+    bool is_judged{};                                      // Access control was on.
+    bool has_looked_again{};                               // Behind a confirmed read, or in vain.
+    statemachine::Ptr<statemachine::AccessBook> passed{};  // The last one without an objection.
+    bool is_partial{};                                     // The rights do not cover the question.
+
+    std::shared_ptr<void> place{};  // Among the identity's streams; goes with the answer.
+    // Of a stream that has begun: ends it.
+    std::function<void(const Problem&)> on_refused{};
+    std::string subject{};  // As in AuditRecord.
+    std::string refusal{};  // Not empty: it was refused for who sent it.
+
+    // It has proved nothing and may do nothing, so it is not told of revision and leader.
+    bool is_outsider() const;
+};
+
+// Why the book does not let the request through. From any thread.
+std::optional<Problem> objection(const statemachine::AccessBook& book,
+                                 statemachine::Revision history_floor, const Pass& pass);
+// The rights of a request that objection() lets through.
+statemachine::Ptr<statemachine::Rights> rights_in(const statemachine::Machine& state,
+                                                  const Pass& pass);
+
+}  // namespace gavel::api

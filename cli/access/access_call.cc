@@ -1,0 +1,70 @@
+#include "cli/access/access_call.h"
+
+#include <nlohmann/json.hpp>
+#include <ostream>
+
+#include "base/hex.h"
+#include "cli/api_call.h"
+#include "cli/exit_code.h"
+#include "cli/text.h"
+
+namespace gavel::cli {
+
+std::string access_target(const std::string& table, const std::string& name, bool now) {
+    return "/v1/access/" + table + '/' + percent_encode(name) + (now ? "?now=true" : "");
+}
+
+int tell_change(const Context& context, const nlohmann::json& answer, const std::string& done) {
+    if (context.format == Format::json || context.format == Format::jsonl) {
+        print_json(context, answer);
+    } else if (context.format == Format::value) {
+        context.out << text_of(answer, "revision") << '\n';
+    } else {
+        const std::string ended = text_of(answer, "sessions_ended");
+        const bool has_ended = !ended.empty() && ended != "0";
+        context.out << printable(done) << ": revision " << text_of(answer, "revision")
+                    << (has_ended ? ", sessions ended: " + ended : "") << '\n';
+    }
+    return exit_success;
+}
+
+int send_change(const Context& context, const Call& call, const std::string& done) {
+    Client client(context.endpoints);
+    const auto answer = call_json(client, call);
+    return answer ? tell_change(context, *answer, done) : context.fail(answer.error());
+}
+
+int list_table(const Context& context, const std::string& target, const std::string& member,
+               const std::vector<Column>& columns, const std::string& name) {
+    Client client(context.endpoints);
+    const auto items = fetch_all(client, target, member);
+    if (!items) return context.fail(items.error());
+    print_list(context, *items, columns, name);
+    return exit_success;
+}
+
+int show_document(const Context& context, const std::string& target) {
+    Client client(context.endpoints);
+    const auto document = call_json(client, {.target = target});
+    if (!document) return context.fail(document.error());
+    Context as_json = context;
+    if (as_json.format != Format::jsonl) as_json.format = Format::json;
+    print_json(as_json, *document);
+    return exit_success;
+}
+
+std::string joined_texts(const nlohmann::json& object, const std::string& member) {
+    std::string text;
+    for (const auto& one : object.value(member, nlohmann::json::array())) {
+        if (one.is_string()) text += (text.empty() ? "" : ",") + one.get<std::string>();
+    }
+    return text;
+}
+
+std::string rule_text(const nlohmann::json& rule) {
+    if (rule.contains("members")) return "members " + text_of(rule, "members");
+    const std::string realm = rule.contains("locks") ? "locks" : "config";
+    return realm + ' ' + text_of(rule, realm) + '=' + joined_texts(rule, "allow");
+}
+
+}  // namespace gavel::cli

@@ -1,0 +1,156 @@
+// gavel access: the switch, who the caller is, and what somebody may do.
+
+#include <CLI/CLI.hpp>
+#include <memory>
+#include <nlohmann/json.hpp>
+#include <ostream>
+#include <set>
+
+#include "base/hex.h"
+#include "cli/access/access_call.h"
+#include "cli/api_call.h"
+#include "cli/commands.h"
+#include "cli/exit_code.h"
+#include "cli/survey.h"
+#include "cli/text.h"
+
+namespace gavel::cli {
+namespace {
+
+int enable_access(const Context& context) {
+    Client client(context.endpoints);
+    const auto answer =
+        call_json(client, {.method = "POST", .target = "/v1/access/enable", .needs_key = true});
+    if (!answer) return context.fail(answer.error());
+    const bool changed = answer->value("changed", false);
+    tell_change(context, *answer,
+                changed ? "access control is on" : "access control was on already");
+    if (changed && context.format == Format::table) {
+        context.say(
+            "anonymous may still do everything; give clients their identities, then narrow it");
+    }
+    return exit_success;
+}
+
+// Each member knows only its own callers.
+void add_anonymous_callers(const Context& context, nlohmann::json& told) {
+    const Survey survey = take_survey(context.endpoints, std::chrono::seconds(2));
+    const Asked* best = survey.best();
+    if (best == nullptr) return;
+    std::set<std::string> addresses;
+    told["members_not_asked"] = nlohmann::json::array();
+    for (const KnownMember& member : best->members) {
+        const Asked* asked = survey.find(member.id);
+        if (asked == nullptr) {
+            told["members_not_asked"].push_back(member.name);
+        } else {
+            const auto& own = asked->status.access.anonymous_addresses;
+            addresses.insert(own.begin(), own.end());
+        }
+    }
+    told["anonymous_addresses"] = addresses;
+}
+
+int access_status(const Context& context) {
+    Client client(context.endpoints);
+    auto told = call_json(client, {.target = "/v1/access"});
+    if (!told) return context.fail(told.error());
+    const bool is_on = told->value("enabled", false);
+    // Else the survey itself would count as anonymous, or be refused.
+    if (is_on && told->value("operator", false)) add_anonymous_callers(context, *told);
+    if (context.format == Format::value) {
+        context.out << printable(text_of(*told, "identity")) << '\n';
+        return exit_success;
+    }
+    if (context.format != Format::table) {
+        print_json(context, *told);
+        return exit_success;
+    }
+    const auto line = [&](const char* heading, const std::string& text) {
+        context.out << heading << printable(text) << '\n';
+    };
+    line("access control  ", !is_on ? "off: everybody may do everything"
+                             : told->value("narrowed", false)
+                                 ? "on"
+                                 : "on, and anonymous may still do everything");
+    if (!is_on) return exit_success;
+    const std::string proof = text_of(*told, "proof");
+    line("you are         ", text_of(*told, "identity") + (proof == "none" ? "" : ", by " + proof));
+    const std::string policies = joined_texts(*told, "policies");
+    line("your policies   ", told->value("operator", false) ? "an operator's"
+                             : policies.empty()             ? "none"
+                                                            : policies);
+    if (!told->contains("anonymous_addresses")) return exit_success;
+    const std::string addresses = joined_texts(*told, "anonymous_addresses");
+    const std::string missing = joined_texts(*told, "members_not_asked");
+    line("anonymous       ", (addresses.empty() ? "nobody" : addresses) +
+                                 " in the last 10 minutes" +
+                                 (missing.empty() ? "" : "; not asked: " + missing));
+    return exit_success;
+}
+
+struct Question {
+    std::string identity{};
+    std::string verb{};
+    std::string name{};
+    bool of_a_lock{};
+    bool of_members{};
+};
+
+int explain_right(const Context& context, const Question& question) {
+    const bool of_a_lock =
+        question.of_a_lock || question.verb == "acquire" || question.verb == "break";
+    const std::string realm = question.of_members ? "members" : of_a_lock ? "locks" : "config";
+    Client client(context.endpoints);
+    const auto answer = call_json(
+        client, {.target = "/v1/access/can?identity=" + percent_encode(question.identity) +
+                           "&verb=" + percent_encode(question.verb) + "&realm=" + realm +
+                           "&name=" + percent_encode(question.name)});
+    if (!answer) return context.fail(answer.error());
+    const bool is_allowed = answer->value("allowed", false);
+    if (context.format == Format::value) {
+        context.out << (is_allowed ? "yes" : "no") << '\n';
+    } else if (context.format != Format::table) {
+        print_json(context, *answer);
+    } else if (is_allowed) {
+        const std::string rule =
+            answer->contains("rule") ? rule_text(answer->at("rule")) : "operator";
+        context.out << printable("yes: policy " + text_of(*answer, "policy") + ", " + rule) << '\n';
+    } else {
+        context.out << printable("no: " + text_of(*answer, "detail")) << '\n';
+    }
+    return is_allowed ? exit_success : exit_else;
+}
+
+}  // namespace
+
+void add_access_commands(CLI::App& app, Action& action) {
+    auto* group = app.add_subcommand("access", "Switch access control on, see who may do what");
+    group->require_subcommand(1);
+    group
+        ->add_subcommand("enable",
+                         "Switch it on, as root on a member's machine; anonymous keeps all rights")
+        ->callback([&action] { action = enable_access; });
+    group
+        ->add_subcommand("status",
+                         "Show who you are, and to an operator who comes without an identity")
+        ->callback([&action] { action = access_status; });
+
+    auto question = std::make_shared<Question>();
+    auto* can = group->add_subcommand("can", "Explain whether an identity may do something");
+    can->add_option("IDENTITY", question->identity, "Its name")->required();
+    can->add_option("VERB", question->verb, "What it is to do")
+        ->required()
+        ->check(CLI::IsMember(
+            {"read", "write", "acquire", "break", "quota", "schema", "history", "backup"}));
+    can->add_option("NAME", question->name,
+                    "A key or lock; all below it if it ends with '/'; default: all");
+    auto* lock = can->add_flag("--of-lock", question->of_a_lock, "To read a lock, and not a key");
+    can->add_flag("--of-members", question->of_members, "To read or write the members")
+        ->excludes(lock);
+    can->callback([&action, question] {
+        action = [question](Context& context) { return explain_right(context, *question); };
+    });
+}
+
+}  // namespace gavel::cli

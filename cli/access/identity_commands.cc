@@ -1,0 +1,161 @@
+#include <CLI/CLI.hpp>
+#include <charconv>
+#include <memory>
+#include <nlohmann/json.hpp>
+
+#include "cli/access/access_call.h"
+#include "cli/api_call.h"
+#include "cli/commands.h"
+
+namespace gavel::cli {
+namespace {
+
+struct IdentityOptions {
+    std::string name{};
+    std::vector<std::string> policies{};
+    std::vector<std::string> certificates{};
+    nlohmann::json limits = nlohmann::json::object();  // Null: that one goes.
+    bool has_no_policies{};
+    bool has_no_certificates{};
+    bool now{};
+
+    // RFC 7386.
+    nlohmann::json as_patch() const {
+        nlohmann::json patch{{"limits", limits}};
+        if (has_no_policies || !policies.empty()) patch["policies"] = policies;
+        if (has_no_certificates || !certificates.empty()) patch["certificates"] = certificates;
+        return patch;
+    }
+};
+
+void take_limit(const std::string& text, nlohmann::json& limits) {
+    const auto equals = text.find('=');
+    const std::string value = equals == std::string::npos ? "" : text.substr(equals + 1);
+    std::uint64_t number = 0;
+    const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), number);
+    const bool is_number = error == std::errc{} && end == value.data() + value.size();
+    const std::string name = text.substr(0, equals);
+    const bool is_known = name == "rate" || name == "sessions" || name == "idempotency_keys" ||
+                          name == "waits" || name == "streams";
+    if (!is_known || (!is_number && value != "none")) {
+        throw CLI::ValidationError("--limit", "'" + text +
+                                                  "' is not rate, sessions, idempotency_keys, "
+                                                  "waits or streams with =NUMBER or =none");
+    }
+    limits[name] = is_number ? nlohmann::json(number) : nlohmann::json();
+}
+
+int list_identities(const Context& context) {
+    const auto texts = [](const char* heading, const char* member) {
+        return Column{heading,
+                      [member](const nlohmann::json& one) { return joined_texts(one, member); }};
+    };
+    const Column limits{"LIMITS", [](const nlohmann::json& identity) {
+                            std::string text;
+                            const auto all = identity.value("limits", nlohmann::json::object());
+                            for (const auto& limit : all.items()) {
+                                text += (text.empty() ? "" : ",") + limit.key() + '=' +
+                                        limit.value().dump();
+                            }
+                            return text;
+                        }};
+    return list_table(context, "/v1/access/identities?", "identities",
+                      {column("NAME", "name"), texts("POLICIES", "policies"),
+                       texts("CERTIFICATES", "certificates"), limits},
+                      "name");
+}
+
+// What is not named stays, also if another operator changes it meanwhile.
+int set_identity(const Context& context, const IdentityOptions& options) {
+    const nlohmann::json patch = options.as_patch();
+    if (const auto failure = check_utf8(patch)) return context.fail(*failure);
+    Client client(context.endpoints);
+    for (int tries_left = 5;; --tries_left) {
+        const auto present =
+            call_json(client, {.target = access_target("identities", options.name)});
+        if (!present && present.error().code != "identity-not-found")
+            return context.fail(present.error());
+        nlohmann::json identity = present ? *present : nlohmann::json::object();
+        identity.merge_patch(patch);
+        Call call{.method = "PUT",
+                  .target = access_target("identities", options.name, options.now),
+                  .body = identity.dump(),
+                  .needs_key = true};
+        call.headers.emplace_back(present ? "If-Match" : "If-None-Match",
+                                  present ? '"' + text_of(*present, "revision") + '"' : "*");
+        const auto answer = call_json(client, call);
+        if (answer)
+            return tell_change(
+                context, *answer,
+                (present ? "changed the identity " : "made the identity ") + options.name);
+        if (answer.error().code != "precondition-failed" || tries_left == 0)
+            return context.fail(answer.error());
+    }
+}
+
+void add_identity_set(CLI::App& group, Action& action) {
+    auto options = std::make_shared<IdentityOptions>();
+    auto* command = group.add_subcommand("set", "Make an identity, or change what is named of it");
+    command->add_option("IDENTITY", options->name, "Its name")->required();
+    auto* policies =
+        command->add_option("--policy", options->policies, "Its policies from now on; repeatable")
+            ->type_name("POLICY")
+            ->allow_extra_args(false);
+    command->add_flag("--no-policies", options->has_no_policies, "It may do nothing")
+        ->excludes(policies);
+    auto* certificates = command
+                             ->add_option("--certificate", options->certificates,
+                                          "The certificates that prove it from now on: uri:URI, "
+                                          "dns:NAME or cn:NAME; repeatable")
+                             ->type_name("NAME")
+                             ->allow_extra_args(false);
+    command->add_flag("--no-certificates", options->has_no_certificates, "No certificate proves it")
+        ->excludes(certificates);
+    const auto take = [options](const std::vector<std::string>& texts) {
+        for (const auto& text : texts) take_limit(text, options->limits);
+    };
+    command
+        ->add_option_function<std::vector<std::string>>(
+            "--limit", take,
+            "rate, sessions, idempotency_keys, waits or streams, with =NUMBER or =none; repeatable")
+        ->type_name("LIMIT")
+        ->allow_extra_args(false);
+    command->add_flag("--now", options->now,
+                      "End its sessions that have what it may no longer get");
+    command->callback([&action, options] {
+        action = [options](Context& context) { return set_identity(context, *options); };
+    });
+}
+
+}  // namespace
+
+void add_identity_commands(CLI::App& app, Action& action) {
+    auto* group = app.add_subcommand("identity", "Look at identities, make and change them");
+    group->require_subcommand(1);
+    group->add_subcommand("ls", "List the identities")->callback([&action] {
+        action = list_identities;
+    });
+    auto options = std::make_shared<IdentityOptions>();
+    auto* get = group->add_subcommand("get", "Print an identity as JSON");
+    get->add_option("IDENTITY", options->name, "Its name")->required();
+    get->callback([&action, options] {
+        action = [options](Context& context) {
+            return show_document(context, access_target("identities", options->name));
+        };
+    });
+    add_identity_set(*group, action);
+    auto* rm = group->add_subcommand("rm", "Remove an identity and its tokens");
+    rm->add_option("IDENTITY", options->name, "Its name")->required();
+    rm->add_flag("--now", options->now, "End its sessions at once, and not by their TTLs");
+    rm->callback([&action, options] {
+        action = [options](Context& context) {
+            return send_change(context,
+                               {.method = "DELETE",
+                                .target = access_target("identities", options->name, options->now),
+                                .needs_key = true},
+                               "removed the identity " + options->name);
+        };
+    });
+}
+
+}  // namespace gavel::cli

@@ -1,0 +1,140 @@
+// gavel login: keeps a token for a named cluster, and names the cluster if it is new.
+
+#include <sys/stat.h>
+#include <termios.h>
+#include <unistd.h>
+
+#include <CLI/CLI.hpp>
+#include <csignal>
+#include <filesystem>
+#include <memory>
+#include <nlohmann/json.hpp>
+#include <ostream>
+
+#include "cli/api_call.h"
+#include "cli/atomic_file.h"
+#include "cli/commands.h"
+#include "cli/exit_code.h"
+#include "cli/named_clusters.h"
+#include "cli/render.h"
+#include "cli/text.h"
+#include "tls/token.h"
+
+namespace gavel::cli {
+namespace {
+
+termios terminal_before{};
+
+extern "C" void show_typing_and_end(int signal) {
+    ::tcsetattr(STDIN_FILENO, TCSANOW, &terminal_before);
+    std::signal(signal, SIG_DFL);
+    std::raise(signal);
+}
+
+Result<std::string, ConfigError> read_typed_token(const Context& context) {
+    const bool is_typed = ::tcgetattr(STDIN_FILENO, &terminal_before) == 0;
+    if (is_typed) {
+        for (const int signal : {SIGINT, SIGTERM, SIGQUIT})
+            std::signal(signal, show_typing_and_end);
+        termios hidden = terminal_before;
+        hidden.c_lflag = (hidden.c_lflag & ~tcflag_t{ECHO}) | ECHONL;
+        ::tcsetattr(STDIN_FILENO, TCSANOW, &hidden);
+        context.err << "token: " << std::flush;
+    }
+    auto token = tls::read_token(STDIN_FILENO, "standard input", is_typed);
+    if (is_typed) ::tcsetattr(STDIN_FILENO, TCSANOW, &terminal_before);
+    return token;
+}
+
+std::optional<Complaint> write_private(const std::filesystem::path& path, const std::string& text) {
+    std::error_code unknown;  // Making the file names the cause.
+    std::filesystem::create_directories(path.parent_path().parent_path(), unknown);
+    ::mkdir(path.parent_path().c_str(), 0700);
+    auto file = AtomicFile::make(path);
+    if (!file) return file.error();
+    if (auto complaint = file->write(text)) return complaint;
+    return file->finish();
+}
+
+struct Login {
+    std::string name{};
+    NamedCluster cluster{};
+    bool is_new{};
+};
+
+Result<Login, Complaint> find_login(const Context& context, std::string name) {
+    const Target& flags = context.flags;
+    const auto all = read_named_clusters(context.places.clusters_file, context.places.home);
+    if (!all) return all.error();
+    if (name.empty()) name = flags.cluster.empty() ? context.variables.cluster : flags.cluster;
+    if (name.empty()) name = all->default_name;
+    if (!is_cluster_name(name))
+        return Complaint{"name the cluster: 1 to 63 of letters, digits, '-' and '_'"};
+    const auto known = all->by_name.find(name);
+    if (known != all->by_name.end()) {
+        if (!flags.endpoints.empty() || flags.tls.any()) {
+            return Complaint{name + " has its endpoints and files in " +
+                             context.places.clusters_file + ": change them there"};
+        }
+        return Login{name, known->second};
+    }
+    if (flags.endpoints.empty())
+        return Complaint{"there is no cluster " + name + " yet: give its --endpoint"};
+    return Login{name, {flags.endpoints, flags.tls}, true};
+}
+
+int log_in(const Context& context, const std::string& name) {
+    const std::string& clusters_file = context.places.clusters_file;
+    if (clusters_file.empty()) return context.fail("gavel login needs HOME or XDG_CONFIG_HOME");
+    const auto login = find_login(context, name);
+    if (!login) return context.fail(login.error().text);
+    const std::string& given = context.flags.tls.token;
+    const auto token =
+        given.empty() ? read_typed_token(context) : tls::read_token_file("--token-file", given);
+    if (!token) return context.fail(token.error().what);
+
+    auto endpoints = choose_endpoints(login->cluster.endpoints, {}, login->cluster.tls);
+    if (!endpoints) return context.fail(endpoints.error().text);
+    endpoints->front().credentials->token().pin(*token);
+    Client client(*endpoints);
+    const auto told = call_json(client, {.target = "/v1/access"});
+    if (!told) return context.fail(told.error());
+    if (!told->value("enabled", false))
+        return context.fail("this cluster has no access control, so it needs no token");
+    if (!text_of(*told, "proof").starts_with("token "))
+        return context.fail("this cluster does not know the token");
+
+    const bool has_own_file = !login->is_new && !login->cluster.tls.token.empty();
+    const std::string path =
+        has_own_file ? login->cluster.tls.token : token_file_of(clusters_file, login->name);
+    auto complaint = write_private(path, *token + '\n');
+    if (!complaint && login->is_new)
+        complaint =
+            add_named_cluster(clusters_file, context.places.home, login->name, login->cluster);
+    if (complaint) return context.fail(complaint->text);
+    if (context.format == Format::json || context.format == Format::jsonl) {
+        print_json(context, {{"cluster", login->name},
+                             {"identity", text_of(*told, "identity")},
+                             {"token_file", path}});
+    } else if (context.format == Format::value) {
+        context.out << printable(text_of(*told, "identity")) << '\n';
+    } else {
+        context.out << printable("gavel --cluster " + login->name + " now calls as " +
+                                 text_of(*told, "identity"))
+                    << '\n';
+    }
+    return exit_success;
+}
+
+}  // namespace
+
+void add_login_command(CLI::App& app, Action& action) {
+    auto name = std::make_shared<std::string>();
+    auto* command = app.add_subcommand(
+        "login", "Keep a token for a named cluster; it comes from standard input or --token-file");
+    command->add_option("CLUSTER", *name, "Its name; a new one takes --endpoint, --ca and --cert");
+    command->callback(
+        [&action, name] { action = [name](Context& context) { return log_in(context, *name); }; });
+}
+
+}  // namespace gavel::cli

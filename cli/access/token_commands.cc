@@ -1,0 +1,166 @@
+// gavel token, and gavel member invite.
+
+#include <CLI/CLI.hpp>
+#include <memory>
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <ostream>
+
+#include "base/hex.h"
+#include "cli/access/access_call.h"
+#include "cli/api_call.h"
+#include "cli/atomic_file.h"
+#include "cli/commands.h"
+#include "cli/duration.h"
+#include "cli/exit_code.h"
+#include "cli/options.h"
+#include "cli/text.h"
+#include "tls/token.h"
+
+namespace gavel::cli {
+namespace {
+
+struct TokenOptions {
+    std::string name{};  // Of an identity, a newcomer or a token.
+    std::optional<std::chrono::milliseconds> ttl{};
+    std::string note{};
+    std::string file{};
+    bool now{};
+};
+
+// The first answer alone has the secret. If that was lost, its token is of use to nobody.
+Result<nlohmann::json, Failure> ask_for_token(Client& client, const Call& call) {
+    auto made = call_json(client, call);
+    if (!made || made->contains("token")) return made;
+    static_cast<void>(
+        client.call({.method = "DELETE", .target = access_target("tokens", text_of(*made, "id"))}));
+    made = call_json(client, call);
+    if (!made || made->contains("token")) return made;
+    return Failure{
+        .code = "bad-answer",
+        .detail = "the answer with the secret of token " + text_of(*made, "id") + " was lost"};
+}
+
+int make_and_show_token(const Context& context, const std::string& target,
+                        const nlohmann::json& body, const std::string& path) {
+    if (const auto failure = check_utf8(body)) return context.fail(*failure);
+    // First, so that no token is made that cannot be kept.
+    std::optional<AtomicFile> file;
+    if (!path.empty()) {
+        auto opened = AtomicFile::make(path);
+        if (!opened) return context.fail(opened.error().text);
+        file.emplace(*std::move(opened));
+    }
+    Client client(context.endpoints);
+    auto made = ask_for_token(
+        client, {.method = "POST", .target = target, .body = body.dump(), .needs_key = true});
+    if (!made) return context.fail(made.error());
+    const std::string id = text_of(*made, "id");
+    if (file) {
+        auto complaint = file->write(text_of(*made, "token") + '\n');
+        if (!complaint) complaint = file->finish();
+        if (complaint) return context.fail(complaint->text + "; token " + id + " is of no use now");
+        made->erase("token");
+    }
+    if (context.format == Format::json || context.format == Format::jsonl) {
+        print_json(context, *made);
+    } else if (!file) {
+        context.out << printable(text_of(*made, "token")) << '\n';
+    } else {
+        context.out << printable(context.format == Format::value
+                                     ? id
+                                     : "wrote token " + id + " to " + path)
+                    << '\n';
+    }
+    return exit_success;
+}
+
+int create_token(const Context& context, const TokenOptions& options) {
+    nlohmann::json body{{"identity", options.name}, {"note", options.note}};
+    if (options.ttl) body["ttl"] = format_duration(*options.ttl);
+    return make_and_show_token(context, "/v1/access/tokens", body, options.file);
+}
+
+int list_tokens(const Context& context, const std::string& identity) {
+    const Column whose{"IDENTITY", [](const nlohmann::json& token) {
+                           return token.contains("invites")
+                                      ? "(invites " + text_of(token, "invites") + ')'
+                                      : text_of(token, "identity");
+                       }};
+    const auto or_never = [](const char* heading, const char* member) {
+        return Column{heading, [member](const nlohmann::json& token) {
+                          return token.contains(member) ? text_of(token, member) : "never";
+                      }};
+    };
+    return list_table(
+        context,
+        "/v1/access/tokens?" + (identity.empty() ? "" : "identity=" + percent_encode(identity)),
+        "tokens",
+        {column("ID", "id"), whose, column("CREATED", "created_at"),
+         or_never("EXPIRES IN", "expires_in"), or_never("LAST USED", "used_at"),
+         column("NOTE", "note")},
+        "id");
+}
+
+int revoke_token(const Context& context, const TokenOptions& options) {
+    // Whoever has found a token that leaked has the whole of it at hand.
+    const auto proof = tls::proof_of(options.name);
+    const std::string id = proof ? hex(proof->id) : options.name;
+    return send_change(
+        context,
+        {.method = "DELETE", .target = access_target("tokens", id, options.now), .needs_key = true},
+        "revoked token " + id);
+}
+
+void add_token_file(CLI::App& command, TokenOptions& options) {
+    add_name(command, "--file", options.file,
+             "Write it there, for its owner alone, and do not print it")
+        ->type_name("FILE");
+}
+
+}  // namespace
+
+void add_token_commands(CLI::App& app, Action& action) {
+    auto* group = app.add_subcommand("token", "Make, list and revoke access tokens");
+    group->require_subcommand(1);
+    auto options = std::make_shared<TokenOptions>();
+
+    auto* create = group->add_subcommand("create", "Make a token and print it, this once");
+    create->add_option("IDENTITY", options->name, "Whom it proves")->required();
+    add_duration(*create, "--ttl", options->ttl, "It expires after so long; default: never",
+                 std::chrono::seconds(1), std::chrono::hours(24 * 3'660));
+    create->add_option("--note", options->note, "What it is for");
+    add_token_file(*create, *options);
+    create->callback([&action, options] {
+        action = [options](Context& context) { return create_token(context, *options); };
+    });
+
+    auto* ls = group->add_subcommand("ls", "List tokens and invitations, with their last use");
+    ls->add_option("IDENTITY", options->name, "Only its tokens");
+    ls->callback([&action, options] {
+        action = [options](Context& context) { return list_tokens(context, options->name); };
+    });
+
+    auto* rm = group->add_subcommand("rm", "Revoke a token or an invitation");
+    rm->add_option("ID", options->name, "As gavel token ls shows it")->required();
+    rm->add_flag("--now", options->now, "End all sessions of its identity, too");
+    rm->callback([&action, options] {
+        action = [options](Context& context) { return revoke_token(context, *options); };
+    });
+}
+
+void add_invite_command(CLI::App& members, Action& action) {
+    auto options = std::make_shared<TokenOptions>();
+    auto* command =
+        members.add_subcommand("invite", "Make a token that lets one newcomer join within an hour");
+    command->add_option("NAME", options->name, "The newcomer's --name")->required();
+    add_token_file(*command, *options);
+    command->callback([&action, options] {
+        action = [options](Context& context) {
+            return make_and_show_token(context, "/v1/access/invitations", {{"name", options->name}},
+                                       options->file);
+        };
+    });
+}
+
+}  // namespace gavel::cli

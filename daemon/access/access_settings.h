@@ -1,0 +1,21 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+namespace gavel::daemon {
+
+struct Setting;
+
+// What the options say of access control and the audit. An empty path was not given.
+struct AccessSettings {
+    bool is_required{};
+    std::string first_token_file{};
+    std::string join_token_file{};
+    std::string audit_file{};
+    bool audit_is_required{};
+};
+
+std::vector<Setting> access_settings();
+
+}  // namespace gavel::daemon

@@ -1,0 +1,166 @@
+#include "daemon/access/audit.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <system_error>
+#include <utility>
+
+#include "daemon/log.h"
+#include "tls/token.h"
+
+namespace gavel::daemon {
+namespace {
+
+constexpr std::size_t audit_queue_bytes = 8 << 20;
+constexpr std::size_t audit_text_bytes_max = 1'024;
+constexpr std::chrono::minutes loss_remembered{10};
+
+// A pipe without a reader must not hold the thread for ever.
+int open_audit_file(const std::string& path) {
+    return ::open(path.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC | O_NONBLOCK, 0600);
+}
+
+// Cut after the secrets have gone, or half of one could stay.
+std::string audit_text(std::string_view text) {
+    std::string shown = tls::without_secrets(std::string(text));
+    if (shown.size() > audit_text_bytes_max)
+        shown.replace(audit_text_bytes_max, std::string::npos, "...");
+    return shown;
+}
+
+std::vector<log::Field> fields_of_audit(const api::AuditRecord& record) {
+    std::vector<log::Field> fields{{"event", record.event},
+                                   {"identity", record.identity},
+                                   {"proof", record.proof},
+                                   {"address", record.address},
+                                   {"request_id", audit_text(record.request_id)},
+                                   {"method", record.method},
+                                   {"target", audit_text(record.target)},
+                                   {"status", record.status}};
+    if (!record.subject.empty()) fields.emplace_back("subject", audit_text(record.subject));
+    if (!record.reason.empty()) fields.emplace_back("reason", audit_text(record.reason));
+    return fields;
+}
+
+}  // namespace
+
+Result<std::shared_ptr<Audit>, ConfigError> Audit::open(const std::string& path) {
+    const int file = path.empty() ? -1 : open_audit_file(path);
+    if (!path.empty() && file < 0) {
+        return ConfigError{
+            path + " (--audit-file) cannot be opened: " + std::generic_category().message(errno)};
+    }
+    return std::make_shared<Audit>(path, file);
+}
+
+Audit::Audit(std::string path, int file) : path_(std::move(path)), file_(file) {
+    if (!path_.empty()) thread_ = std::thread([this] { run(); });
+}
+
+Audit::~Audit() {
+    stop();
+    if (file_ >= 0) ::close(file_);
+}
+
+void Audit::stop() {
+    {
+        const std::lock_guard lock(mutex_);
+        is_stopping_ = true;
+    }
+    wake_.notify_one();
+    if (thread_.joinable()) thread_.join();
+}
+
+// Anybody can cause refusals. They get half of the room, so a flood hides no operator's act.
+void Audit::write(const api::AuditRecord& record) {
+    const auto fields = fields_of_audit(record);
+    const log::Line line{std::chrono::system_clock::now(), log::Level::info, "audit", fields};
+    const bool yields = record.event == "refusal";
+    const std::string text = path_.empty() ? std::string() : log::render_json(line) + '\n';
+    const bool is_logged = path_.empty() && log::add_at_any_level(line, yields);
+    const std::lock_guard lock(mutex_);
+    if (!path_.empty() && in_hand_ + waiting_.size() < audit_queue_bytes / (yields ? 2 : 1)) {
+        waiting_ += text;
+        wake_.notify_one();
+    } else if (!is_logged) {
+        ++lost_;
+        lost_at_ = Clock::now();
+    }
+}
+
+void Audit::reopen() {
+    const std::lock_guard lock(mutex_);
+    is_rotated_ = true;
+    wake_.notify_one();
+}
+
+void Audit::run() {
+    std::string lines;
+    std::unique_lock lock(mutex_);
+    for (bool is_last = false; !is_last;) {
+        const auto is_called = [this] { return is_stopping_ || is_rotated_; };
+        if (error_ != 0) {
+            wake_.wait_for(lock, std::chrono::milliseconds(error_ == EAGAIN ? 10 : 1'000),
+                           is_called);
+        } else {
+            wake_.wait(lock, [&] { return is_called() || !waiting_.empty(); });
+        }
+        is_last = is_stopping_;
+        lines += std::exchange(waiting_, {});
+        in_hand_ = lines.size();
+        const bool opens_anew =
+            std::exchange(is_rotated_, false) || (error_ != 0 && error_ != EAGAIN);
+        lock.unlock();
+        const int error = write_out(lines, opens_anew);
+        lock.lock();
+        error_ = error;
+        in_hand_ = lines.size();
+    }
+}
+
+int Audit::write_out(std::string& lines, bool opens_anew) {
+    if (opens_anew) {
+        const int opened = open_audit_file(path_);
+        if (opened < 0) return errno;
+        ::close(std::exchange(file_, opened));
+    }
+    std::size_t done = 0;
+    int error = 0;
+    while (done < lines.size() && error == 0) {
+        const ssize_t count = ::write(file_, lines.data() + done, lines.size() - done);
+        if (count > 0) done += static_cast<std::size_t>(count);
+        if (count < 0 && errno != EINTR) error = errno;
+    }
+    lines.erase(0, done);
+    return error;
+}
+
+bool Audit::is_broken() const {
+    const std::lock_guard lock(mutex_);
+    return is_broken_now();
+}
+
+bool Audit::is_broken_now() const {
+    if (path_.empty()) return log::is_jammed();
+    return (error_ != 0 && error_ != EAGAIN) || in_hand_ + waiting_.size() >= audit_queue_bytes;
+}
+
+std::vector<std::string> Audit::alarms() const {
+    const std::lock_guard lock(mutex_);
+    std::vector<std::string> alarms;
+    if (is_broken_now()) {
+        const bool has_error = error_ != 0 && error_ != EAGAIN;
+        alarms.push_back(
+            "the audit cannot be written to " + (path_.empty() ? "the log" : path_) + ": " +
+            (has_error ? std::generic_category().message(error_) : "it takes no more lines"));
+    }
+    if (lost_ != 0 && Clock::now() - lost_at_ < loss_remembered) {
+        alarms.push_back("the audit has lost " + std::to_string(lost_) +
+                         " lines since this member started");
+    }
+    return alarms;
+}
+
+}  // namespace gavel::daemon

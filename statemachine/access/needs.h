@@ -1,0 +1,15 @@
+#pragma once
+
+#include "statemachine/access/rights.h"
+#include "statemachine/commands.h"
+
+namespace gavel::statemachine {
+
+// What the policies must allow for the command, whatever the state is. Who owns the sessions that
+// it names is for Judge to say.
+Needs needs_of(const Command& command);
+
+// To read one key, or all with a prefix, as they were at a revision.
+Need need_of_history(std::string name, Need::Kind kind, Revision revision);
+
+}  // namespace gavel::statemachine

@@ -1,0 +1,261 @@
+#include "statemachine/access/registry.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "base/invariant.h"
+#include "statemachine/access/draft_book.h"
+#include "statemachine/keys.h"
+
+namespace gavel::statemachine {
+namespace {
+
+// How operators can prove themselves, apart from the socket.
+enum class OperatorsWay : std::uint8_t { none, expiring, lasting };
+
+OperatorsWay operators_way(const AccessBook& book) {
+    OperatorsWay way = OperatorsWay::none;
+    for (const auto& [name, id] : book.certificates) {
+        if (book.rights_of(id)->is_operator()) return OperatorsWay::lasting;
+    }
+    for (const auto& [id, token] : book.tokens) {
+        if (!token->invites.empty() || !book.rights_of_name(token->identity)->is_operator())
+            continue;
+        if (token->expires_at == 0) return OperatorsWay::lasting;
+        way = OperatorsWay::expiring;
+    }
+    return way;
+}
+
+template <class T>
+Revision revision_in(const AccessBook::ByName<T>& table, const std::string& name) {
+    const auto found = table.find(name);
+    return found == table.end() ? 0 : found->second->revision;
+}
+
+// Makes one change in a draft, or refuses it.
+struct Amendment {
+    using Reason = AccessRefused::Reason;
+    DraftBook& draft;
+    const Step& step;
+    const Limits& limits;
+    const Precondition& precondition;
+
+    Outcome operator()(const EnableAccess& change) const {
+        if (draft->is_on()) return AccessChanged{};
+        const std::string operators(operators_policy);
+        const std::string everything(everything_policy);
+        draft.put(AccessSwitch{.enabled = step.revision});
+        draft.put(Policy{.name = operators, .is_operator = true, .revision = step.revision});
+        Policy all{.name = everything, .revision = step.revision};
+        for (const Realm realm : {Realm::config, Realm::locks, Realm::members}) {
+            all.rules.push_back({.realm = realm, .verbs = verbs_of(realm)});
+        }
+        draft.put(std::move(all));
+        Identity anonymous{.name = std::string(anonymous_name), .revision = step.revision};
+        if (!change.is_closed) anonymous.policies = {everything};
+        draft.put(std::move(anonymous));
+        if (!change.first_operator) return AccessChanged{.created = true};
+
+        const Identity first{.name = change.first_operator->identity, .policies = {operators}};
+        Outcome made = (*this)(SetIdentity{first});
+        return std::holds_alternative<AccessChanged>(made) ? (*this)(*change.first_operator) : made;
+    }
+
+    Outcome operator()(const SetPolicy& change) const {
+        const Revision present = revision_in(draft->policies, change.policy.name);
+        if (!holds(precondition, present)) return PreconditionFailed{present};
+        if (present == 0 && draft->policies.size() >= limits.policies) {
+            return LimitReached{LimitReached::What::policies};
+        }
+        Policy policy = change.policy;
+        policy.revision = step.revision;
+        draft.put(std::move(policy));
+        return AccessChanged{.created = present == 0};
+    }
+
+    Outcome operator()(const RemovePolicy& change) const {
+        const Revision present = revision_in(draft->policies, change.name);
+        if (!holds(precondition, present)) return PreconditionFailed{present};
+        if (present == 0) return AccessRefused{Reason::no_such_policy, change.name};
+        for (const auto& [name, identity] : draft->identities) {
+            if (std::ranges::count(identity->policies, change.name) > 0) {
+                return AccessRefused{Reason::policy_in_use, name};
+            }
+        }
+        draft.erase_policy(change.name);
+        return AccessChanged{};
+    }
+
+    Outcome operator()(const SetIdentity& change) const {
+        Identity identity = change.identity;
+        const Revision present = revision_in(draft->identities, identity.name);
+        if (!holds(precondition, present)) return PreconditionFailed{present};
+        if (identity.name == socket_name ||
+            (identity.name == anonymous_name && !identity.certificates.empty())) {
+            return AccessRefused{Reason::built_in, identity.name};
+        }
+        if (present == 0 && draft->identities.size() >= limits.identities) {
+            return LimitReached{LimitReached::What::identities};
+        }
+        identity.id = present == 0 ? step.revision : draft->identities.at(identity.name)->id;
+        identity.revision = step.revision;
+        for (const auto& policy : identity.policies) {
+            if (!draft->policies.contains(policy)) {
+                return AccessRefused{Reason::no_such_policy, policy};
+            }
+        }
+        for (const auto& certificate : identity.certificates) {
+            const auto listed = draft->certificates.find(certificate);
+            if (listed == draft->certificates.end() || listed->second == identity.id) continue;
+            return AccessRefused{Reason::certificate_taken,
+                                 draft->rights_of(listed->second)->identity().name};
+        }
+        draft.put(std::move(identity));
+        return AccessChanged{.created = present == 0};
+    }
+
+    Outcome operator()(const RemoveIdentity& change) const {
+        const Revision present = revision_in(draft->identities, change.name);
+        if (!holds(precondition, present)) return PreconditionFailed{present};
+        if (change.name == anonymous_name) return AccessRefused{Reason::built_in, change.name};
+        if (present == 0) return AccessRefused{Reason::no_such_identity, change.name};
+        std::vector<TokenId> own;
+        for (const auto& [id, token] : draft->tokens) {
+            if (token->identity == change.name) own.push_back(id);
+        }
+        for (const TokenId id : own) draft.erase_token(id);
+        draft.erase_identity(change.name);
+        return AccessChanged{};
+    }
+
+    Outcome operator()(const AddToken& change) const {
+        if (change.identity == anonymous_name || change.identity == socket_name) {
+            return AccessRefused{Reason::built_in, change.identity};
+        }
+        if (change.invites.empty() && !draft->identities.contains(change.identity)) {
+            return AccessRefused{Reason::no_such_identity, change.identity};
+        }
+        if (draft->tokens.contains(change.id)) return AccessRefused{Reason::token_taken};
+        // Apart, for others than operators may invite.
+        const bool invites = !change.invites.empty();
+        const auto alike = std::ranges::count_if(draft->tokens, [invites](const auto& entry) {
+            return entry.second->invites.empty() != invites;
+        });
+        if (static_cast<std::size_t>(alike) >= (invites ? limits.invitations : limits.tokens)) {
+            return LimitReached{invites ? LimitReached::What::invitations
+                                        : LimitReached::What::tokens};
+        }
+        draft.put(AccessToken{.id = change.id,
+                              .digest = change.digest,
+                              .identity = change.identity,
+                              .invites = change.invites,
+                              .note = change.note,
+                              .created_at = step.time,
+                              .expires_at = change.ttl == 0 ? 0 : step.age_clock + change.ttl});
+        return AccessChanged{.created = true, .token = change.id};
+    }
+
+    Outcome operator()(const RemoveToken& change) const {
+        if (!draft->tokens.contains(change.id)) return AccessRefused{Reason::no_such_token};
+        draft.erase_token(change.id);
+        return AccessChanged{};
+    }
+};
+
+}  // namespace
+
+Outcome Registry::change(Step& step, const ChangeAccess& command) {
+    using Reason = AccessRefused::Reason;
+    if (!book_->is_on() && !std::holds_alternative<EnableAccess>(command.change)) {
+        return AccessRefused{Reason::off};
+    }
+    DraftBook draft(*book_);
+    Outcome outcome =
+        std::visit(Amendment{draft, step, limits_, command.precondition}, command.change);
+    if (!std::holds_alternative<AccessChanged>(outcome)) return outcome;
+
+    const auto anonymous = draft->rights_of(anonymous_id);
+    if (anonymous->is_operator()) {
+        return AccessRefused{Reason::built_in, std::string(anonymous_name)};
+    }
+    // Only a cluster that never had another way in may rely on its sockets.
+    const OperatorsWay way = operators_way(*draft);
+    if (way == OperatorsWay::expiring ||
+        (way == OperatorsWay::none && operators_way(*book_) != OperatorsWay::none)) {
+        return AccessRefused{Reason::last_operator};
+    }
+    if (!draft->is_narrowed() && !anonymous->has_everything()) {
+        draft.put(AccessSwitch{draft->switched->enabled, step.revision});
+    }
+    book_ = draft.publish(step.rows);
+    return outcome;
+}
+
+bool Registry::expire(Step& step) {
+    if (!book_->next_expiry || *book_->next_expiry > step.age_clock) return false;
+    DraftBook draft(*book_);
+    for (const auto& [id, token] : book_->tokens) {
+        if (token->expires_at != 0 && token->expires_at <= step.age_clock) draft.erase_token(id);
+    }
+    book_ = draft.publish(step.rows);
+    return true;
+}
+
+void Registry::note_uses(Step& step, const NoteTokenUses& command) {
+    if (command.tokens.empty()) return;
+    DraftBook draft(*book_);
+    for (const TokenId id : command.tokens) {
+        const auto known = draft->token(id);
+        if (known == nullptr) continue;
+        AccessToken token = *known;
+        token.used_at = step.time;
+        draft.put(std::move(token));
+    }
+    book_ = draft.publish(step.rows);
+}
+
+void Registry::use_up(Step& step, TokenId invitation, std::uint64_t incarnation) {
+    DraftBook draft(*book_);
+    AccessToken token = *draft->token(invitation);
+    token.incarnation = incarnation;
+    token.used_at = step.time;
+    draft.put(std::move(token));
+    book_ = draft.publish(step.rows);
+}
+
+bool Registry::finish_load() {
+    DraftBook draft(std::exchange(loaded_, {}));
+    if (!draft.derive()) return false;
+    Rows unchanged;
+    book_ = draft.publish(unchanged);
+    return true;
+}
+
+void Registry::append_rows(std::vector<Row>& rows) const {
+    if (book_->is_on()) rows.push_back({switch_row(), book_->switched});
+    for (const auto& [name, policy] : book_->policies) rows.push_back({policy_row(name), policy});
+    for (const auto& [name, one] : book_->identities) rows.push_back({identity_row(name), one});
+    for (const auto& [id, token] : book_->tokens) rows.push_back({token_row(id), token});
+}
+
+void Registry::check_invariants() const {
+    if (!book_->is_on()) return;
+    DraftBook anew(*book_);
+    invariant(anew.derive() && anew->certificates == book_->certificates,
+              "identities, policies and tokens fit together");
+    invariant(operators_way(*book_) != OperatorsWay::expiring, "the last operator does not expire");
+    invariant(book_->is_narrowed() || book_->rights_of(anonymous_id)->has_everything(),
+              "a narrowing is noted");
+}
+
+std::vector<Row> rows_of_closed_access(Revision revision) {
+    const Limits limits;
+    Rows rows;
+    Step step{.revision = revision, .rows = rows};
+    Registry(limits).change(step, {.change = EnableAccess{.is_closed = true}});
+    return rows.take_changed();
+}
+
+}  // namespace gavel::statemachine

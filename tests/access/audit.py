@@ -1,0 +1,63 @@
+"""The audit has each refusal and each act of an operator, and neither a value nor a token."""
+import json
+import signal
+from pathlib import Path
+from typing import Any
+
+from asking import await_that
+from guarded import ALL_KEYS, Caller, Guarded
+from parts import Run
+
+
+def line_of(file: Path, request: str) -> Any:
+    await_that(f'{request} is audited', lambda: f'"{request}"' in file.read_text())
+    return next(each for each in map(json.loads, file.read_text().splitlines())
+                if each['request_id'] == request)
+
+
+def test_lines_tell_who_did_what_and_hold_no_secret(run: Run) -> None:
+    with Guarded(run, options=['--log-level=debug', '--trusted-proxies=127.0.0.0/8']) as cluster:
+        file = cluster.folder / 'audit'
+        cluster.members[0].options += [f'--audit-file={file}', '--audit-writes=true']
+        cluster.close()
+        app = cluster.enrol('app', {'config': 'app/', 'allow': ['write']})
+        app.call('PUT', 'config/app/a', 'the-value', X_Request_Id='wrote', X_Forwarded_For='192.0.2.7')
+        app.ask('PUT', 'config/b', 'the-value', X_Request_Id='refused')
+        cluster.root.call('PUT', 'access/policies/p', {}, X_Request_Id='acted')
+        told = [line_of(file, each) for each in ('wrote', 'refused', 'acted')]
+        assert [(each['event'], each['identity'], each['status']) for each in told] == [
+            ('write', 'app', 201), ('refusal', 'app', 403), ('operator', 'socket', 201)]
+        assert (told[0]['address'], told[0]['proof']) == ('192.0.2.7', f'token {app.token_id}')
+        said = b''
+        for caller in app, Caller(cluster.members[1]), cluster.root:
+            for target in (f'config/{app.token}', f'config?token={app.token}', f'/{app.token}',
+                           f'access/tokens/{app.token}', f'config?limit={app.token}'):
+                said += caller.ask('GET', target).body + caller.ask('DELETE', target).body
+        said += cluster.root.ask('GET', '/metrics').body
+        cluster.stop()
+        kept = file.read_text() + ''.join(each.log() for each in cluster.members)
+        assert 'event=refusal' in cluster.members[1].log() and 'the-value' not in kept
+        assert app.token.split('_')[2] not in kept + said.decode()
+
+
+def test_an_audit_that_cannot_be_written_raises_an_alarm_and_stops_service_if_told_to(run: Run) -> None:
+    with Guarded(run, options=['--audit-writes=true']) as cluster:
+        lenient, strict, _ = cluster.members
+        for member in lenient, strict:
+            (member.volume / 'audits').mkdir()
+            member.options.append(f'--audit-file={member.volume}/audits/audit')
+        strict.options.append('--audit-required=true')
+        cluster.close()
+        app = cluster.enrol('app', ALL_KEYS)
+        for member in lenient, strict:
+            (member.volume / 'audits').rename(member.volume / 'rotated')
+            member.send(signal.SIGHUP)
+            await_that('an alarm stands', lambda: 'audit cannot' in str(cluster.status(member)['alarms']))
+        app.call('PUT', 'config/a', 1, X_Request_Id='meanwhile')
+        assert app.at(strict).ask('PUT', 'config/a', 2).json()['code'] == 'audit-failed'
+        assert app.at(strict).call('GET', 'config/a') == 1
+        for member in lenient, strict:
+            (member.volume / 'audits').mkdir()
+        await_that('it serves again', lambda: app.at(strict).ask('PUT', 'config/a', 2).ok)
+        await_that('the file is there', (lenient.volume / 'audits/audit').exists)
+        assert line_of(lenient.volume / 'audits/audit', 'meanwhile')['status'] == 201

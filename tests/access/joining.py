@@ -1,0 +1,76 @@
+"""A cluster that is born closed, and newcomers with invitations."""
+import secrets
+
+from asking import await_that
+from guarded import Caller, Guarded
+from parts import Run
+from rig import Member
+
+
+def invite(cluster: Guarded, name: str, newcomer: Member) -> None:
+    cluster.gavel(f'sudo member invite {name} --file {newcomer.name}.invitation')
+    newcomer.options.append(f'--join-token-file={cluster.folder}/{newcomer.name}.invitation')
+
+
+def test_a_cluster_is_born_closed_with_its_first_operator(run: Run) -> None:
+    with Guarded(run, options=['--require-access=true']) as cluster:
+        token = f'gavel_{secrets.token_hex(8)}_{secrets.token_hex(32)}'
+        (cluster.folder / 'admin.token').write_text(token)
+        for member in cluster.members:
+            member.options.append(f'--first-token-file={cluster.folder}/admin.token')
+            member.start()
+        told = set()
+
+        def is_closed() -> bool:
+            told.add(cluster.anonymous.ask('PUT', 'config/a', 1).status)
+            return 403 in told
+
+        await_that('it is closed', is_closed)
+        assert told <= {0, 403, 503}
+        cluster.start()
+        assert Caller(cluster.members[2], token).call('GET', 'access')['operator']
+
+
+def test_a_cluster_in_use_is_not_closed_by_one_member_s_option(run: Run) -> None:
+    with Guarded(run) as cluster:
+        cluster.start()
+        cluster.write('a')
+        strict = cluster.members[2]
+        strict.stop()
+        strict.options.append('--require-access=true')
+        strict.start()
+        assert strict.comes_to('/livez')
+        await_that('it says why', lambda: 'keeps this member closed' in str(cluster.status(strict)['alarms']))
+        assert strict.ask('GET', '/v1/config/a').status == 503 and cluster.anonymous.ask('GET', 'config/a').ok
+        cluster.root.call('POST', 'access/enable')
+        cluster.start()
+
+
+def test_a_newcomer_needs_an_invitation_for_its_name_which_serves_once(run: Run) -> None:
+    with Guarded(run) as cluster:
+        cluster.close()
+        cluster.root.call('PUT', 'config/a', 1)
+        newcomer = cluster.add()
+        newcomer.start()
+        assert newcomer.wait() != 0 and '--join-token-file' in newcomer.log()
+        invite(cluster, 'somebody-else', newcomer)
+        newcomer.start()
+        assert newcomer.wait() != 0
+        newcomer.options.pop()
+        (cluster.folder / 'n4.invitation').unlink()
+        invite(cluster, 'n4', newcomer)
+        newcomer.start()
+        told = set()
+
+        def is_closed() -> bool:
+            told.add(Caller(newcomer).ask('GET', 'config/a?consistency=stale').status)
+            return 403 in told
+
+        await_that('it has the rules', is_closed)
+        assert told <= {0, 403, 503}
+        await_that('it votes', lambda: cluster.status(newcomer)['role'] == 'follower')
+        invited = Caller(cluster.members[0], (cluster.folder / 'n4.invitation').read_text().strip())
+        assert invited.ask('GET', 'config/a').status == invited.ask('GET', 'members').status == 403
+        cluster.gavel('sudo member rm n4')
+        again = {'name': 'n4', 'peer_address': '127.0.0.1:1', 'incarnation': 16 * 'a'}
+        assert invited.ask('POST', 'members', again, Gavel_Levels='1-9').status == 403

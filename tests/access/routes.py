@@ -1,0 +1,120 @@
+"""No route serves a caller who lacks its right, and no answer tells more than it may."""
+import re
+import signal
+from concurrent.futures import ThreadPoolExecutor
+
+from guarded import ALL_KEYS, ALL_LOCKS, Caller, Guarded
+from operations import expect_all_refused, guarded_operations
+from parts import Run
+
+APP = {'config': 'app/', 'allow': ['read', 'write']}
+
+
+def test_every_route_refuses_at_every_member_and_fills_no_log(run: Run) -> None:
+    with Guarded(run) as cluster:
+        cluster.close()
+        nobody = cluster.enrol('nobody')
+        operations = guarded_operations(cluster.root, cluster.root.open_session())
+        before = cluster.status(cluster.members[0])['applied']
+        for member in cluster.members:
+            expect_all_refused(operations, nobody.at(member), 403)
+            expect_all_refused(operations, Caller(member), 403)
+            for token in 'wrong', nobody.token[:-4] + '0000':
+                expect_all_refused(operations, Caller(member, token), 401)
+        # Each member may note that the token was used.
+        assert cluster.status(cluster.members[0])['applied'] <= before + 3
+
+
+def test_a_member_that_has_missed_a_revocation_does_nothing_for_that_token(run: Run) -> None:
+    with Guarded(run) as cluster, ThreadPoolExecutor(64) as pool:
+        cluster.close()
+        cluster.enrol('admin', is_operator=True)
+        fired = cluster.token_for('admin')
+        *others, laggard = cluster.members
+        operations = guarded_operations(cluster.root, fired.at(laggard).open_session())
+        laggard.stop()
+        cluster.revoke(fired)
+        for member in others:
+            member.send(signal.SIGSTOP)
+        laggard.start()
+        # A member tells of itself, and gives stale reads, by the state that it has.
+        assert laggard.comes_to('/livez') and fired.at(laggard).ask('GET', 'status').ok
+        asked = {each.name: pool.submit(each.ask, fired.at(laggard)) for each in operations}
+        for each in operations:
+            if each.method == 'GET' and re.match('/(v1/members|v1/status|livez|readyz|metrics)', each.target):
+                asked.pop(each.name).result()
+        for member in others:
+            member.send(signal.SIGCONT)
+        answers = {name: each.result() for name, each in asked.items()}
+        assert not (wrong := {name: each for name, each in answers.items()
+                              if each.status not in (401, 503)}), wrong
+        assert sum(each.status == 401 for each in answers.values()) > 30
+        assert cluster.root.ask('GET', 'config/x').status == 404
+
+
+def test_a_refusal_is_the_same_whether_the_key_is_there_or_not(run: Run) -> None:
+    with Guarded(run) as cluster:
+        cluster.close()
+        app = cluster.enrol('app', APP)
+
+        def answers() -> list[object]:
+            asked = [('GET', 'config/other/a'), ('DELETE', 'config/other/a'), ('GET', 'history?key=other/a'),
+                     ('GET', 'config?prefix=other/'), ('GET', 'locks/other/a'), ('GET', 'schemas/other/')]
+            return [app.ask(*each, X_Request_Id='r') for each in asked]
+
+        before = answers()
+        cluster.root.call('PUT', 'config/other/a', 1)
+        cluster.root.call('PUT', 'locks/other/a?ttl=1m')
+        cluster.root.call('PUT', 'schemas/other/', {})
+        assert answers() == before
+        assert app.ask('PUT', 'config/other/a', 1).json()['missing'] == {
+            'realm': 'config', 'verbs': ['write'], 'name': 'other/a'}
+
+
+def test_lists_leave_out_what_may_not_be_read(run: Run) -> None:
+    with Guarded(run) as cluster:
+        cluster.close()
+        app = cluster.enrol('app', APP, {'config': 'z', 'allow': ['read']},
+                            {'locks': 'app/', 'allow': ['read', 'acquire']})
+        for name in 'a', 'app', 'app/1', 'app/2', 'apple', 'z', 'z/1':
+            cluster.root.call('PUT', f'config/{name}', 1)
+            cluster.root.call('PUT', f'locks/{name}?ttl=1m')
+        keys, cursor = [], ''
+        while (page := app.ask('GET', f'config?limit=1{cursor}')).headers['Gavel-Partial'] == 'true':
+            keys += [each['key'] for each in page.json()['items']]
+            if 'next_cursor' not in page.json():
+                break
+            cursor = f'&cursor={page.json()["next_cursor"]}'
+        assert keys == ['app/1', 'app/2', 'z']
+        assert 'Gavel-Partial' not in app.ask('GET', 'config?prefix=app/').headers
+        assert [each['name'] for each in app.call('GET', 'locks')['locks']] == ['app/1', 'app/2']
+        own = app.open_session()
+        assert [each['id'] for each in app.call('GET', 'sessions')['sessions']] == [own]
+
+
+def test_a_lock_that_is_refused_names_no_holder_to_one_who_may_not_read_it(run: Run) -> None:
+    with Guarded(run) as cluster:
+        cluster.close()
+        blind, seeing = cluster.enrol('blind', {'locks': '', 'allow': ['acquire']}), cluster.enrol(
+            'seeing', ALL_LOCKS)
+        holder = cluster.root.call('PUT', 'locks/a?ttl=1m')['session'].encode()
+        assert holder in seeing.ask('PUT', 'locks/a?ttl=1m').body
+        assert (refused := blind.ask('PUT', 'locks/a?ttl=1m')).status == 409 and holder not in refused.body
+
+
+def test_the_past_needs_history_beyond_where_watches_resume(run: Run) -> None:
+    with Guarded(run) as cluster:
+        cluster.close()
+        reader = cluster.enrol('reader', ALL_KEYS)
+        historian = cluster.enrol('historian', {'config': '', 'allow': ['read', 'history']})
+        old = reader.call('PUT', 'config/a', 'old')['revision']
+        for key in 'a', 'secret', 'secret':
+            reader.call('PUT', f'config/{key}', 'new')
+        assert reader.call('GET', f'config/a?revision={old}') == 'old'
+        assert reader.ask('DELETE', 'history?key=secret').status == 403
+        assert cluster.root.call('DELETE', 'history?key=secret')['erased'] == 1
+        for target in f'config/a?revision={old}', f'config?revision={old}', f'history?key=a&from={old}':
+            assert reader.ask('GET', target).status == 403, target
+            assert b'old' in historian.ask('GET', target).body, target
+        assert b'"old"' not in reader.ask('GET', 'history?key=a').body
+        assert reader.ask('POST', 'rollback', {'key': 'a', 'to_revision': old}).status == 403

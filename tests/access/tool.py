@@ -1,0 +1,72 @@
+"""gavel manages access, and takes its token from a file."""
+import stat
+import subprocess
+
+from asking import await_that
+from guarded import ALL_KEYS, ALL_LOCKS, Guarded
+from parts import Run
+
+
+def test_an_operator_gives_rights_and_is_told_why(run: Run) -> None:
+    with Guarded(run) as cluster:
+        cluster.close()
+        for line in ('policy set deployers --config app/=read,write --locks deploy/=acquire',
+                     'identity set ci --policy deployers', 'identity set ci --limit rate=100',
+                     'token create ci --file ci.token'):
+            cluster.gavel(f'sudo {line}')
+        assert stat.S_IMODE((cluster.folder / 'ci.token').stat().st_mode) == 0o600
+        assert 'yes: policy deployers' in cluster.gavel('sudo access can ci write app/a')
+        assert 'no: ci lacks' in cluster.gavel('sudo access can ci break deploy/web', 1)
+        for line in 'put app/a 1', 'lock deploy/web -- gavel get app/a':
+            cluster.gavel(line, GAVEL_TOKEN_FILE='ci.token')
+        assert 'lacks write' in cluster.gavel('put b 1', 125, GAVEL_TOKEN_FILE='ci.token')
+        assert 'only what you may read' in cluster.gavel('--token-file ci.token ls')
+        assert 'no token' in cluster.gavel('get app/a', 125)
+        assert 'ci' in cluster.gavel('sudo policy rm deployers', 125)
+
+
+def test_a_token_file_is_read_as_people_save_it_and_no_message_holds_a_token(run: Run) -> None:
+    with Guarded(run, 1) as cluster:
+        cluster.close()
+        token, file = cluster.enrol('app', ALL_KEYS).token, cluster.folder / 'token'
+        for encoding in 'utf-8', 'utf-8-sig', 'utf-16':
+            file.write_bytes(f' {token} \r\n\r\n'.encode(encoding))
+            cluster.gavel('--token-file token ls')
+        secret = token.split('_')[2]
+        for text in '', token[:-1], f'{token}\n{token}', 2_000_000 * 'x':
+            file.write_text(text)
+            assert secret[:-1] not in cluster.gavel('--token-file token ls', 125)
+        assert secret not in cluster.gavel(f'--token-file {token} ls', 125)
+        file.write_text(token)
+        assert 'plain' in cluster.gavel('--token-file token --endpoint http://gavel.invalid:1 ls', 125)
+
+
+def test_a_held_lock_outlives_the_rotation_of_its_token(run: Run) -> None:
+    with Guarded(run) as cluster:
+        cluster.close()
+        old, file = cluster.enrol('app', ALL_LOCKS), cluster.folder / 'token'
+        file.write_text(old.token)
+        with subprocess.Popen(['gavel', 'lock', 'a', '--ttl', '3s', '--', 'sh', '-c', 'echo; exec cat'],
+                              env={**cluster.environment(), 'GAVEL_TOKEN_FILE': str(file)},
+                              stdin=subprocess.PIPE, stdout=subprocess.PIPE) as holder:
+            assert holder.stdout and holder.stdout.readline()
+            new = cluster.token_for('app')
+            (cluster.folder / 'next').write_text(new.token)
+            (cluster.folder / 'next').replace(file)
+            cluster.revoke(old)
+            await_that('the new one is used',
+                       lambda: 'used_at' in cluster.root.call('GET', 'access/tokens')['tokens'][0])
+            assert new.ask('PUT', 'locks/a?ttl=1m&wait=5s').status == 409
+            holder.communicate(timeout=60)
+        assert holder.returncode == 0
+
+
+def test_login_keeps_a_token_for_its_own_cluster_only(run: Run) -> None:
+    with Guarded(run, 1) as cluster:
+        cluster.close()
+        token, endpoint = cluster.enrol('app', ALL_KEYS).token, cluster.environment()['GAVEL_ENDPOINTS']
+        cluster.gavel(f'--endpoint {endpoint} login prod', 125, token[:-4] + '0000', GAVEL_ENDPOINTS='')
+        assert not (cluster.folder / 'config').exists()
+        assert 'as app' in cluster.gavel(f'--endpoint {endpoint} login prod', 0, token, GAVEL_ENDPOINTS='')
+        cluster.gavel('--cluster prod put a 1', GAVEL_ENDPOINTS='')
+        cluster.gavel(f'--endpoint {endpoint} get a', 125, GAVEL_ENDPOINTS='', GAVEL_CLUSTER='prod')

@@ -1,0 +1,30 @@
+// Switches access control on, so that the second half of the requests meets it.
+import {call, carry} from './http.mjs';
+
+// What the requests must leave alone, or their own token would end.
+export const own = {identity: 'driver', policy: 'operators', token: undefined};
+
+async function ask(endpoint, method, target, body) {
+    const answer = await call(endpoint, {method, target, headers: {}, body: body && Buffer.from(JSON.stringify(body))});
+    if (answer.status >= 300) throw new Error(`${method} ${target}: ${answer.body}`);
+    return JSON.parse(answer.body);
+}
+
+export async function switchOn(socket) {
+    await ask(socket, 'POST', '/v1/access/enable');
+    await ask(socket, 'PUT', `/v1/access/identities/${own.identity}`, {policies: [own.policy]});
+    const made = await ask(socket, 'POST', '/v1/access/tokens', {identity: own.identity});
+    own.token = made.id;
+    carry(made.token);
+}
+
+// The answer to a stream whose token is revoked while it is open.
+export async function revokedStream(socket, endpoint, request) {
+    await ask(socket, 'PUT', '/v1/access/identities/anonymous', {});
+    const made = await ask(socket, 'POST', '/v1/access/tokens', {identity: own.identity});
+    return call(endpoint, {
+        ...request,
+        headers: {Authorization: `Bearer ${made.token}`},
+        whenStreaming: () => ask(socket, 'DELETE', `/v1/access/tokens/${made.id}`),
+    });
+}

@@ -1,0 +1,376 @@
+#include "tests/simulation/permits.h"
+
+#include <algorithm>
+#include <iterator>
+#include <variant>
+
+#include "tests/simulation/failure.h"
+
+namespace gavel::simulation {
+
+using namespace statemachine;  // NOLINT(google-build-using-namespace)
+
+namespace {
+
+constexpr Verbs every_verb = 0xff;
+
+std::vector<std::string> locks_asked_by(const Command& command) {
+    if (const auto* one = std::get_if<AcquireLock>(&command)) return {one->name};
+    std::vector<std::string> names;
+    if (const auto* several = std::get_if<AcquireLocks>(&command)) {
+        for (const auto& wanted : several->locks) names.push_back(wanted.name);
+    }
+    return names;
+}
+
+SessionId session_that_asks(const Command& command) {
+    if (const auto* one = std::get_if<AcquireLock>(&command)) return one->session;
+    const auto* several = std::get_if<AcquireLocks>(&command);
+    return several != nullptr ? several->session : 0;
+}
+
+// Of an acquire, the one that it made.
+SessionId session_told_by(const Outcome& outcome) {
+    if (const auto* opened = std::get_if<SessionOpened>(&outcome)) return opened->session;
+    if (const auto* granted = std::get_if<LockGranted>(&outcome)) return granted->session;
+    const auto* queued = std::get_if<LockQueued>(&outcome);
+    return queued != nullptr ? queued->session : 0;
+}
+
+}  // namespace
+
+// ---- Who somebody is ----------------------------------------------------------------------------
+
+bool Permits::Actor::may(Realm realm, Verbs any, std::string_view name, bool is_prefix) const {
+    return is_operator || std::ranges::any_of(rules, [&](const Rule& rule) {
+               if (rule.realm != realm || (rule.verbs & any) == 0) return false;
+               const bool is_folder = rule.name.empty() || rule.name.back() == '/';
+               return is_folder ? name.starts_with(rule.name) : !is_prefix && name == rule.name;
+           });
+}
+
+bool Permits::Actor::may_have_sessions() const {
+    return is_operator || std::ranges::any_of(rules, [](const Rule& rule) {
+               return (rule.realm == Realm::locks && (rule.verbs & verb::acquire) != 0) ||
+                      (rule.realm == Realm::config && (rule.verbs & verb::write) != 0);
+           });
+}
+
+std::optional<Permits::Actor> Permits::Books::actor(const std::string& identity) const {
+    if (identity == "socket") return Actor{.who = {identity, 0}, .is_operator = true};
+    const auto found = identities.find(identity);
+    if (found == identities.end()) return std::nullopt;
+    Actor actor{.who = {identity, found->second.id}};
+    for (const auto& name : found->second.policies) {
+        const Policy& policy = policies.at(name);
+        actor.rules.insert(actor.rules.end(), policy.rules.begin(), policy.rules.end());
+        actor.is_operator = actor.is_operator || policy.is_operator;
+    }
+    return actor;
+}
+
+std::optional<Permits::Actor> Permits::Books::actor(const Caller& caller) const {
+    if (identities.empty()) return Actor{.who = {"anonymous", 0}, .is_operator = true};
+    if (caller.by == Caller::By::nothing) return actor("anonymous");
+    if (caller.by == Caller::By::socket) return actor("socket");
+    if (caller.by == Caller::By::token) {
+        const auto token = tokens.find(caller.token);
+        if (token == tokens.end()) return std::nullopt;
+        const std::string& identity = token->second.made.identity;
+        return identity.empty() ? Actor{} : actor(identity);
+    }
+    for (const auto& [name, identity] : identities) {
+        if (std::ranges::count(identity.certificates, caller.certificate) > 0) return actor(name);
+    }
+    return std::nullopt;
+}
+
+const Permits::Books& Permits::books_at(Revision at) const {
+    return std::prev(books_.upper_bound(at))->second;
+}
+
+std::optional<Permits::Somebody> Permits::owner_of(SessionId session) const {
+    return present_.contains(session) ? std::optional(owners_.at(session)) : std::nullopt;
+}
+
+// ---- What a command takes -----------------------------------------------------------------------
+
+struct Permits::Asking {
+    const Permits& permits;
+    const Caller& caller;
+    const Actor& actor;
+
+    bool reads(std::string_view key) const { return actor.may(Realm::config, verb::read, key); }
+    bool writes(std::string_view key) const { return actor.may(Realm::config, verb::write, key); }
+    bool acquires(std::string_view lock) const {
+        return actor.may(Realm::locks, verb::acquire, lock);
+    }
+    bool sees(std::string_view lock) const {
+        return actor.may(Realm::locks, verb::read, lock) || acquires(lock);
+    }
+    bool all_of(Verbs one, std::string_view prefix) const {
+        return actor.may(Realm::config, one, prefix, true);
+    }
+    bool guards(const std::optional<Guard>& guard) const { return !guard || sees(guard->lock); }
+    bool owns(SessionId session) const { return permits.owner_of(session) == actor.who; }
+    bool uses(SessionId session) const {
+        const auto owner = permits.owner_of(session);
+        return !owner || owner->first == "anonymous" || owns(session);
+    }
+    template <class Write>
+    bool changes(const Write& one) const {
+        const bool compares = one.precondition.kind != Precondition::Kind::none;
+        return writes(one.key) && (!compares || reads(one.key)) && guards(one.guard);
+    }
+    bool clears(const std::string& key) const {
+        return writes(key) && all_of(verb::write, key + '/');
+    }
+
+    bool operator()(const PutKey& put) const { return changes(put) && uses(put.session); }
+    bool operator()(const DeleteKey& command) const { return changes(command); }
+    bool operator()(const DeletePrefix& one) const { return clears(one.key) && guards(one.guard); }
+    bool operator()(const PutOperation& put) const { return writes(put.key) && uses(put.session); }
+    bool operator()(const GetOperation& get) const { return reads(get.key); }
+    bool operator()(const DeleteOperation& one) const {
+        return one.recursive ? clears(one.key) : writes(one.key);
+    }
+    bool operator()(const Transact& command) const {
+        const auto may_compare = [this](const Compare& one) {
+            return one.kind == Compare::Kind::token ? sees(one.name) : reads(one.name);
+        };
+        const auto may_do = [this](const Operation& one) { return std::visit(*this, one); };
+        return guards(command.guard) && std::ranges::all_of(command.compares, may_compare) &&
+               std::ranges::all_of(command.then, may_do) &&
+               std::ranges::all_of(command.otherwise, may_do);
+    }
+    bool operator()(const RollBack& back) const {
+        const auto may = [&](Verbs one) {
+            return actor.may(Realm::config, one, back.target, back.is_prefix);
+        };
+        return may(verb::read) && may(verb::write) && guards(back.guard) &&
+               (back.to >= permits.history_floor_ || may(verb::history));
+    }
+    bool operator()(const SetQuota& one) const { return all_of(verb::quota, one.prefix); }
+    bool operator()(const SetSchema& one) const { return all_of(verb::schema, one.prefix); }
+
+    bool operator()(const OpenSession&) const { return actor.may_have_sessions(); }
+    bool operator()(const EndSession& end) const {
+        return owns(end.session) || actor.is_operator ||
+               (actor.may_have_sessions() && uses(end.session));
+    }
+    template <OneOf<AcquireLock, AcquireLocks> Acquire>
+    bool operator()(const Acquire& command) const {
+        return uses(command.session) &&
+               std::ranges::all_of(locks_asked_by(command),
+                                   [this](const auto& lock) { return acquires(lock); });
+    }
+    bool operator()(const ReleaseLock& release) const {
+        if (release.force) return actor.may(Realm::locks, verb::break_lock, release.name);
+        SessionId whose = release.session.value_or(0);
+        for (const auto& [hold, token] : permits.held_) {
+            const bool is_meant = hold.first == release.name && token == release.token;
+            if (!release.session && whose == 0 && is_meant) whose = hold.second;
+        }
+        return owns(whose) || (acquires(release.name) && uses(whose));
+    }
+
+    bool operator()(const ChangeMembers& command) const {
+        if (!actor.who.first.empty()) return actor.may(Realm::members, verb::write, "");
+        const Proof& invitation = permits.books().tokens.at(caller.token);
+        const auto* add = std::get_if<AddMember>(&command.changes.at(0));
+        return command.changes.size() == 1 && add != nullptr && add->incarnation != 0 &&
+               add->name == invitation.made.invites &&
+               (invitation.used_by == 0 || invitation.used_by == add->incarnation);
+    }
+    bool operator()(const ChangeAccess& command) const {
+        const auto* token = std::get_if<AddToken>(&command.change);
+        const bool invites = token != nullptr && !token->invites.empty();
+        return invites ? actor.may(Realm::members, verb::write, "") : actor.is_operator;
+    }
+    bool operator()(const ErasePast&) const { return actor.is_operator; }
+    template <OneOf<LeaderStart, ExpireSession, ExpireSessions, LeaveQueue, EndLockDelay,
+                    PinMembers, RaiseLevel, NoteTokenUses>
+                  Own>
+    bool operator()(const Own&) const {
+        return true;
+    }
+};
+
+bool Permits::is_allowed(const Entry& entry) const {
+    if (books().identities.empty()) {
+        const auto* change = std::get_if<ChangeAccess>(&entry.command);
+        return change == nullptr || !std::holds_alternative<EnableAccess>(change->change) ||
+               entry.caller.by == Caller::By::socket;
+    }
+    const bool is_promotion =
+        entry.request.member == 0 && std::holds_alternative<ChangeMembers>(entry.command);
+    const auto actor = books().actor(entry.caller);
+    return is_promotion ||
+           (actor && std::visit(Asking{*this, entry.caller, *actor}, entry.command));
+}
+
+bool Permits::may_wait(const std::string& lock, SessionId session) const {
+    const Wait& wait = waits_.at({lock, session});
+    const auto actor = books().actor(wait.caller);
+    return actor && actor->who == wait.who && actor->may(Realm::locks, verb::acquire, lock);
+}
+
+bool Permits::may_read(const Caller& caller, const std::string& key, Revision at) const {
+    const auto actor = books_at(at).actor(caller);
+    return actor && actor->may(Realm::config, verb::read, key);
+}
+
+bool Permits::may_keep_alive(const Caller& caller, SessionId session, Revision at) const {
+    const auto actor = books_at(at).actor(caller);
+    const Somebody& owner = owners_.at(session);
+    return actor &&
+           (actor->who == owner || (owner.first == "anonymous" && actor->may_have_sessions()));
+}
+
+// ---- The books ----------------------------------------------------------------------------------
+
+void Permits::check(const Entry& entry, const Applied& applied) {
+    const bool is_denied = std::holds_alternative<Denied>(applied.outcome);
+    const bool is_new =
+        !applied.repeated && !std::holds_alternative<RequestTooOld>(applied.outcome);
+    if (is_new) {
+        expect(is_denied != is_allowed(entry), "a command is denied if forbidden, and only then");
+        expect(!is_denied || applied.events.empty(), "what is denied changes nothing");
+        if (is_denied) reached_.count("command denied");
+        if (!is_denied) note_what_is_owned(entry, applied.outcome);
+        const auto* change = std::get_if<ChangeAccess>(&entry.command);
+        if (change != nullptr && std::holds_alternative<AccessChanged>(applied.outcome)) {
+            note(*change);
+            check_sessions_ended(*change);
+        }
+        const bool ages = std::holds_alternative<NoteTokenUses>(entry.command);
+        if (ages && std::holds_alternative<Done>(applied.outcome)) note_the_time();
+    }
+    follow_locks(applied);
+    history_floor_ = machine_.globals().history_floor;
+    // Sessions are many, and only identities need them.
+    if (books().identities.empty()) return;
+    present_.clear();
+    for (const auto& session : machine_.sessions()) present_[session.first] = true;
+    for (const auto& session : machine_.ending_sessions()) present_[session.first] = false;
+}
+
+void Permits::note(const ChangeAccess& command) {
+    const Revision now = machine_.applied();
+    const bool is_on = !books().identities.empty();
+    Books& books = amend();
+    const auto add = [&](const AddToken& token) {
+        const TimeMs ends_at = token.ttl == 0 ? 0 : machine_.globals().elapsed + token.ttl;
+        books.tokens[token.id] = {token, ends_at};
+    };
+    if (const auto* enable = std::get_if<EnableAccess>(&command.change)) {
+        if (is_on) return;
+        reached_.count("access control switched on");
+        books.policies["operators"].is_operator = true;
+        for (const Realm realm : {Realm::config, Realm::locks, Realm::members}) {
+            books.policies["everything"].rules.push_back({realm, "", every_verb});
+        }
+        books.identities["anonymous"].policies.resize(enable->is_closed ? 0 : 1, "everything");
+        if (!enable->first_operator) return;
+        books.identities[enable->first_operator->identity] = {.policies = {"operators"}, .id = now};
+        add(*enable->first_operator);
+    } else if (const auto* policy = std::get_if<SetPolicy>(&command.change)) {
+        books.policies[policy->policy.name] = policy->policy;
+    } else if (const auto* unused = std::get_if<RemovePolicy>(&command.change)) {
+        books.policies.erase(unused->name);
+    } else if (const auto* set = std::get_if<SetIdentity>(&command.change)) {
+        const auto [at, is_made] = books.identities.try_emplace(set->identity.name);
+        const Revision born = is_made ? now : at->second.id;
+        (at->second = set->identity).id = born;
+    } else if (const auto* gone = std::get_if<RemoveIdentity>(&command.change)) {
+        books.identities.erase(gone->name);
+        std::erase_if(books.tokens,
+                      [&](const auto& token) { return token.second.made.identity == gone->name; });
+    } else if (const auto* token = std::get_if<AddToken>(&command.change)) {
+        add(*token);
+    } else {
+        books.tokens.erase(std::get<RemoveToken>(command.change).id);
+    }
+}
+
+void Permits::note_the_time() {
+    const auto is_over = [this](const auto& token) {
+        return token.second.ends_at != 0 && token.second.ends_at <= machine_.globals().elapsed;
+    };
+    if (std::ranges::none_of(books().tokens, is_over)) return;
+    reached_.count("token expired", std::erase_if(amend().tokens, is_over));
+}
+
+void Permits::note_what_is_owned(const Entry& entry, const Outcome& outcome) {
+    const auto actor = books().actor(entry.caller);
+    if (!actor) return;
+    const SessionId asking = session_that_asks(entry.command);
+    const SessionId session = asking != 0 ? asking : session_told_by(outcome);
+    if (session == machine_.applied()) owners_.emplace(session, actor->who);
+    if (std::holds_alternative<LockQueued>(outcome)) {
+        const Caller caller = books().identities.empty() ? Caller{} : entry.caller;
+        for (const auto& lock : locks_asked_by(entry.command)) {
+            waits_[{lock, session}] = {caller, actor->who};
+        }
+    }
+    const bool has_joined = actor->who.first.empty() && entry.request.member != 0 &&
+                            std::holds_alternative<MembersChanged>(outcome);
+    if (!has_joined) return;
+    const auto& add = std::get<AddMember>(std::get<ChangeMembers>(entry.command).changes.at(0));
+    amend().tokens.at(entry.caller.token).used_by = add.incarnation;
+    reached_.count("newcomer admitted by an invitation");
+}
+
+// A change of access ends no session unless it is told to, and then none of an identity whose
+// rights and tokens are as they were.
+void Permits::check_sessions_ended(const ChangeAccess& command) {
+    const Books& before = books_at(machine_.applied() - 1);
+    const auto* removed = std::get_if<RemoveToken>(&command.change);
+    for (const auto& [id, lived] : present_) {
+        const Somebody& owner = owners_.at(id);
+        const auto was = before.actor(owner.first);
+        if (!lived || !was || was->who != owner) continue;
+        const auto is = books().actor(owner.first);
+        const bool loses_token =
+            removed != nullptr && before.tokens.at(removed->id).made.identity == owner.first;
+        if (machine_.session(id) != nullptr) {
+            expect(!command.now || (is && !loses_token), "who is thrown out keeps no session");
+            continue;
+        }
+        const bool has_waited = std::ranges::any_of(
+            waits_, [id = id](const auto& wait) { return wait.first.second == id; });
+        const bool is_touched =
+            !is || loses_token || is->rules != was->rules || is->is_operator != was->is_operator;
+        // One that an acquire made goes with its wait.
+        expect(has_waited || (command.now && is_touched), "a change of access spares the others");
+        if (!has_waited) reached_.count("session ended with its rights");
+    }
+}
+
+void Permits::follow_locks(const Applied& applied) {
+    for (const auto& event : applied.events) {
+        const auto* lock = std::get_if<LockEvent>(&event.body);
+        if (lock == nullptr) continue;
+        const std::pair hold{lock->lock, lock->session};
+        held_.erase(hold);
+        if (lock->change != LockEvent::Change::acquired) continue;
+        held_[hold] = lock->token;
+        expect(!waits_.contains(hold) || may_wait(lock->lock, lock->session),
+               "nobody is granted a lock without the right");
+    }
+    if (!books_.contains(machine_.applied())) return;
+    for (const auto& waiter : machine_.waiters()) {
+        expect(may_wait(waiter->lock, waiter->session), "nobody waits without the right");
+    }
+}
+
+void Permits::forget_ended_waits() {
+    std::erase_if(waits_, [this](const auto& wait) {
+        const auto& [lock, session] = wait.first;
+        if (machine_.position(lock, session) != 0) return false;
+        if (!may_wait(lock, session)) reached_.count("wait ended with its right");
+        return true;
+    });
+}
+
+}  // namespace gavel::simulation

@@ -1,0 +1,155 @@
+#include "tests/simulation/warden.h"
+
+#include <array>
+#include <chrono>
+
+#include "statemachine/access/book.h"
+#include "tests/simulation/failure.h"
+#include "tests/simulation/world.h"
+
+namespace gavel::simulation {
+
+using namespace statemachine;  // NOLINT(google-build-using-namespace)
+
+Warden::Warden(World& world) : world_(world), prng_(world.settings().seed ^ 0x7761'7264'656eULL) {}
+
+void Warden::start() {
+    const Time every = world_.settings().access_every;
+    if (every == 0) return;
+    world_.schedule().after(prng_.below(2 * every) + 1, [this] {
+        if (world_.is_healed()) return;
+        Member& member = world_.member(prng_.next());
+        if (member.is_up()) act(member);
+        start();
+    });
+}
+
+void Warden::act(Member& member) {
+    const Caller at_socket{.by = Caller::By::socket};
+    const auto& book = *member.core().machine().access();
+    if (!book.is_on()) return submit(member, ChangeAccess{EnableAccess{}}, at_socket);
+    if (prng_.chance(book.tokens.size() < 3 ? 70 : 15)) {
+        return submit(member, change(), prng_.chance(90) ? at_socket : guest());
+    }
+    if (prng_.chance(15)) return read(member, guest());
+    if (sessions_.empty() || prng_.chance(25)) return submit(member, work(0), guest());
+    auto [session, caller] = sessions_[prng_.below(sessions_.size())];
+    if (prng_.chance(20)) caller = guest();
+    if (prng_.chance(25)) return keep_alive(member, caller, session);
+    submit(member, work(session), caller);
+}
+
+std::string Warden::name(const char* prefix, std::uint64_t count) {
+    return prefix + std::to_string(prng_.below(count));
+}
+
+Caller Warden::guest() {
+    if (prng_.chance(20)) return {.by = Caller::By::certificate, .certificate = name("cn:g", 3)};
+    return prng_.chance(10) ? Caller{} : Caller{.by = Caller::By::token, .token = prng_.below(5)};
+}
+
+ChangeAccess Warden::change() {
+    const bool now = prng_.chance(30);
+    const std::uint64_t dice = prng_.below(100);
+    if (dice < 25) {
+        Policy policy{.name = name("p", 2)};
+        for (const Realm realm : {Realm::config, Realm::locks}) {
+            const auto verbs = static_cast<Verbs>((prng_.next() | prng_.next()) & verbs_of(realm));
+            policy.rules.push_back({realm, prng_.chance(75) ? "w/" : name("w/", 2), verbs});
+        }
+        return {.change = SetPolicy{policy}, .now = now};
+    }
+    const std::string who = name("g", 3);
+    if (dice < 50) {
+        Identity identity{.name = who, .policies = {name("p", 2)}};
+        if (prng_.chance(70)) identity.certificates = {"cn:" + who};
+        return {.change = SetIdentity{identity}, .now = now};
+    }
+    if (dice < 54) return {.change = RemoveIdentity{who}, .now = now};
+    if (dice < 62) return {.change = RemoveToken{prng_.below(5)}, .now = now};
+    const auto ttl =
+        static_cast<DurationMs>(prng_.chance(50) ? prng_.between(500, longest_ttl_ms) : 0);
+    return {.change = AddToken{.id = prng_.below(5),
+                               .digest = std::string(token_digest_bytes, 'd'),
+                               .identity = who,
+                               .ttl = ttl}};
+}
+
+Command Warden::work(SessionId session) {
+    const std::string thing = name("w/", 2);
+    const std::uint64_t dice = prng_.below(100);
+    if (session == 0 && dice < 60) return OpenSession{.name = "guest", .ttl = 4'000};
+    const DurationMs ttl = session == 0 ? 2'000 : 0;
+    if (dice < 8) {
+        return AcquireLocks{.session = session, .locks = {{"w/0"}, {"w/1"}}, .wait = 3'000};
+    }
+    if (dice < 45 || dice >= 90) {
+        return AcquireLock{.name = thing, .session = session, .wait = 3'000, .ttl = ttl};
+    }
+    if (dice < 60) return ReleaseLock{.name = thing, .session = session};
+    if (dice < 64 && session != 0) return EndSession{session};
+    if (dice < 80) return PutKey{.key = thing, .value = "w", .session = session};
+    return Transact{.compares = {{.kind = Compare::Kind::exists, .name = name("w/", 2)}},
+                    .then = {DeleteOperation{thing}},
+                    .otherwise = {PutOperation{.key = name("w/", 2)}}};
+}
+
+void Warden::submit(Member& member, Command command, const Caller& caller) {
+    const api::Submission submission{
+        .command = std::move(command), .timeout = std::chrono::seconds(1), .caller = caller};
+    member.call(
+        [submission](core::Core& core, std::uint64_t ticket) { core.submit(ticket, submission); },
+        [this, caller](const core::Core*, const core::Turn::Answer* answer) {
+            if (answer == nullptr) return;
+            const auto& result = std::get<core::Turn::Submitted>(*answer).result;
+            const auto* executed = std::get_if<api::Executed>(&result);
+            if (executed == nullptr) return;
+            const auto* opened = std::get_if<SessionOpened>(&executed->outcome);
+            if (opened == nullptr) return;
+            sessions_.emplace_back(opened->session, caller);
+            if (sessions_.size() > 4) sessions_.pop_front();
+        });
+}
+
+// The API judges a read by the book of the state that it reads. That book may have been made from a
+// snapshot, or from a disk.
+void Warden::read(Member& member, const Caller& caller) {
+    member.call(
+        [](core::Core& core, std::uint64_t ticket) {
+            core.read(ticket, {.timeout = std::chrono::seconds(1)});
+        },
+        [this, caller, key = name("w/", 2)](const core::Core* core,
+                                            const core::Turn::Answer* answer) {
+            if (answer == nullptr || std::get<core::Turn::ReadReady>(*answer).failure) return;
+            const auto rights = core->machine().access()->rights_of(caller);
+            const bool may = rights != nullptr && rights->allows(Realm::config, verb::read, key);
+            expect(
+                may == world_.observer().permits().may_read(caller, key, core->machine().applied()),
+                "a read is judged by the policies of its revision");
+            world_.counters().count(may ? "read allowed" : "read denied");
+        });
+}
+
+void Warden::keep_alive(Member& member, const Caller& caller, SessionId session) {
+    member.call(
+        [caller, session](core::Core& core, std::uint64_t ticket) {
+            core.keep_alive(ticket, session, 1'000, caller);
+        },
+        [this, caller, session, since = world_.observer().executed_anywhere()](
+            const core::Core*, const core::Turn::Answer* answer) {
+            if (answer == nullptr) return;
+            const auto& result = std::get<core::Turn::KeptAlive>(*answer).result;
+            if (std::holds_alternative<Denied>(result))
+                world_.counters().count("keep-alive denied");
+            const auto* kept = std::get_if<api::KeptAlive>(&result);
+            if (kept == nullptr || !kept->found) return;
+            const Observer& observer = world_.observer();
+            bool may = false;
+            for (Revision at = since; at <= observer.machine().applied(); ++at) {
+                may = may || observer.permits().may_keep_alive(caller, session, at);
+            }
+            expect(may, "no keep-alive counts that began after its right had ended anywhere");
+        });
+}
+
+}  // namespace gavel::simulation

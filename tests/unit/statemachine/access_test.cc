@@ -1,0 +1,285 @@
+#include <gmock/gmock.h>
+
+#include "driver.h"
+#include "statemachine/access/book.h"
+
+namespace gavel::statemachine {
+namespace {
+
+class Access : public testing::Test {
+protected:
+    using Why = Denied::Why;
+    using Reason = AccessRefused::Reason;
+
+    Access() {
+        driver.run(RaiseLevel{access_level, driver.machine().globals().epochs.back().number});
+    }
+
+    Applied run(const Caller& caller, Command command, const char* key = nullptr) {
+        Entry entry{.stamp = 1,
+                    .command = std::move(command),
+                    .reading = Reading{1, clock},
+                    .caller = caller};
+        if (key != nullptr) entry.idempotency = IdempotencyKey{key, 1};
+        return driver.run(entry);
+    }
+    Outcome as(const Caller& caller, Command command) {
+        return run(caller, std::move(command)).outcome;
+    }
+    Outcome change(AccessChange what, bool now = false) {
+        return as(socket, ChangeAccess{.change = std::move(what), .now = now});
+    }
+    Caller token_for(const std::string& identity, DurationMs ttl = 0) {
+        change(AddToken{++tokens, std::string(token_digest_bytes, 'd'), identity, "", "", ttl});
+        return {.by = Caller::By::token, .token = tokens};
+    }
+    // With a policy of its name.
+    Caller enrol(const std::string& name, std::vector<Rule> rules, Allowance allowance = {}) {
+        change(EnableAccess{});
+        change(SetPolicy{{name, std::move(rules)}});
+        change(SetIdentity{{name, {name}, {}, allowance}});
+        return token_for(name);
+    }
+    SessionId open(const Caller& caller) {
+        return std::get<SessionOpened>(as(caller, OpenSession{.ttl = 1'000})).session;
+    }
+    static Command acquire(SessionId session) {
+        return AcquireLock{.name = "l", .session = session, .wait = 1'000};
+    }
+    SessionId holder() const { return driver.machine().lock("l")->holders.at(0)->session; }
+    static bool is_denied(const Outcome& outcome) {
+        return std::holds_alternative<Denied>(outcome);
+    }
+
+    const Caller socket{.by = Caller::By::socket};
+    const std::vector<Rule> all_locks{{Realm::locks, "", verb::acquire}};
+    Driver driver;
+    DurationMs clock = 1;
+    TokenId tokens = 0;
+};
+
+TEST_F(Access, JudgesEachCommandByItsRules) {
+    const auto keys = [](const char* name, Verbs verbs) {
+        return Rule{Realm::config, name, verbs};
+    };
+    const auto locks = [](const char* name, Verbs verbs) {
+        return Rule{Realm::locks, name, verbs};
+    };
+    const Verbs read_write = verb::read | verb::write;
+    const PutKey if_new{.key = "app/a", .precondition = {Precondition::Kind::absent}};
+    const PutKey guarded{.key = "app/a", .guard = Guard{"l", 1}};
+    const Transact compares{.compares = {{Compare::Kind::exists, "other"}}};
+    const Transact branches{.then = {PutOperation{.key = "app/a"}},
+                            .otherwise = {PutOperation{.key = "other"}}};
+    const RollBack back{.target = "app/", .is_prefix = true, .to = 1};
+    const AcquireLocks both{.locks = {{"a/1"}, {"b"}}, .ttl = 1'000};
+    struct Case {
+        std::vector<Rule> rules;
+        Command command;
+        bool is_allowed;
+    };
+    const std::vector<Case> table{
+        {{}, PutKey{.key = "app/a"}, false},
+        {{keys("app/", verb::write)}, PutKey{.key = "app/a"}, true},
+        {{keys("app/", verb::write)}, PutKey{.key = "app"}, false},
+        {{keys("app/", verb::write)}, PutKey{.key = "apple/a"}, false},
+        {{keys("app", verb::write)}, PutKey{.key = "app"}, true},
+        {{keys("app", verb::write)}, PutKey{.key = "app/a"}, false},
+        {{keys("", verb::write)}, DeleteKey{.key = "any"}, true},
+        {{keys("", verb::read)}, DeleteKey{.key = "any"}, false},
+        {{locks("", verb::acquire)}, PutKey{.key = "a"}, false},
+        {{keys("app/", verb::write)}, if_new, false},
+        {{keys("app/", read_write)}, if_new, true},
+        {{keys("app/", verb::write)}, guarded, false},
+        {{keys("app/", verb::write), locks("l", verb::read)}, guarded, true},
+        {{keys("app/", verb::write)}, DeletePrefix{.key = "app"}, false},
+        {{keys("app/", verb::write)}, DeletePrefix{.key = "app/a"}, true},
+        {{keys("app/", verb::write), keys("app", verb::write)}, DeletePrefix{.key = "app"}, true},
+        {{keys("", verb::write)}, compares, false},
+        {{keys("other", verb::read)}, compares, true},
+        {{keys("app/", verb::write)}, branches, false},
+        {{keys("app/", verb::write), keys("other", verb::write)}, branches, true},
+        {{keys("app/", verb::write)}, back, false},
+        {{keys("app/a/", read_write)}, back, false},
+        {{keys("app/", read_write)}, back, true},
+        {{keys("", read_write)}, SetQuota{.prefix = "app/"}, false},
+        {{keys("app/", verb::quota)}, SetQuota{.prefix = "app/"}, true},
+        {{keys("app/", verb::quota)}, SetQuota{.prefix = "app"}, false},
+        {{keys("app/", verb::schema)}, SetSchema{.prefix = "app/a/"}, true},
+        {{keys("app/", verb::quota)}, SetSchema{.prefix = "app/"}, false},
+        {{keys("", verb::read)}, OpenSession{.ttl = 1'000}, false},
+        {{locks("l", verb::acquire)}, OpenSession{.ttl = 1'000}, true},
+        {{locks("a/", verb::acquire)}, both, false},
+        {{locks("a/", verb::acquire), locks("b", verb::acquire)}, both, true},
+        {{locks("", verb::acquire)}, ReleaseLock{.name = "l", .force = true}, false},
+        {{locks("l", verb::break_lock)}, ReleaseLock{.name = "l", .force = true}, true},
+        {{{Realm::members, "", verb::read}}, ChangeMembers{1, {SetRole{1}}}, false},
+        {{{Realm::members, "", verb::write}}, ChangeMembers{1, {SetRole{1}}}, true},
+        {{keys("", verbs_of(Realm::config))}, ErasePast{"a"}, false},
+        {{{Realm::members, "", verb::write}}, ChangeAccess{RemovePolicy{"x"}}, false}};
+
+    for (std::size_t row = 0; row < table.size(); ++row) {
+        const Case& one = table[row];
+        const Caller caller = enrol("app", one.rules);
+        EXPECT_EQ(!driver.machine().denial(caller, one.command), one.is_allowed) << "row " << row;
+        EXPECT_FALSE(driver.machine().denial(socket, one.command)) << "row " << row;
+    }
+}
+
+TEST_F(Access, IsSwitchedOnOnlyAtTheSocketAndLeavesNoRowBefore) {
+    EXPECT_EQ(as({}, ChangeAccess{EnableAccess{}}), Outcome(Denied{Why::not_at_socket}));
+    EXPECT_EQ(change(SetPolicy{{"p"}}), Outcome(AccessRefused{Reason::off}));
+    for (const Row& row : driver.machine().rows()) EXPECT_NE(row.key.table, Table::access);
+
+    change(EnableAccess{});
+
+    EXPECT_FALSE(is_denied(as({}, PutKey{.key = "k"})));
+    EXPECT_EQ(as({}, ChangeAccess{SetPolicy{{"p"}}}), Outcome(Denied{Why::not_operator}));
+}
+
+TEST_F(Access, EndsTheWaitsOfAnonymousWhenItBeginsClosed) {
+    for (int i = 0; i < 2; ++i) as({}, acquire(open({})));
+
+    change(EnableAccess{.is_closed = true});
+
+    EXPECT_THAT(driver.machine().waiters(), testing::IsEmpty());
+}
+
+TEST_F(Access, PassesOverAWaiterWhoseRightHasEndedAndLeavesTheHolderAlone) {
+    const Caller first = enrol("first", all_locks), second = enrol("second", all_locks),
+                 third = enrol("third", all_locks);
+    const SessionId holds = open(first), loses = open(second), stays = open(third);
+    as(first, acquire(holds));
+    as(second, acquire(loses));
+    as(third, acquire(stays));
+
+    change(RemoveToken{second.token});
+    change(SetPolicy{{"first"}});
+
+    EXPECT_EQ(holder(), holds);
+    EXPECT_EQ(driver.machine().position("l", stays), 1U);
+    EXPECT_FALSE(is_denied(as(first, ReleaseLock{.name = "l", .session = holds})));
+    EXPECT_EQ(holder(), stays);
+}
+
+TEST_F(Access, EndsSessionsAtOnceOnlyWhenToldTo) {
+    const Caller app = enrol("app", all_locks), other = enrol("other", all_locks);
+    const SessionId own = open(app), others = open(other);
+    as(app, acquire(own));
+    as(other, acquire(others));
+
+    EXPECT_EQ(change(RemoveIdentity{"app"}, true), Outcome(AccessChanged{.sessions_ended = 1}));
+    EXPECT_EQ(holder(), others);
+    change(RemoveIdentity{"other"});
+    EXPECT_EQ(holder(), others);
+    EXPECT_EQ(driver.machine().denial_of_keep_alive(enrol("other", all_locks), others),
+              Denied{Why::not_owner})
+        << "a later identity of that name inherits nothing";
+}
+
+TEST_F(Access, KeepsASessionToItsOwner) {
+    const Caller app = enrol("app", all_locks), other = enrol("other", all_locks);
+    const SessionId session = open(app);
+    const Token token = std::get<LockGranted>(as(app, acquire(session))).token;
+    const Outcome not_owner = Denied{Why::not_owner};
+
+    for (const Caller& stranger : {other, Caller{}, socket}) {
+        EXPECT_EQ(as(stranger, acquire(session)), not_owner);
+        EXPECT_EQ(as(stranger, ReleaseLock{.name = "l", .token = token}), not_owner);
+        EXPECT_TRUE(driver.machine().denial_of_keep_alive(stranger, session));
+    }
+    EXPECT_EQ(as(other, EndSession{session}), not_owner);
+    EXPECT_FALSE(is_denied(as(socket, EndSession{session})));
+}
+
+TEST_F(Access, LetsAClientWithItsFirstTokenKeepItsLockAndRepeatItsWrite) {
+    const SessionId session = open({});
+    as({}, acquire(session));
+    const Applied written = run({}, PutKey{.key = "k"}, "once");
+    const Caller app = enrol("app", {all_locks[0], {Realm::config, "k", verb::write}});
+    change(SetIdentity{{"anonymous"}});
+
+    EXPECT_EQ(run(app, PutKey{.key = "k"}, "once").revision, written.revision);
+    EXPECT_TRUE(is_denied(run({}, PutKey{.key = "k"}, "once").outcome));
+    EXPECT_FALSE(driver.machine().denial_of_keep_alive(app, session));
+    EXPECT_FALSE(driver.machine().denial_of_keep_alive({}, session));
+    EXPECT_FALSE(is_denied(as({}, ReleaseLock{.name = "l", .session = session})));
+}
+
+TEST_F(Access, KeepsIdempotencyKeysOfIdentitiesApart) {
+    const std::vector<Rule> writes{{Realm::config, "", verb::write}};
+    const Caller one = enrol("one", writes), other = enrol("other", writes);
+    run(one, PutKey{.key = "k"}, "once");
+    driver.restart();
+
+    EXPECT_FALSE(run(other, PutKey{.key = "k"}, "once").repeated);
+    EXPECT_TRUE(run(one, PutKey{.key = "k"}, "once").repeated);
+    EXPECT_EQ(driver.machine().key("k")->identity, "other");
+}
+
+TEST_F(Access, EndsATokenByElapsedTimeAndNotByADate) {
+    enrol("app", all_locks);
+    const Caller brief = token_for("app", 5'000);
+    driver.run(Entry{.stamp = 4'000'000'000'000,
+                     .command = NoteTokenUses{},
+                     .reading = Reading{1, clock += 4'999}});
+    EXPECT_FALSE(is_denied(as(brief, OpenSession{.ttl = 1'000})));
+
+    ++clock;
+    as({}, NoteTokenUses{});
+
+    EXPECT_EQ(as(brief, OpenSession{.ttl = 1'000}), Outcome(Denied{Why::unproved}));
+}
+
+TEST_F(Access, NeverLosesItsLastOperator) {
+    change(EnableAccess{});
+    change(SetIdentity{{"admin", {"operators"}}});
+    const Outcome refused = AccessRefused{Reason::last_operator};
+    EXPECT_EQ(change(AddToken{9, std::string(token_digest_bytes, 'd'), "admin", "", "", 1'000}),
+              refused);
+    const Caller admin = token_for("admin");
+
+    EXPECT_EQ(change(RemoveToken{admin.token}), refused);
+    EXPECT_EQ(change(RemoveIdentity{"admin"}), refused);
+    EXPECT_EQ(change(SetIdentity{{"admin"}}), refused);
+    EXPECT_EQ(change(SetPolicy{{"operators"}}), refused);
+    token_for("admin");
+    EXPECT_EQ(change(RemoveToken{admin.token}), Outcome(AccessChanged{}));
+}
+
+TEST_F(Access, HoldsAnIdentityToItsAllowanceButLetsItRelease) {
+    using What = LimitReached::What;
+    const Caller app = enrol("app", all_locks, {.sessions = 2, .idempotency_keys = 1, .waits = 1});
+    const Caller other = enrol("other", all_locks);
+    const SessionId first = open(app), second = open(app);
+    as(other, acquire(open(other)));
+
+    EXPECT_EQ(as(app, OpenSession{.ttl = 1'000}), Outcome(LimitReached{What::own_sessions}));
+    EXPECT_TRUE(std::holds_alternative<LockQueued>(run(app, acquire(first), "a").outcome));
+    EXPECT_EQ(as(app, acquire(second)), Outcome(LimitReached{What::own_waits}));
+    EXPECT_EQ(run(app, acquire(first), "b").outcome,
+              Outcome(LimitReached{What::own_idempotency_keys}));
+    for (const auto& [session, key] : {std::pair(first, "c"), std::pair(second, "d")}) {
+        EXPECT_TRUE(
+            std::holds_alternative<SessionEnded>(run(app, EndSession{session}, key).outcome));
+    }
+}
+
+TEST_F(Access, ErasesOldValuesFromEveryRow) {
+    for (const char* value : {"secret", "secret too", "present"}) {
+        as({}, PutKey{.key = "k", .value = value});
+    }
+
+    EXPECT_EQ(as({}, ErasePast{"k"}), Outcome(PastErased{2}));
+
+    driver.restart();
+    EXPECT_EQ(driver.machine().key("k")->value.view(), "present");
+    for (const auto& change :
+         driver.machine().history(driver.machine().globals().history_floor, 9)) {
+        EXPECT_EQ(change->revision, driver.machine().key("k")->modified);
+    }
+    for (const Row& row : driver.machine().rows()) EXPECT_NE(row.key.table, Table::versions);
+}
+
+}  // namespace
+}  // namespace gavel::statemachine

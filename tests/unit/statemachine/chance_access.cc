@@ -1,0 +1,142 @@
+// Chance: who calls, and what changes access (level 3).
+
+#include <array>
+#include <iterator>
+#include <type_traits>
+
+#include "chance.h"
+#include "statemachine/access/book.h"
+
+namespace gavel::statemachine {
+namespace {
+
+SessionId session_named_by(const Command& command) {
+    const auto of = []<class Kind>(const Kind& one) -> SessionId {
+        if constexpr (std::is_same_v<Kind, ReleaseLock>) {
+            return one.session.value_or(0);
+        } else if constexpr (requires { one.session; }) {
+            return one.session;
+        }
+        return 0;
+    };
+    return std::visit(of, command);
+}
+
+bool is_the_clusters_own(const Command& command) {
+    const auto is_own = []<class Kind>(const Kind&) {
+        return OneOf<Kind, LeaderStart, ExpireSession, ExpireSessions, LeaveQueue, EndLockDelay,
+                     PinMembers, RaiseLevel>;
+    };
+    return std::visit(is_own, command);
+}
+
+}  // namespace
+
+void Chance::add_level_3(const Machine& machine, Entry& entry) {
+    if (machine.globals().level < access_level || is_the_clusters_own(entry.command)) return;
+    const Caller at_socket{.by = Caller::By::socket};
+    entry.caller = caller(machine, session_named_by(entry.command));
+    if (percent(machine.access()->is_on() ? 1 : 15)) {
+        EnableAccess enable{.is_closed = percent(15)};
+        if (percent(40)) enable.first_operator = new_token(false);
+        entry.command = ChangeAccess{enable};
+        if (percent(70)) entry.caller = at_socket;
+    } else if (percent(20)) {
+        entry.command = access_change(machine);
+        if (percent(85)) entry.caller = at_socket;
+    } else if (percent(6)) {
+        NoteTokenUses note;
+        while (percent(40)) note.tokens.push_back(prng_.below(8));
+        entry.command = note;
+        entry.caller = {};
+    } else if (percent(1)) {
+        entry.command = ErasePast{name("key/", 8)};
+    } else if (std::holds_alternative<ChangeMembers>(entry.command) && percent(40)) {
+        for (const auto& [id, token] : machine.access()->tokens) {
+            if (token->invites.empty()) continue;
+            entry.caller = {.by = Caller::By::token, .token = id};
+            const std::string who = percent(80) ? token->invites : name("n", 9);
+            entry.command = ChangeMembers{
+                .changes = {AddMember{who, who, prng_.below(3), false, machine.globals().level}}};
+        }
+    }
+}
+
+// Mostly the owner of the session, or hardly anything would be allowed.
+Caller Chance::caller(const Machine& machine, SessionId session) {
+    const AccessBook& book = *machine.access();
+    if (const auto named = machine.session(session); named != nullptr && percent(75)) {
+        if (named->owner == socket_id) return {.by = Caller::By::socket};
+        for (const auto& [id, token] : book.tokens) {
+            const Caller by_token{.by = Caller::By::token, .token = id};
+            if (book.rights_of(by_token)->id() == named->owner) return by_token;
+        }
+    }
+    const std::uint64_t dice = prng_.below(100);
+    if (dice < 25) return {};
+    if (dice < 40) return {.by = Caller::By::socket};
+    if (dice < 50) return {.by = Caller::By::certificate, .certificate = name("cn:c", 3)};
+    if (dice < 54 || book.tokens.empty()) return {.by = Caller::By::token, .token = prng_.below(8)};
+    const auto which = static_cast<std::ptrdiff_t>(prng_.below(book.tokens.size()));
+    return {.by = Caller::By::token, .token = std::next(book.tokens.begin(), which)->first};
+}
+
+Policy Chance::policy() {
+    Policy policy{.name = percent(8) ? "everything" : name("p", 3), .is_operator = percent(5)};
+    do {
+        const auto realm = static_cast<Realm>(prng_.below(5) / 2);
+        const std::string all = realm == Realm::config ? "key" : "lock";
+        const std::array<std::string, 5> names{"", all + '/', all + '/', name("/", 5), all};
+        std::string which = names.at(prng_.below(names.size()));
+        if (which.starts_with('/')) which.insert(0, all);
+        const auto verbs = static_cast<Verbs>((prng_.next() | prng_.next()) & verbs_of(realm));
+        policy.rules.push_back({realm, realm == Realm::members ? "" : which, verbs});
+    } while (percent(75));
+    return policy;
+}
+
+Identity Chance::identity() {
+    Identity identity{.name = percent(12) ? "anonymous" : percent(2) ? "socket" : name("i", 4)};
+    if (percent(50)) identity.policies.emplace_back("everything");
+    if (percent(60)) identity.policies.push_back(name("p", 3));
+    if (percent(10)) identity.policies.emplace_back("operators");
+    if (percent(30)) identity.certificates.push_back(name("cn:c", 3));
+    if (percent(30)) {
+        identity.allowance = {prng_.below(3), prng_.below(3), prng_.below(3), prng_.below(2),
+                              prng_.below(2)};
+    }
+    return identity;
+}
+
+AddToken Chance::new_token(bool invites) {
+    AddToken token{.id = prng_.below(8), .digest = std::string(token_digest_bytes, 'd')};
+    (invites ? token.invites : token.identity) = invites ? name("n", 9) : name("i", 4);
+    if (percent(50)) token.ttl = static_cast<DurationMs>(prng_.between(1, 6'000));
+    if (percent(20)) token.note = "for a day";
+    return token;
+}
+
+Command Chance::access_change(const Machine& machine) {
+    ChangeAccess command{.now = percent(25)};
+    const std::uint64_t dice = prng_.below(100);
+    if (dice < 22) {
+        command.change = SetPolicy{policy()};
+    } else if (dice < 26) {
+        command.change = RemovePolicy{name("p", 3)};
+    } else if (dice < 56) {
+        command.change = SetIdentity{identity()};
+    } else if (dice < 60) {
+        command.change = RemoveIdentity{percent(10) ? "anonymous" : name("i", 4)};
+    } else if (dice < 92) {
+        command.change = new_token(percent(15));
+    } else {
+        command.change = RemoveToken{prng_.below(8)};
+    }
+    if (dice < 60 && percent(15)) {
+        command.precondition = {static_cast<Precondition::Kind>(prng_.below(5)),
+                                {machine.applied() - prng_.below(machine.applied())}};
+    }
+    return command;
+}
+
+}  // namespace gavel::statemachine

@@ -1,0 +1,41 @@
+"""A certificate speaks for the identity that lists it, and for no other."""
+from pathlib import Path
+
+from asking import await_that
+from local import at_home, give_socket
+from parts import Run
+from secured import Secured
+
+
+def test_a_certificate_proves_its_identity_until_it_is_taken_away(run: Run) -> None:
+    with Secured(run) as cluster:
+        cluster.secure()
+        member = cluster.members[0]
+        give_socket(member)
+        cluster.start()
+        await_that('it is on', lambda: at_home(cluster, 'access enable').returncode == 0)
+        for line in ('identity set by-name --policy everything --certificate cn:tester',
+                     'identity set by-uri --certificate uri:spiffe://example/app',
+                     'identity set anonymous --no-policies'):
+            assert at_home(cluster, line).returncode == 0, line
+
+        def who(certificate: Path, fields: dict[str, str]) -> object:
+            member.context = cluster.context(certificate)
+            answer = member.ask('GET', '/v1/access', headers=fields)
+            return answer.json()['identity'] if answer.ok else answer.status
+
+        assert who(cluster.client_ca.sign('tester', 'URI:spiffe://example/app'), {}) == 'by-uri'
+        assert who(cluster.client_ca.sign('by-name'), {}) == 'anonymous'
+        assert who(cluster.client_ca.sign('other', 'DNS:tester'), {}) == 'anonymous'
+        tester = cluster.client_ca.sign('tester')
+        assert who(tester, {}) == 'by-name'
+        assert who(tester, {'Sec-Fetch-Site': 'cross-site'}) in ('anonymous', 403)
+        assert who(tester, {'Authorization': 'Bearer wrong'}) == 401
+        token = at_home(cluster, 'token create by-uri -o value').stdout.strip()
+        assert who(tester, {'Authorization': f'Bearer {token}'}) == 'by-uri'
+        connection = member.connect()
+        connection.request('GET', '/v1/watch?prefix=')
+        stream = connection.getresponse()
+        assert stream.status == 200 and 'no-store' in stream.headers['Cache-Control']
+        assert at_home(cluster, 'identity set by-name --no-certificates').returncode == 0
+        assert b'event: access' in stream.read()

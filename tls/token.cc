@@ -1,0 +1,154 @@
+#include "tls/token.h"
+
+#include <fcntl.h>
+#include <openssl/crypto.h>
+#include <openssl/evp.h>
+#include <openssl/rand.h>
+#include <unistd.h>
+
+#include <cctype>
+#include <cerrno>
+#include <memory>
+#include <system_error>
+
+#include "base/hex.h"
+#include "base/invariant.h"
+#include "tls/saved_text.h"
+
+namespace gavel::tls {
+namespace {
+
+constexpr std::string_view token_mark = "gavel_";
+constexpr std::size_t id_digits = 16;
+constexpr std::size_t secret_digits_min = 32;
+constexpr std::size_t secret_digits_max = 128;
+
+// Every request with a token comes here, and looking the algorithm up takes longer than using it.
+std::array<char, 32> sha256_of_secret(std::string_view secret) {
+    static const EVP_MD* const algorithm = EVP_MD_fetch(nullptr, "SHA256", nullptr);
+    thread_local const std::unique_ptr<EVP_MD_CTX, void (*)(EVP_MD_CTX*)> context(EVP_MD_CTX_new(),
+                                                                                  EVP_MD_CTX_free);
+    std::array<char, 32> digest{};
+    auto* into = reinterpret_cast<unsigned char*>(digest.data());
+    invariant(EVP_DigestInit_ex2(context.get(), algorithm, nullptr) == 1 &&
+                  EVP_DigestUpdate(context.get(), secret.data(), secret.size()) == 1 &&
+                  EVP_DigestFinal_ex(context.get(), into, nullptr) == 1,
+              "OpenSSL computes SHA-256");
+    return digest;
+}
+
+// Reads a text in which any character may be percent-encoded.
+class EncodedReader {
+public:
+    EncodedReader(std::string_view text, std::size_t at) : text_(text), at_(at) {}
+
+    std::size_t at() const { return at_; }
+    bool take(std::string_view word) {
+        for (const char wanted : word) {
+            if (!take_if([wanted](unsigned char c) { return std::tolower(c) == wanted; }))
+                return false;
+        }
+        return true;
+    }
+    std::size_t take_digits() {
+        std::size_t count = 0;
+        while (take_if([](unsigned char c) { return std::isxdigit(c) != 0; })) ++count;
+        return count;
+    }
+
+private:
+    template <class Fits>
+    bool take_if(Fits fits) {
+        if (at_ >= text_.size()) return false;
+        const bool may_be_encoded = text_[at_] == '%' && at_ + 2 < text_.size();
+        const auto encoded = may_be_encoded ? parse_hex(text_.substr(at_ + 1, 2)) : std::nullopt;
+        if (!fits(static_cast<unsigned char>(encoded ? static_cast<char>(*encoded) : text_[at_]))) {
+            return false;
+        }
+        at_ += encoded ? 3 : 1;
+        return true;
+    }
+
+    std::string_view text_;
+    std::size_t at_;
+};
+
+}  // namespace
+
+bool TokenProof::has_digest(std::string_view other) const {
+    return other.size() == digest.size() &&
+           CRYPTO_memcmp(other.data(), digest.data(), digest.size()) == 0;
+}
+
+std::string make_token() {
+    std::array<std::uint64_t, 4> numbers{};
+    invariant(RAND_bytes(reinterpret_cast<unsigned char*>(numbers.data()), sizeof numbers) == 1,
+              "the system gives random numbers");
+    return std::string(token_mark) + hex(numbers[0]) + '_' + hex(numbers[1]) + hex(numbers[2]) +
+           hex(numbers[3]);
+}
+
+std::optional<TokenProof> proof_of(std::string_view token) {
+    constexpr std::size_t secret_at = token_mark.size() + id_digits + 1;
+    if (token.size() < secret_at + secret_digits_min ||
+        token.size() > secret_at + secret_digits_max || !token.starts_with(token_mark) ||
+        token[secret_at - 1] != '_') {
+        return std::nullopt;
+    }
+    const auto id = parse_hex(token.substr(token_mark.size(), id_digits));
+    const std::string_view secret = token.substr(secret_at);
+    if (!id || !is_lower_hex(secret)) return std::nullopt;
+    return TokenProof{*id, sha256_of_secret(secret)};
+}
+
+Result<std::string, ConfigError> read_token(int file, const std::string& called, bool is_one_line) {
+    std::string bytes(4'096, '\0');
+    std::size_t filled = 0;
+    ssize_t count = 0;
+    do {
+        count = ::read(file, bytes.data() + filled, bytes.size() - filled);
+        if (count < 0)
+            return ConfigError{called +
+                               " cannot be read: " + std::generic_category().message(errno)};
+        filled += static_cast<std::size_t>(count);
+        if (filled == bytes.size()) return ConfigError{called + " is too long for a token"};
+    } while (count > 0 && !is_one_line);
+
+    std::string text = as_utf8(std::string_view(bytes).substr(0, filled)).value_or("?");
+    constexpr std::string_view blanks = " \t\r\n";
+    text.erase(text.find_last_not_of(blanks) + 1).erase(0, text.find_first_not_of(blanks));
+    if (text.empty()) return ConfigError{called + " is empty"};
+    for (char& c : text) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+    if (!proof_of(text))
+        return ConfigError{called + " holds something else than one token, gavel_ID_SECRET"};
+    return {boost::system::in_place_value, std::move(text)};
+}
+
+Result<std::string, ConfigError> read_token_file(const std::string& option,
+                                                 const std::string& path) {
+    if (without_secrets(path) != path)
+        return ConfigError{option + ": give the name of a file, not the token"};
+    const std::string called = path + " (" + option + ')';
+    const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
+    if (file < 0)
+        return ConfigError{called + " cannot be read: " + std::generic_category().message(errno)};
+    auto token = read_token(file, called, false);
+    ::close(file);
+    return token;
+}
+
+std::string without_secrets(std::string text) {
+    constexpr std::string_view hidden = "[secret]";
+    for (auto at = text.find_first_of("gG%"); at != std::string::npos;
+         at = text.find_first_of("gG%", at + 1)) {
+        EncodedReader reader(text, at);
+        if (!reader.take(token_mark) || reader.take_digits() != id_digits || !reader.take("_")) {
+            continue;
+        }
+        const std::size_t secret = reader.at();
+        if (reader.take_digits() > 0) text.replace(secret, reader.at() - secret, hidden);
+    }
+    return text;
+}
+
+}  // namespace gavel::tls
