@@ -3,6 +3,7 @@
 #include <CLI/CLI.hpp>
 #include <boost/asio/ip/address.hpp>
 #include <cstdlib>
+#include <fstream>
 
 #include "base/address.h"
 #include "bench/scenario.h"
@@ -15,6 +16,7 @@ namespace {
 struct Typed {
     std::vector<std::string> endpoints{"127.0.0.1:7400"};
     double duration_s{5}, warmup_s{1}, kill_after_s{1}, session_ttl_s{15};
+    std::string authorization_file{};
     tls::Setup tls{{"--cert"}, {"--cert-key"}, {"--ca"}};
 };
 
@@ -44,7 +46,7 @@ void add_what_to_run(CLI::App& app, Options& options, Typed& typed) {
         ->required()
         ->check(is_scenario);
     app.add_option("--backend", options.backend, "what is under load")
-        ->check(CLI::IsMember({"gavel", "etcd", "zookeeper"}))
+        ->check(CLI::IsMember({"gavel", "etcd", "consul", "zookeeper"}))
         ->capture_default_str();
     app.add_option("--endpoint", typed.endpoints,
                    "ADDRESS:PORT, repeatable; clients are spread over all")
@@ -53,6 +55,9 @@ void add_what_to_run(CLI::App& app, Options& options, Typed& typed) {
     auto* ca = app.add_option("--ca", typed.tls.authorities.path, "speak TLS, and trust these CAs");
     app.add_option("--cert", typed.tls.certificate.path, "the certificate to show")->needs(ca);
     app.add_option("--cert-key", typed.tls.key.path, "its key")->needs(ca);
+    app.add_option("--authorization-file", typed.authorization_file,
+                   "its first line is that field of each request")
+        ->check(CLI::ExistingFile);
     app.add_option("-c,--clients", options.clients,
                    "list: a run with each; default: the scenario's")
         ->delimiter(',')
@@ -117,8 +122,12 @@ void convert(const Typed& typed, Options& options) {
     options.warmup = ms(typed.warmup_s);
     options.kill_after = ms(typed.kill_after_s);
     options.session_ttl = ms(typed.session_ttl_s);
+    std::string authorization;
+    std::getline(std::ifstream(typed.authorization_file), authorization);
+    if (authorization.ends_with('\r')) authorization.pop_back();
     for (const auto& endpoint : typed.endpoints) {
         options.endpoints.push_back(parse_endpoint(endpoint));
+        options.endpoints.back().authorization = authorization;
     }
     if (typed.tls.authorities.path.empty()) return;
     const auto keyring = tls::Keyring::open({.setup = typed.tls});

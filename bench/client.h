@@ -81,6 +81,7 @@ inline constexpr std::int64_t session_ttl_s = 15;
 
 std::unique_ptr<Client> make_gavel_client(Client::Setup setup);
 std::unique_ptr<Client> make_etcd_client(Client::Setup setup);
+std::unique_ptr<Client> make_consul_client(Client::Setup setup);
 std::unique_ptr<Client> make_zookeeper_client(Client::Setup setup);
 
 // A value of printable bytes.

@@ -15,6 +15,7 @@ namespace gavel::bench {
 struct Endpoint {
     boost::asio::ip::tcp::endpoint at{};
     std::shared_ptr<const tls::Keyring> keyring{};  // Null: it speaks plain.
+    std::string authorization{};                    // That field of each request; empty: none.
 };
 
 // One TCP connection with its buffers, cheap enough to share two cores with the servers it loads:

@@ -60,6 +60,8 @@ void HttpConnection::open(const Endpoint& endpoint, Opened opened) {
     line_ = nullptr;
     expect_ = Expect::head;
     body_.clear();
+    const bool has_one = !endpoint.authorization.empty();
+    authorization_ = has_one ? "Authorization: " + endpoint.authorization + "\r\n" : "";
     connection_.open(endpoint);
 }
 
@@ -72,6 +74,9 @@ void HttpConnection::on_lost() {
 
 void HttpConnection::request(std::string_view bytes, Answered answered) {
     answered_ = std::move(answered);
+    if (!authorization_.empty()) {
+        bytes = authorized_.assign(bytes).insert(bytes.find('\n') + 1, authorization_);
+    }
     if (connection_.is_open()) return connection_.send(bytes);
     boost::asio::post(io_, [this] { on_lost(); });
 }

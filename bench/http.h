@@ -62,6 +62,8 @@ private:
     Opened opened_;
     Answered answered_;
     Line line_;
+    std::string authorization_;  // The whole line.
+    std::string authorized_;
 
     std::uint64_t opens_{};
     Expect expect_{Expect::head};

@@ -346,6 +346,7 @@ std::unique_ptr<Client> make_client(const Options& options, boost::asio::io_cont
     const Endpoint endpoint = options.endpoints[index % options.endpoints.size()];
     Client::Setup setup{io, endpoint, options.value_size, run, options.session_ttl};
     if (options.backend == "etcd") return make_etcd_client(std::move(setup));
+    if (options.backend == "consul") return make_consul_client(std::move(setup));
     if (options.backend == "zookeeper") return make_zookeeper_client(std::move(setup));
     return make_gavel_client(std::move(setup));
 }

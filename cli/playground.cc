@@ -166,9 +166,9 @@ private:
                                    "AUDIT_REQUIRED"})
             variables[std::string("GAVELD_") + option] = "";
         // Not by --socket: a path that is too long for a socket must not keep the member down.
-        const fs::path runtime = directory_.path() / (member.name + ".run");
+        const fs::path runtime = directory_.path() / (member.name + ".run") / "gavel";
         std::error_code unknown;
-        fs::create_directory(runtime, unknown);
+        fs::create_directories(runtime, unknown);
         variables["RUNTIME_DIRECTORY"] = runtime.string();
         const auto child = Child::start(
             {.command = {gaveld_.string(), "--name", member.name, "--data-dir",

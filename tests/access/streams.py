@@ -51,7 +51,7 @@ def test_waits_end_with_their_right_and_the_lock_goes_to_the_next(run: Run) -> N
         tag = f'"{cluster.root.call("PUT", "config/k", 1)["revision"]}"'
         polls = [pool.submit(revoked.ask, 'GET', 'config/k?wait=5m', If_None_Match=tag),
                  pool.submit(revoked.ask, 'GET', f'watch?prefix=&wait=5m&since={tag[1:-1]}')]
-        await_that('both poll', lambda: cluster.status(revoked.member)['watches'] == 2)
+        await_that('both poll', lambda: b'\ngavel_http_waiting 2\n' in cluster.root.ask('GET', '/metrics').body)
         waits = []
         for caller in revoked, narrowed, spared:
             waits.append(pool.submit(caller.ask, 'PUT', 'locks/a?ttl=10m&wait=5m'))

@@ -36,7 +36,7 @@ export async function cluster(gavel) {
     }
     return {
         endpoints,
-        socket: `unix:${folder.exec(printed)[1]}/n1.run/gaveld.sock`,
+        socket: `unix:${folder.exec(printed)[1]}/n1.run/gavel/gaveld.sock`,
         async allLive() {
             if (/was ended|exited/.test(printed)) throw new Error(`a member ended: ${printed}`);
             for (const endpoint of endpoints) {

@@ -22,6 +22,12 @@ std::string word_of(const std::string& bytes) {
     return bytes.empty() ? "-" : boost::algorithm::hex_lower(bytes);
 }
 
+// One alternative of RowValue means that a row is gone, and four share the table of access.
+template <class Table>
+constexpr std::size_t count_tables() {
+    return std::variant_size_v<RowValue> - (requires { Table::access; } ? 4 : 1);
+}
+
 class Player {
 public:
     void play(const std::string& line) {
@@ -142,10 +148,9 @@ private:
 int main(int count, char** words) {
     namespace machine = gavel::statemachine;
     if (count == 2 && std::string_view(words[1]) == "--kinds") {
-        // One alternative of RowValue means that a row is gone, and has no table.
         std::cout << std::variant_size_v<machine::Command> << ' '
                   << std::variant_size_v<machine::Outcome> << ' '
-                  << std::variant_size_v<machine::RowValue> - 1 << '\n';
+                  << gavel::levels::count_tables<machine::Table>() << '\n';
         return 0;
     }
     if (count != 1) {

@@ -321,11 +321,13 @@ void Permits::note_what_is_owned(const Entry& entry, const Outcome& outcome) {
     reached_.count("newcomer admitted by an invitation");
 }
 
-// A change of access ends no session unless it is told to, and then none of an identity whose
-// rights and tokens are as they were.
+// A change of access ends no session unless it is told to, and then none of an identity that it
+// is not about.
 void Permits::check_sessions_ended(const ChangeAccess& command) {
     const Books& before = books_at(machine_.applied() - 1);
     const auto* removed = std::get_if<RemoveToken>(&command.change);
+    const auto* set = std::get_if<SetIdentity>(&command.change);
+    const auto* policy = std::get_if<SetPolicy>(&command.change);
     for (const auto& [id, lived] : present_) {
         const Somebody& owner = owners_.at(id);
         const auto was = before.actor(owner.first);
@@ -339,8 +341,11 @@ void Permits::check_sessions_ended(const ChangeAccess& command) {
         }
         const bool has_waited = std::ranges::any_of(
             waits_, [id = id](const auto& wait) { return wait.first.second == id; });
-        const bool is_touched =
-            !is || loses_token || is->rules != was->rules || is->is_operator != was->is_operator;
+        const bool is_touched = !is || loses_token ||
+                                (set != nullptr && set->identity.name == owner.first) ||
+                                (policy != nullptr && owner.first != "socket" &&
+                                 std::ranges::count(before.identities.at(owner.first).policies,
+                                                    policy->policy.name) > 0);
         // One that an acquire made goes with its wait.
         expect(has_waited || (command.now && is_touched), "a change of access spares the others");
         if (!has_waited) reached_.count("session ended with its rights");
