@@ -252,7 +252,9 @@ int run_gavel(const std::vector<std::string>& arguments, const Surroundings& sur
     const int code = action(context);
     const auto credentials =
         context.endpoints.empty() ? nullptr : context.endpoints.front().credentials;
-    if (credentials && credentials->was_told_a_part && !app.got_subcommand("lock")) {
+    if (credentials && credentials->was_told_a_part && code < exit_error &&
+        !app.got_subcommand("lock") && !app.got_subcommand("diff") &&
+        !app.got_subcommand("watch")) {
         context.say("this shows only what you may read");
     }
     // Output that never arrived (a full disk) is not a success.

@@ -26,7 +26,8 @@ HttpRequest request_of(const Call& call, const std::string& request_id) {
                         .headers = call.headers,
                         .body = call.body,
                         .time_limit = call.attempt_limit,
-                        .header_limit = call.header_limit};
+                        .header_limit = call.header_limit,
+                        .on_partial = call.on_partial};
     request.headers.emplace_back("X-Request-Id", request_id);
     if (!call.body.empty() || call.method == "PUT") {
         request.headers.emplace_back("Content-Type", call.content_type);
@@ -99,8 +100,10 @@ Result<HttpResponse, Failure> Client::call(const Call& call) {
     Failure failure = answer.error();
     failure.was_in_doubt = true;
     // A member knows the key, so its last word holds for all attempts.
-    const bool is_last_word =
-        !failure.retryable && !failure.is_foreign && failure.code != "bad-file";
+    // It does not look at the key of a caller that it refuses.
+    const bool is_last_word = failure.status != 401 && failure.status != 403 &&
+                              !failure.retryable && !failure.is_foreign &&
+                              failure.code != "bad-file";
     if (!call.needs_key || is_last_word) return failure;
     // What the last attempt says of itself must not pass for the fate of the write.
     if (failure.code != "outcome-unknown") {

@@ -33,6 +33,7 @@ struct Call {
     std::optional<std::chrono::milliseconds> header_limit{};
     // The last attempt may outlast the patience: its answer comes late, and says more than silence.
     bool awaits_last_answer = false;
+    std::function<void()> on_partial{};  // As in HttpRequest.
 };
 
 // The cluster as one server: any endpoint answers any call, so the next one is tried when one does

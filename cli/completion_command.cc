@@ -10,6 +10,7 @@
 #include <ostream>
 
 #include "base/hex.h"
+#include "cli/client.h"
 #include "cli/commands.h"
 #include "cli/completion.h"
 #include "cli/completion_scripts.h"
@@ -41,9 +42,9 @@ nlohmann::json ask(const std::vector<Endpoint>& endpoints, const std::string& ta
     for (const auto& endpoint : endpoints) {
         const auto left = std::chrono::floor<milliseconds>(deadline - Clock::now());
         if (left <= milliseconds{0}) break;
-        HttpClient http;
         const auto answer =
-            http.send(endpoint, {.target = target, .time_limit = std::min(left, attempt_limit)});
+            Client({endpoint})
+                .attempt({.target = target, .attempt_limit = std::min(left, attempt_limit)});
         if (!answer || answer->status != 200) continue;
         auto document = parse_json(answer->body);
         if (document.is_object()) return document;

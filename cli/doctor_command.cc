@@ -109,6 +109,8 @@ int doctor(const Context& context) {
         }
         if (std::ranges::any_of(survey.asked, is_mismatched))
             return context.fail(advice_on_mismatch);
+        if (std::ranges::any_of(survey.asked, &Asked::refuses_caller))
+            return context.fail("gavel doctor needs an identity that may read the members");
         return context.fail("no member answers; is one running there? (gaveld, gavel playground)");
     }
     survey.cluster = context.cluster;

@@ -145,6 +145,7 @@ public:
             response.body += piece;
             return response.body.size() < error_body_max_bytes;
         };
+        if (request.on_partial && !response.header("gavel-partial").empty()) request.on_partial();
         auto failed = response.status == 200 ? pump(parser, request.time_limit, on_piece)
                                              : pump(parser, request.time_limit, keep_error);
         close();

@@ -24,6 +24,7 @@ struct HttpRequest {
     std::chrono::milliseconds time_limit{5000};
     std::optional<std::chrono::milliseconds> header_limit{};  // Of a streamed body; none: the same.
     std::optional<std::chrono::milliseconds> lookup_limit{};  // A part of the time; none: all.
+    std::function<void()> on_partial{};  // A stream begins that leaves out what may not be read.
 };
 
 struct HttpResponse {

@@ -286,8 +286,8 @@ private:
         end.patience = tidy_patience;
         end.attempt_limit = tidy_attempt_limit;
         const auto ended = client.call(end);
-        const bool done =
-            ended || released || (ended.error().status == 404 && !ended.error().is_foreign);
+        const bool done = ended || released || ended.error().code == "forbidden" ||
+                          (ended.error().status == 404 && !ended.error().is_foreign);
         if (!done && farewell == Farewell::told) {
             messages_.say("could not end session " + session_ +
                           " (it lapses by itself): " + describe(ended.error()));
@@ -298,10 +298,12 @@ private:
         const auto sight =
             done ? lookout_->look(client, {.each = tidy_attempt_limit, .all = tidy_patience})
                  : BreakLookout::Sight::none;
+        const bool is_turned_away = !ended && ended.error().status == 401;
         if (sight == BreakLookout::Sight::none && !was_over)
-            messages_.say(
-                "cannot tell whether " + options_.name + " was broken: no member told in time",
-                Tone::bad);
+            messages_.say("cannot tell whether " + options_.name + " was broken: " +
+                              (is_turned_away ? "the token does not count any more"
+                                              : "no member told in time"),
+                          Tone::bad);
         return sight == BreakLookout::Sight::a_break;
     }
 

@@ -112,7 +112,8 @@ BootClock::time_point SessionKeeper::keep_alive() {
         raise_event(news_fd_);
         return lease_.keepalive_due();
     }
-    lease_.ended = answer.error().code == "session-not-found";
+    // An owner is never forbidden a session that lives.
+    lease_.ended = answer.error().code == "session-not-found" || answer.error().code == "forbidden";
     trouble_ = describe(answer.error());
     if (lease_.ended) raise_event(news_fd_);
     return BootClock::now() + std::clamp(ttl / 30, milliseconds{20}, milliseconds{500});

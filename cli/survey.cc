@@ -143,6 +143,8 @@ Asked ask_member(const Endpoint& endpoint, bool given, milliseconds patience, in
     if (!status || !status->is_object() || number(*status, "member_id") == 0) {
         asked.error = status ? "it is no member of a Gavel cluster" : describe(status.error());
         if (!status) asked.mismatch = status.error().mismatch;
+        asked.refuses_caller =
+            !status && (status.error().code == "forbidden" || status.error().status == 401);
         return asked;
     }
     asked.status = status_from(*status);

@@ -94,6 +94,7 @@ struct Asked {
     std::optional<std::chrono::milliseconds> clock_ahead{};
     std::chrono::milliseconds clock_error{};
     bool lacks_state = false;
+    bool refuses_caller = false;
     Failure::Mismatch mismatch{};
 
     bool answered() const { return error.empty(); }

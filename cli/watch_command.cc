@@ -16,6 +16,7 @@
 #include <utility>
 
 #include "base/hex.h"
+#include "cli/api_call.h"
 #include "cli/child.h"
 #include "cli/client.h"
 #include "cli/commands.h"
@@ -112,6 +113,10 @@ private:
         Call call{.target = target(),
                   .attempt_limit = watch_silence_limit,
                   .header_limit = may_wait ? waiting_limit : opening_limit};
+        call.on_partial = [this] {
+            const std::string notice = "this shows only what you may read";
+            if (told_.insert(notice).second) context_.say(notice);
+        };
         call.headers.emplace_back("Accept", "text/event-stream");
         if (has_moved()) call.headers.emplace_back("Last-Event-ID", position_.complete()->text);
         position_.on_connect();
@@ -163,6 +168,7 @@ private:
             // Only a new snapshot shows what may be read from now on.
             if (options_.snapshot && text_of(data, "reason") == "rights-changed")
                 position_.forget();
+            has_other_rights_ = true;
             return true;
         }
         if (data.is_object() && data.value("snapshot", false)) {
@@ -246,11 +252,24 @@ private:
             // It was there when another stream brought it.
             auto gone = std::move(at->second.data);
             at = there_.erase(at);
+            if (has_other_rights_ && !may_read(gone)) continue;
             if (!tell_gone(std::move(gone), *revision)) return false;
         }
         position_.begin_anew(*id);
         if (is_for_programs()) show("bookmark", *revision, data);
         return true;
+    }
+
+    // What a snapshot lacks for want of a right has not gone.
+    bool may_read(const nlohmann::json& data) const {
+        const std::string realm = data.contains("key")    ? "config"
+                                  : data.contains("lock") ? "locks"
+                                                          : "members";
+        const std::string name = text_of(data, data.contains("key") ? "key" : "lock");
+        Client client(context_.endpoints);
+        const auto told = call_json(client, {.target = "/v1/access/can?verb=read&realm=" + realm +
+                                                       "&name=" + percent_encode(name)});
+        return told && told->value("allowed", false);
     }
 
     bool is_for_programs() const {
@@ -424,6 +443,7 @@ private:
     std::map<std::string, There> there_{};  // With --snapshot: as far as it was shown.
     std::uint64_t streams_ = 0;             // A reset begins another one.
     bool opened_ = false;
+    bool has_other_rights_ = false;
     std::uint64_t shown_ = 0;
     std::optional<int> exit_code_{};
 };

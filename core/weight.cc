@@ -4,6 +4,8 @@
 #include <string>
 #include <variant>
 
+#include "statemachine/access/book.h"
+
 namespace gavel::core {
 namespace {
 
@@ -67,6 +69,8 @@ struct Scales {
     std::uint64_t operator()(const DeleteOperation& one) const {
         return one.recursive ? below(one.key) : 0;
     }
+    std::uint64_t operator()(const ChangeAccess&) const { return copy_of_book(); }
+    std::uint64_t operator()(const NoteTokenUses&) const { return copy_of_book(); }
     // A get is light, too: its value is shared, not copied.
     template <class Light>
     std::uint64_t operator()(const Light&) const {
@@ -82,6 +86,13 @@ struct Scales {
             if (weight < weight_max) weight += weigh(part);
         }
         return weight;
+    }
+
+    std::uint64_t copy_of_book() const {
+        const AccessBook& book = *state.access();
+        return name_weight / 4 *
+               (book.policies.size() + 2 * book.identities.size() + book.tokens.size() +
+                book.certificates.size());
     }
 
     std::uint64_t below(const std::string& key) const {

@@ -40,21 +40,27 @@ Rendered render(Format format, const Line& line) {
     return {};
 }
 
-void write_to_stderr(std::string_view text) {
+bool write_to_stderr(std::string_view text) {
     while (!text.empty()) {
         const ssize_t written = ::write(STDERR_FILENO, text.data(), text.size());
         if (written < 0 && errno == EINTR) continue;
-        if (written <= 0) return;  // Nobody reads it: there is nowhere to say so.
+        if (written <= 0) return false;
         text.remove_prefix(static_cast<std::size_t>(written));
     }
+    return true;
 }
 
+std::atomic<bool> has_lost_last_line{false};
+
 void write_out(Format format, Rendered& line) {
-    if (format != Format::journal) return write_to_stderr(line.front());
+    if (format != Format::journal) {
+        has_lost_last_line = !write_to_stderr(line.front());
+        return;
+    }
     std::vector<iovec> fields;
     fields.reserve(line.size());
     for (auto& field : line) fields.push_back({field.data(), field.size()});
-    sd_journal_sendv(fields.data(), static_cast<int>(fields.size()));
+    has_lost_last_line = sd_journal_sendv(fields.data(), static_cast<int>(fields.size())) < 0;
 }
 
 class Writer {
@@ -182,7 +188,7 @@ bool add_at_any_level(const Line& line, bool yields) {
     return writer().take(line, yields ? queued_lines_max / 2 : queued_lines_max);
 }
 
-bool is_jammed() { return writer().is_full(); }
+bool is_jammed() { return writer().is_full() || has_lost_last_line; }
 
 void set_level(Level level) { lowest = level; }
 Level level() { return lowest; }

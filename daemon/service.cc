@@ -215,8 +215,14 @@ Node::Options node_options(const Options& options, const persistence::Identity& 
 Result<std::optional<statemachine::AddToken>, ConfigError> first_operator_of(
     const Options& options) {
     using First = std::optional<statemachine::AddToken>;
-    if (options.access.first_token_file.empty()) return First();
-    const auto token = tls::read_token_file("--first-token-file", options.access.first_token_file);
+    // It counts only for a new cluster, so people delete it afterwards.
+    std::error_code unknown;
+    const std::string& path = options.access.first_token_file;
+    const bool is_spent =
+        !std::filesystem::exists(path, unknown) &&
+        std::filesystem::exists(std::filesystem::path(options.data_dir) / "state", unknown);
+    if (path.empty() || is_spent) return First();
+    const auto token = tls::read_token_file("--first-token-file", path);
     if (!token) return token.error();
     const tls::TokenProof proof = tls::proof_of(*token).value();
     return First({.id = proof.id,

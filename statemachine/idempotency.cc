@@ -34,6 +34,14 @@ struct Frees {
     }
 };
 
+bool is_the_same_twice(const Command& command) {
+    if (const auto* access = std::get_if<ChangeAccess>(&command)) {
+        return !std::holds_alternative<AddToken>(access->change);
+    }
+    const auto* release = std::get_if<ReleaseLock>(&command);
+    return std::holds_alternative<EndSession>(command) || (release != nullptr && !release->force);
+}
+
 }  // namespace
 
 void Idempotency::expire(Step& step) {
@@ -102,6 +110,8 @@ Idempotency::Room Idempotency::make_room(Step& step, std::string_view key, const
     const std::size_t room =
         std::visit(Frees{}, command) ? limits_.idempotency_keys : most(limits_);
     if (records_.size() < room) return {.is_there = true};
+    // Or one identity could keep all from letting go, and the operator from shutting it out.
+    if (step.identity != nullptr && is_the_same_twice(command)) return {};
     return {.refusal = LimitReached{What::idempotency_keys}};
 }
 

@@ -216,6 +216,20 @@ Outcome Locks::ask_again(Step& step, Revision place, const Asked& asked) {
     return LockQueued{.attempt = step.revision, .position = position};
 }
 
+void Locks::change_caller(Step& step, const std::string& lock, SessionId session,
+                          Revision attempt) {
+    const auto place = claims_.place(session, lock);
+    if (!place) return;
+    Ptr<Waiter>& present = locks_.find(lock)->second.queue[*place];
+    if (present->attempt != attempt || present->caller == *step.caller) return;
+    RowKey row = waiter_row(*present);
+    const std::uint64_t replaced = row_hash(row, present);
+    Waiter waiter = *present;
+    waiter.caller = *step.caller;
+    present = std::make_shared<const Waiter>(std::move(waiter));
+    step.rows.put(std::move(row), present, replaced);
+}
+
 // The session that asks, or one that is opened for it, now that nothing can refuse it any more.
 SessionId Locks::session_of(Step& step, const Asked& asked) {
     if (asked.session != 0) return asked.session;

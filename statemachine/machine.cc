@@ -125,7 +125,7 @@ public:
     }
 
     Judge judge_of(const Caller& caller) const {
-        return {*registry_.book(), sessions_, locks_, history_.floor(), caller};
+        return {*registry_.book(), sessions_, locks_, keys_, history_.floor(), caller};
     }
 
     Limits limits_;
@@ -178,6 +178,18 @@ private:
         return answer;
     }
 
+    // The token of the first try may be on its way out.
+    void pass_wait_on(Step& step, const Command& command, const LockQueued& queued) {
+        const auto pass_on = [&](const std::string& lock, SessionId session) {
+            locks_.change_caller(step, lock, session != 0 ? session : queued.session,
+                                 queued.attempt);
+        };
+        if (const auto* one = std::get_if<AcquireLock>(&command)) pass_on(one->name, one->session);
+        if (const auto* several = std::get_if<AcquireLocks>(&command)) {
+            for (const auto& wanted : several->locks) pass_on(wanted.name, several->session);
+        }
+    }
+
     // An Idempotency-Key likewise, but for refusals for want of room, or for too much at once: they
     // changed nothing, and the client may try again with the same key.
     Answer answer_once_per_key(Step& step, const Entry& entry) {
@@ -187,6 +199,9 @@ private:
         const IdempotencyKey& key = *entry.idempotency;
         if (const auto seen = idempotency_.find(step, key)) {
             if (seen->fingerprint != key.fingerprint) return {IdempotencyKeyReused{}, now, false};
+            const auto* queued = std::get_if<LockQueued>(&seen->outcome);
+            if (queued != nullptr && step.caller != nullptr)
+                pass_wait_on(step, entry.command, *queued);
             return {seen->outcome, seen->revision, true};
         }
         const Idempotency::Room room = idempotency_.make_room(step, key.key, entry.command);
@@ -274,6 +289,7 @@ private:
             const auto& newcomer = std::get<AddMember>(command.changes.front());
             registry_.use_up(step, step.caller->token, newcomer.incarnation);
         }
+        registry_.forget_invitations(step, globals_.epochs.back().members);
         return outcome;
     }
     Outcome on(Step& step, const ChangeAccess& command) {

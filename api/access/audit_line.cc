@@ -53,7 +53,10 @@ void Witness::tell(const Call& call, unsigned status) {
         ledger.refusals.fetch_add(1, std::memory_order_relaxed);
         audit(call, "refusal", status);
     } else if (const auto event = audited_as(call); !event.empty()) {
-        audit(call, event, status);
+        // Anybody can send a malformed request, and would crowd out what was really done.
+        const bool is_operator =
+            pass.is_judged ? pass.who.rights->is_operator() : pass.shown.wire.is_operator_at_socket;
+        if (pass.is_admitted || is_operator) audit(call, event, status);
     }
     if (!pass.is_judged || pass.who.rights == nullptr ||
         pass.who.rights->id() != statemachine::anonymous_id || !pass.refusal.empty() ||
@@ -61,18 +64,27 @@ void Witness::tell(const Call& call, unsigned status) {
         return anonymous_.clear();
     }
     ledger.anonymous_requests.fetch_add(1, std::memory_order_relaxed);
-    const auto now = std::chrono::steady_clock::now();
-    if (std::string address = address_of(call); address != anonymous_) {
-        anonymous_ = std::move(address);
-        noted_at_ = now;
-        if (ledger.note_anonymous(anonymous_, now)) audit(call, "anonymous", status);
-    }
+    note_anonymous(call, address_of(call), std::chrono::steady_clock::now(), status);
 }
 
 void Witness::keep_known(const Call& call, std::chrono::steady_clock::time_point now) {
-    if (anonymous_.empty() || now - noted_at_ < std::chrono::minutes(1)) return;
+    if (!anonymous_.empty()) return note_anonymous(call, anonymous_, now, 200);
+    // It may have begun before access control was on.
+    if (call.pass.is_judged || now - noted_at_ < std::chrono::seconds(1)) return;
     noted_at_ = now;
-    call.services.ledger.note_anonymous(anonymous_, now);
+    const auto book = call.services.gateway.access();
+    const auto rights = book->is_on() ? identify(*book, call.pass.shown).rights : nullptr;
+    if (rights != nullptr && rights->id() == statemachine::anonymous_id) {
+        note_anonymous(call, address_of(call), now, 200);
+    }
+}
+
+void Witness::note_anonymous(const Call& call, std::string address,
+                             std::chrono::steady_clock::time_point now, unsigned status) {
+    if (address == anonymous_ && now - noted_at_ < std::chrono::minutes(1)) return;
+    anonymous_ = std::move(address);
+    noted_at_ = now;
+    if (call.services.ledger.note_anonymous(anonymous_, now)) audit(call, "anonymous", status);
 }
 
 std::string Witness::address_of(const Call& call) const {

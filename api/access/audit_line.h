@@ -29,6 +29,8 @@ public:
     void keep_known(const Call& call, std::chrono::steady_clock::time_point now);
 
 private:
+    void note_anonymous(const Call& call, std::string address,
+                        std::chrono::steady_clock::time_point now, unsigned status);
     void audit(const Call& call, std::string_view event, unsigned status) const;
     std::string address_of(const Call& call) const;
 

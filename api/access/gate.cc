@@ -79,41 +79,70 @@ bool is_stream_or_poll(const Call& call, const Route& route) {
            (route.handle == get_key && call.parameters.find("wait") != nullptr);
 }
 
+Problem too_many(const statemachine::Identity& identity, std::uint64_t most, std::string_view of,
+                 std::string_view limit) {
+    return {ProblemCode::limit_reached,
+            identity.name + " may have " + std::to_string(most) + ' ' + std::string(of) +
+                " at one member; nothing was done",
+            R"(,"limit":"identity_)" + std::string(limit) + '"'};
+}
+
+Problem too_fast(const statemachine::Identity& identity) {
+    return too_many(identity, identity.allowance.rate, "requests a second", "rate");
+}
+
+// Whether a release, or the end of a session, meets something.
+bool has_something_to_free(const statemachine::Machine& state,
+                           const statemachine::Command& command) {
+    if (const auto* end = std::get_if<statemachine::EndSession>(&command)) {
+        return state.session(end->session) != nullptr ||
+               state.ending_sessions().contains(end->session);
+    }
+    const auto& release = std::get<statemachine::ReleaseLock>(command);
+    if (release.session) {
+        const auto holder = state.holder(release.name, *release.session);
+        if (holder != nullptr) return release.token.value_or(holder->token) == holder->token;
+        return !release.token && state.place(release.name, *release.session) != 0;
+    }
+    const auto lock = state.lock(release.name, {.waiters = 0});
+    return lock &&
+           std::ranges::count(lock->holders, release.token, &statemachine::Holder::token) == 1;
+}
+
 std::optional<Problem> beyond_allowance(Call& call, const Route& route) {
     const statemachine::Identity& identity = call.pass.who.rights->identity();
     Ledger& ledger = call.services.ledger;
-    const auto too_many = [&](std::uint64_t most, std::string_view of, std::string_view limit) {
-        return Problem{ProblemCode::limit_reached,
-                       identity.name + " may have " + std::to_string(most) + ' ' + std::string(of) +
-                           " at one member; nothing was done",
-                       R"(,"limit":"identity_)" + std::string(limit) + '"'};
-    };
     // An operator can always raise its own limits.
     const bool has_rate =
         identity.allowance.rate != 0 && route.right.kind != statemachine::Need::Kind::operators;
     if (has_rate && !ledger.takes_request(identity, std::chrono::steady_clock::now())) {
-        return too_many(identity.allowance.rate, "requests a second", "rate");
+        return too_fast(identity);
     }
     if (!is_stream_or_poll(call, route)) return std::nullopt;
     call.pass.place = ledger.take_stream(identity);
     if (call.pass.place != nullptr) return std::nullopt;
-    return too_many(identity.allowance.streams, "watches", "streams");
+    return too_many(identity, identity.allowance.streams, "watches", "streams");
 }
 
 void let_through(const CallPtr& call, const Route& route) {
-    const Pass& pass = call->pass;
+    Pass& pass = call->pass;
     if (const auto problem = early_objection(pass)) return refuse_caller(call, *problem);
+    pass.is_admitted = !pass.needs.empty();
     if (pass.who.caller.by == statemachine::Caller::By::token) note_token_use(*call);
-    if (route.right.way == RouteRight::Way::lets_go && !breaks_a_lock(*call))
+    if (route.right.way == RouteRight::Way::lets_go && !breaks_a_lock(*call)) {
+        const bool counts = pass.is_judged && route.handle != keep_session_alive;
+        pass.is_beyond_rate = counts && beyond_allowance(*call, route).has_value();
         return handle(call, route);
+    }
     if (pass.is_judged) {
         if (const auto problem = beyond_allowance(*call, route))
             return refuse_caller(call, *problem);
     }
     const auto& stops = call->services.options.access.audit_stops_service;
     if (stops && !audited_as(*call).empty() && stops()) {
-        return respond(call, {ProblemCode::audit_failed,
-                              "this member cannot write its audit; nothing was done"});
+        // Its own line finds out when the audit can be written again.
+        return refuse_caller(call, {ProblemCode::audit_failed,
+                                    "this member cannot write its audit; nothing was done"});
     }
     handle(call, route);
 }
@@ -180,6 +209,7 @@ void require(const CallPtr& call, statemachine::Needs needs,
              const std::function<void(const CallPtr&)>& then) {
     call->pass.needs = std::move(needs);
     const auto problem = early_objection(call->pass);
+    call->pass.is_admitted = !problem;
     if (!problem) return then(call);
     if (call->pass.has_looked_again) return refuse_caller(call, *problem);
     look_once_more(call, [call, then](bool) { require(call, call->pass.needs, then); });
@@ -190,9 +220,9 @@ bool may_submit_at_once(Call& call, const statemachine::Command& command) {
     if (!pass.is_judged && !call.services.options.access.audits_writes) return true;
     pass.needs = needs_of(command);
     if (pass.subject.empty() && !audited_as(call).empty()) pass.subject = subject_of(pass.needs);
-    const bool is_allowed = !early_objection(pass);
+    pass.is_admitted = !early_objection(pass) && !pass.is_beyond_rate;
     if (is_letting_go(command)) pass.needs.clear();
-    return is_allowed;
+    return pass.is_admitted;
 }
 
 void submit_on_second_look(const CallPtr& call, const statemachine::Command& command,
@@ -202,11 +232,20 @@ void submit_on_second_look(const CallPtr& call, const statemachine::Command& com
         query(
             call, {.stale = true, .timeout = call->services.options.request_timeout},
             [call, command](const statemachine::Machine& state) {
-                return state.denial(identify(*state.access(), call->pass.shown).caller, command);
+                const auto caller = identify(*state.access(), call->pass.shown).caller;
+                return std::pair(state.denial(caller, command),
+                                 has_something_to_free(state, command));
             },
-            [then](const CallPtr& back, const std::optional<statemachine::Denied>& denied,
-                   std::uint64_t) {
-                denied ? refuse_caller(back, problem_of(*back, *denied)) : then(back);
+            [then](const CallPtr& back, const auto& found, std::uint64_t) {
+                const auto& [denied, frees] = found;
+                Pass& pass = back->pass;
+                if (denied) return refuse_caller(back, problem_of(*back, *denied));
+                // Else releases of nothing would fill the log at any rate.
+                if (pass.is_beyond_rate && !frees && pass.who.rights != nullptr) {
+                    return refuse_caller(back, too_fast(pass.who.rights->identity()));
+                }
+                pass.is_admitted = true;
+                then(back);
             },
             [](const CallPtr& back, Failure failure) {
                 respond(back, to_problem(failure, false));

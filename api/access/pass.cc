@@ -49,7 +49,8 @@ Identified identify(const statemachine::AccessBook& book, const Shown& shown) {
         } else if (book.is_narrowed()) {
             return {};
         }
-    } else if (book.is_on()) {
+    }
+    if (book.is_on() && caller.by == statemachine::Caller::By::nothing) {
         caller = caller_by_wire(book, shown.wire);
     }
     auto rights = book.rights_of(caller);
@@ -72,7 +73,7 @@ std::optional<Problem> objection(const statemachine::AccessBook& book,
     }
     if (pass.still_fits && rights != pass.fitted && !pass.still_fits(*rights)) {
         return Problem{ProblemCode::rights_changed,
-                       "the caller may now see more or less of what it watches; ask again"};
+                       "the caller may now see more or less of what it watches"};
     }
     return std::nullopt;
 }

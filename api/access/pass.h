@@ -48,7 +48,9 @@ struct Pass {
     bool is_judged{};                                      // Access control was on.
     bool has_looked_again{};                               // Behind a confirmed read, or in vain.
     statemachine::Ptr<statemachine::AccessBook> passed{};  // The last one without an objection.
-    bool is_partial{};                                     // The rights do not cover the question.
+    bool is_admitted{};     // It was found to have the right that it needs.
+    bool is_beyond_rate{};  // It may still let go of what it has.
+    bool is_partial{};      // The rights do not cover the question.
 
     std::shared_ptr<void> place{};  // Among the identity's streams; goes with the answer.
     // Of a stream that has begun: ends it.

@@ -39,7 +39,7 @@ std::pair<std::string_view, std::string> reason_of(const statemachine::Denied& d
         case Why::unproved:
             break;
     }
-    return {"not-operator", "only an operator may do that, and " + who + " is none"};
+    return {"not-operator", who + " is not an operator, and only operators may do that"};
 }
 
 }  // namespace

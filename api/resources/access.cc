@@ -65,17 +65,23 @@ Response right_explained(const Call& call, const RightAsked& asked, const RightF
             problem_of(AccessRefused{AccessRefused::Reason::no_such_identity, *asked.identity}));
     }
     const std::string& name = found.rights->identity().name;
-    const auto grant = found.rights->grant_of(asked.need);
+    statemachine::Need need = asked.need;
+    if (need.verbs == statemachine::verb::history && found.rights->allows(need)) {
+        need.verbs = statemachine::verb::read;  // It is of no use without that.
+        if (found.rights->allows(need)) need = asked.need;
+    }
+    const auto grant = found.rights->grant_of(need);
     JsonWriter json;
     json.open('{').text("identity", name).flag("allowed", grant.has_value());
     if (!grant) {
-        json.text("detail",
-                  name + " lacks " + missing_text(*found.rights->denial({&asked.need, 1}, 0)));
+        json.text("detail", name + " lacks " + missing_text(*found.rights->denial({&need, 1}, 0)));
     } else {
         json.text("policy", grant->policy->name);
         if (grant->rule != nullptr) write_rule(json.key("rule"), *grant->rule);
     }
-    return json_response(200, json.number("revision", call.revision).close('}').take());
+    return json_response(
+        200,
+        json.number("revision", call.pass.is_outsider() ? 0 : call.revision).close('}').take());
 }
 
 }  // namespace

@@ -26,6 +26,7 @@ struct Listed {
     bool keys_only{};
     bool is_partial{};
     std::optional<statemachine::Denied> denied{};
+    Revision history_floor{};  // Of a denial.
 
     std::size_t bytes() const {
         std::size_t sum = bytes_to_tell(page.keys);
@@ -92,6 +93,7 @@ Listed take_listed(const Machine& state, const ListAsked& asked,
     const auto scope = rights.scope(Realm::config, verb::read, asked.prefix);
     listed.is_partial = !rights.allows_all(Realm::config, verb::read, asked.prefix);
     if (listed.revision < state.globals().history_floor) {
+        listed.history_floor = state.globals().history_floor;
         listed.denied = lack_of_history(rights, scope);
         if (listed.denied) return listed;
     }
@@ -111,6 +113,9 @@ Listed take_listed(const Machine& state, const ListAsked& asked,
 }
 
 Response render(Call& call, const Listed& listed) {
+    if (listed.denied && call.parameters.find("cursor") != nullptr) {
+        return problem_response(call, compacted({}, listed.history_floor));
+    }
     if (listed.denied) return refusal_of_caller(call, problem_of(call, *listed.denied));
     if (listed.revision > listed.applied) {
         return problem_response(call, in_the_future(listed.revision, listed.applied));

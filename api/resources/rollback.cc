@@ -175,9 +175,6 @@ void roll_back(const CallPtr& call) {
     if (!dry_run) return respond(call, dry_run.error());
     // What it would bring back is read before any command is judged.
     statemachine::Needs needs = needs_of(*command);
-    if (*dry_run)
-        std::erase_if(needs,
-                      [](const auto& need) { return need.verbs == statemachine::verb::write; });
     require(call, std::move(needs),
             [command = *std::move(command), dry_run = *dry_run](const CallPtr& allowed) {
                 dry_run ? plan(allowed, command) : carry_out_roll_back(allowed, command);

@@ -40,7 +40,7 @@ std::optional<Problem> read_token_field(const JsonField& field, statemachine::Ad
     const bool is_note = field.name == "note";
     const auto unfit = is_note ? check_label(field.text) : check_access_name(field.text);
     if (unfit) return bad_field(field.name, unfit->why);
-    (is_note ? into.note : into.identity) = field.text;
+    (is_note ? into.note : into.identity) = tls::without_secrets(field.text);
     return std::nullopt;
 }
 

@@ -103,6 +103,8 @@ int log_in(const Context& context, const std::string& name) {
         return context.fail("this cluster has no access control, so it needs no token");
     if (!text_of(*told, "proof").starts_with("token "))
         return context.fail("this cluster does not know the token");
+    if (text_of(*told, "identity") == "an invitation")
+        return context.fail("that is an invitation, for gaveld --join-token-file");
 
     const bool has_own_file = !login->is_new && !login->cluster.tls.token.empty();
     const std::string path =

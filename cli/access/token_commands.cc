@@ -29,12 +29,16 @@ struct TokenOptions {
 };
 
 // The first answer alone has the secret. If that was lost, its token is of use to nobody.
-Result<nlohmann::json, Failure> ask_for_token(Client& client, const Call& call) {
+Result<nlohmann::json, Failure> ask_for_token(const Context& context, Client& client,
+                                              const Call& call) {
     auto made = call_json(client, call);
     if (!made || made->contains("token")) return made;
-    static_cast<void>(
-        client.call({.method = "DELETE", .target = access_target("tokens", text_of(*made, "id"))}));
+    // The new one first, for the lost one may be the last operator's only proof.
+    const std::string lost = text_of(*made, "id");
     made = call_json(client, call);
+    if (!client.call({.method = "DELETE", .target = access_target("tokens", lost)})) {
+        context.say("the secret of token " + lost + " was lost on the way: revoke that token");
+    }
     if (!made || made->contains("token")) return made;
     return Failure{
         .code = "bad-answer",
@@ -52,8 +56,9 @@ int make_and_show_token(const Context& context, const std::string& target,
         file.emplace(*std::move(opened));
     }
     Client client(context.endpoints);
-    auto made = ask_for_token(
-        client, {.method = "POST", .target = target, .body = body.dump(), .needs_key = true});
+    auto made =
+        ask_for_token(context, client,
+                      {.method = "POST", .target = target, .body = body.dump(), .needs_key = true});
     if (!made) return context.fail(made.error());
     const std::string id = text_of(*made, "id");
     if (file) {

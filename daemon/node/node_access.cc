@@ -2,6 +2,7 @@
 
 #include <sys/prctl.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "daemon/log.h"
@@ -23,11 +24,16 @@ void Node::Impl::note_access(const statemachine::Machine& machine) {
     const bool knows_too_little =
         is_older_than_itself
             ? options_.joins_with_access || options_.requires_access || machine.access()->is_on()
-            : options_.requires_access && !machine.access()->is_on();
+            : options_.requires_access && !machine.access()->is_narrowed();
     const auto& book = knows_too_little ? statemachine::closed_book() : machine.access();
     if (book == access_) return;
     // Tokens pass through its memory.
     if (book->is_on()) ::prctl(PR_SET_DUMPABLE, 0);
+    const auto& first = options_.first_operator;
+    if (is_closed() && first && book->is_on() && !book->identities.contains(first->identity)) {
+        log::warning(
+            "the token of --first-token-file does not count: the cluster has no identity admin");
+    }
     auto fresh = book;
     {
         const std::lock_guard lock(access_mutex_);
@@ -39,14 +45,30 @@ void Node::Impl::note_access(const statemachine::Machine& machine) {
 // A cluster that has had users may still have them, and only an operator closes that.
 bool Node::Impl::is_unused() const {
     const statemachine::Machine& state = core_->machine();
-    return state.key_count() == 0 && state.sessions().empty() && state.history(0, 1).empty();
+    return state.key_count() == 0 && state.sessions().empty() && state.history(0, 1).empty() &&
+           state.schemas().empty() &&
+           std::ranges::none_of(state.quotas(),
+                                [](const auto& view) { return view.quota != nullptr; }) &&
+           !state.access()->is_on();
 }
 
 void Node::Impl::tend_first_access() {
+    if (std::exchange(is_known_unused_, false) && core_ && is_unused())
+        return enable_first_access();
     if (!is_closed() || enables_access_ || is_beginning() || !core_->serves() ||
         globals().level < statemachine::access_level || !is_unused()) {
         return;
     }
+    enables_access_ = true;
+    // This member's state may lack what the others have stored.
+    read({.timeout = std::chrono::seconds(5)},
+         [this](const statemachine::Machine* state, std::optional<api::Failure>) {
+             is_known_unused_ = state != nullptr && is_unused();
+             enables_access_ = false;
+         });
+}
+
+void Node::Impl::enable_first_access() {
     enables_access_ = true;
     const statemachine::EnableAccess change{.is_closed = true,
                                             .first_operator = options_.first_operator};
@@ -69,8 +91,9 @@ void Node::Impl::add_access_to(api::Status& status) const {
     status.not_ready_reason = "waiting for access control";
     if (globals().level < statemachine::access_level || !is_unused()) {
         status.alarms.emplace_back(
-            "--require-access keeps this member closed, for access control is off: run gavel "
-            "access enable at its socket");
+            "--require-access keeps this member closed while anonymous may do everything: at its "
+            "socket run gavel "
+            "access enable, and narrow anonymous");
     }
 }
 

@@ -106,6 +106,7 @@ private:
     bool is_closed() const;
     bool is_unused() const;
     void tend_first_access();
+    void enable_first_access();
     void add_access_to(api::Status& status) const;
 
     // The loop.
@@ -226,6 +227,7 @@ private:
     bool could_remember_ = true;    // False: the volume had no room for what a Hello told.
     bool keeps_addresses_ = false;  // They are on their way to the disk.
     bool enables_access_ = false;
+    bool is_known_unused_ = false;  // By a confirmed read.
     bool has_left_ = false;
     bool retired_ = false;
     std::uint64_t messages_refused_ = 0;  // While the disk could not keep up.

@@ -78,6 +78,10 @@ Refusal unfit_for_making(const RecoverOptions& options, const std::string& clust
         return "nothing was made: this needs --access keep or --access reset, once you have read "
                "who would get in";
     }
+    if (!state.access()->is_on() && options.keeps_access == false) {
+        return "nothing was made: this state has no access control to reset; leave --access out, "
+               "and start the member with --require-access";
+    }
     if (const auto error = persistence::unfit_for_state(*options.make_cluster)) return error->what;
     return std::nullopt;
 }

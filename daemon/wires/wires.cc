@@ -147,6 +147,8 @@ std::optional<ConfigError> Wires::veto_for_clients(const tls::Credentials& crede
     const auto as_member = std::make_shared<tls::Credentials>(*next.peers);
     as_member->proof = credentials.proof;
     as_member->setup.certificate = file;
+    const std::string lack = lack_of_own(*as_member);
+    if (!lack.empty() && lack_of_own(*next.peers).empty()) return trouble_with(file, lack);
     return passes_for_no_member({.clients = next.clients, .peers = as_member}, in_force());
 }
 

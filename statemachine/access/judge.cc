@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "statemachine/access/needs.h"
+#include "statemachine/access/outlaws.h"
 
 namespace gavel::statemachine {
 namespace {
@@ -43,11 +44,16 @@ std::optional<Denied> Judge::denial(const Command& command) const {
     if (rights_ == nullptr) return Denied{.why = Why::unproved};
 
     const SessionId let_go = let_go_of_by(command);
-    if (owner_of(let_go) == rights_->id()) return std::nullopt;
+    const auto* release = std::get_if<ReleaseLock>(&command);
+    const bool has_it = release == nullptr || locks_.holder(release->name, let_go) != nullptr ||
+                        locks_.claim_of(let_go).places.contains(release->name);
+    if (owner_of(let_go) == rights_->id() && has_it) return std::nullopt;
     if (auto denied = rights_->denial(needs_of(command), history_floor_)) return denied;
 
-    const bool may_end_any = rights_->is_operator() && std::holds_alternative<EndSession>(command);
-    if (is_foreign(let_go) && !may_end_any) return Denied{.why = Why::not_owner};
+    const bool may_let_go = std::holds_alternative<EndSession>(command)
+                                ? rights_->is_operator() || may_decide_on(let_go)
+                                : !is_foreign(let_go);
+    if (!may_let_go) return Denied{.why = Why::not_owner};
     for (const SessionId session : sessions_used_by(command)) {
         if (is_foreign(session)) return Denied{.why = Why::not_owner};
     }
@@ -64,7 +70,11 @@ std::optional<Denied> Judge::denial_of_keep_alive(SessionId session) const {
     if (rights_ == nullptr) return Denied{.why = Why::unproved};
     if (owner_of(session) == rights_->id()) return std::nullopt;
     if (!rights_->allows({.kind = Need::Kind::sessions})) return Denied{.why = Why::no_sessions};
-    return is_foreign(session) ? std::optional(Denied{.why = Why::not_owner}) : std::nullopt;
+    return may_decide_on(session) ? std::nullopt : std::optional(Denied{.why = Why::not_owner});
+}
+
+bool Judge::may_decide_on(SessionId session) const {
+    return !is_foreign(session) && may_keep(*rights_, session, locks_, keys_);
 }
 
 std::optional<IdentityId> Judge::owner_of(SessionId session) const {

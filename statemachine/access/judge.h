@@ -4,6 +4,7 @@
 
 #include "statemachine/access/book.h"
 #include "statemachine/commands.h"
+#include "statemachine/keys.h"
 #include "statemachine/locks.h"
 #include "statemachine/sessions.h"
 
@@ -12,14 +13,16 @@ namespace gavel::statemachine {
 // Says whether a caller may do something in the state as it is. It lives for one question.
 //
 // A session serves the identity that opened it, and one of anonymous serves everybody who has the
-// right to the act. An owner needs no right to keep, release and end what it has.
+// right to the act. Keeping it alive or ending it acts on all that it has. An owner needs no right
+// to keep, release and end what it has.
 class Judge {
 public:
-    Judge(const AccessBook& book, const Sessions& sessions, const Locks& locks,
+    Judge(const AccessBook& book, const Sessions& sessions, const Locks& locks, const Keys& keys,
           Revision history_floor, const Caller& caller)
         : book_(book),
           sessions_(sessions),
           locks_(locks),
+          keys_(keys),
           history_floor_(history_floor),
           caller_(caller),
           rights_(book.rights_of(caller)) {}
@@ -32,12 +35,14 @@ public:
 private:
     std::optional<IdentityId> owner_of(SessionId session) const;
     bool is_foreign(SessionId session) const;
+    bool may_decide_on(SessionId session) const;
     SessionId let_go_of_by(const Command& command) const;
     bool is_invited_to(const ChangeMembers& command) const;
 
     const AccessBook& book_;
     const Sessions& sessions_;
     const Locks& locks_;
+    const Keys& keys_;
     Revision history_floor_;
     const Caller& caller_;
     Ptr<Rights> rights_;

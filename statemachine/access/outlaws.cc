@@ -5,7 +5,6 @@
 #include <variant>
 
 namespace gavel::statemachine {
-namespace {
 
 bool may_keep(const Rights& rights, SessionId session, const Locks& locks, const Keys& keys) {
     const auto may_hold = [&](const auto& held) {
@@ -19,28 +18,33 @@ bool may_keep(const Rights& rights, SessionId session, const Locks& locks, const
            std::ranges::all_of(keys.names_of(session), may_write);
 }
 
-}  // namespace
-
 bool may_go_on(const AccessBook& book, const Waiter& waiter) {
     const auto rights = book.rights_of(waiter.caller);
-    return rights != nullptr && rights->id() == waiter.identity &&
+    return rights != nullptr &&
+           (rights->id() == waiter.identity || waiter.identity == anonymous_id) &&
            rights->allows(Realm::locks, verb::acquire, waiter.lock);
 }
 
 std::vector<SessionId> outlawed_sessions(const AccessBook& before, const AccessBook& after,
                                          const AccessChange& change, const Sessions& sessions,
                                          const Locks& locks, const Keys& keys) {
-    // A session does not know which token opened it.
-    Ptr<Rights> of_token;
+    // A session does not know which proof opened it.
+    Ptr<Rights> of_lost_proof;
     if (const auto* removed = std::get_if<RemoveToken>(&change)) {
-        of_token = before.rights_of({.by = Caller::By::token, .token = removed->id});
+        of_lost_proof = before.rights_of({.by = Caller::By::token, .token = removed->id});
+    }
+    if (const auto* set = std::get_if<SetIdentity>(&change)) {
+        const auto had = before.rights_of_name(set->identity.name);
+        const auto is_gone = [&](const auto& name) { return !after.certificates.contains(name); };
+        if (had && std::ranges::any_of(had->identity().certificates, is_gone)) of_lost_proof = had;
     }
     std::vector<SessionId> outlawed;
     for (const auto& [id, session] : sessions.all()) {
         const auto had = before.rights_of(session->owner);
         if (had == nullptr) continue;
         const auto has = after.rights_of(session->owner);
-        if (has == nullptr || had == of_token || (has != had && !may_keep(*has, id, locks, keys))) {
+        if (has == nullptr || had == of_lost_proof ||
+            (has != had && !may_keep(*has, id, locks, keys))) {
             outlawed.push_back(id);
         }
     }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "base/invariant.h"
@@ -15,13 +16,15 @@ namespace {
 enum class OperatorsWay : std::uint8_t { none, expiring, lasting };
 
 OperatorsWay operators_way(const AccessBook& book) {
-    OperatorsWay way = OperatorsWay::none;
-    for (const auto& [name, id] : book.certificates) {
-        if (book.rights_of(id)->is_operator()) return OperatorsWay::lasting;
+    std::set<std::string_view> operators;
+    for (const auto& [id, rights] : book.rights) {
+        if (!rights->is_operator()) continue;
+        if (!rights->identity().certificates.empty()) return OperatorsWay::lasting;
+        operators.insert(rights->identity().name);
     }
+    OperatorsWay way = OperatorsWay::none;
     for (const auto& [id, token] : book.tokens) {
-        if (!token->invites.empty() || !book.rights_of_name(token->identity)->is_operator())
-            continue;
+        if (!operators.contains(token->identity)) continue;
         if (token->expires_at == 0) return OperatorsWay::lasting;
         way = OperatorsWay::expiring;
     }
@@ -222,6 +225,19 @@ void Registry::use_up(Step& step, TokenId invitation, std::uint64_t incarnation)
     token.incarnation = incarnation;
     token.used_at = step.time;
     draft.put(std::move(token));
+    book_ = draft.publish(step.rows);
+}
+
+void Registry::forget_invitations(Step& step, const std::vector<Member>& members) {
+    std::vector<TokenId> spent;
+    for (const auto& [id, token] : book_->tokens) {
+        if (token->incarnation == 0) continue;
+        const bool is_there = std::ranges::count(members, token->invites, &Member::name) > 0;
+        if (!is_there) spent.push_back(id);
+    }
+    if (spent.empty()) return;
+    DraftBook draft(*book_);
+    for (const TokenId id : spent) draft.erase_token(id);
     book_ = draft.publish(step.rows);
 }
 

@@ -23,6 +23,8 @@ public:
     void note_uses(Step& step, const NoteTokenUses& command);
     // That directory has joined by the invitation.
     void use_up(Step& step, TokenId invitation, std::uint64_t incarnation);
+    // Those by which somebody has joined who is not among these, and could else come back.
+    void forget_invitations(Step& step, const std::vector<Member>& members);
 
     void load(Ptr<AccessSwitch> row) { loaded_.switched = std::move(row); }
     void load(const Ptr<Policy>& row) { loaded_.policies[row->name] = row; }

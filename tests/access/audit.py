@@ -23,11 +23,13 @@ def test_lines_tell_who_did_what_and_hold_no_secret(run: Run) -> None:
         app = cluster.enrol('app', {'config': 'app/', 'allow': ['write']})
         app.call('PUT', 'config/app/a', 'the-value', X_Request_Id='wrote', X_Forwarded_For='192.0.2.7')
         app.ask('PUT', 'config/b', 'the-value', X_Request_Id='refused')
+        assert cluster.anonymous.ask('GET', 'backup?nonsense', X_Request_Id='malformed').status == 400
         cluster.root.call('PUT', 'access/policies/p', {}, X_Request_Id='acted')
         told = [line_of(file, each) for each in ('wrote', 'refused', 'acted')]
         assert [(each['event'], each['identity'], each['status']) for each in told] == [
             ('write', 'app', 201), ('refusal', 'app', 403), ('operator', 'socket', 201)]
         assert (told[0]['address'], told[0]['proof']) == ('192.0.2.7', f'token {app.token_id}')
+        assert line_of(file, 'malformed')['event'] == 'anonymous' and file.read_text().count('malformed') == 1
         said = b''
         for caller in app, Caller(cluster.members[1]), cluster.root:
             for target in (f'config/{app.token}', f'config?token={app.token}', f'/{app.token}',
@@ -61,3 +63,13 @@ def test_an_audit_that_cannot_be_written_raises_an_alarm_and_stops_service_if_to
         await_that('it serves again', lambda: app.at(strict).ask('PUT', 'config/a', 2).ok)
         await_that('the file is there', (lenient.volume / 'audits/audit').exists)
         assert line_of(lenient.volume / 'audits/audit', 'meanwhile')['status'] == 201
+
+
+def test_a_log_that_takes_no_line_stops_a_required_audit(run: Run) -> None:
+    with Guarded(run, 1, ['--audit-required=true']) as cluster:
+        member = cluster.members[0]
+        kept, member.log_file = member.log_file, Path('/dev/full')
+        member.start()
+        member.log_file = kept
+        cluster.start()
+        assert cluster.root.ask('POST', 'access/enable').json()['code'] == 'audit-failed'

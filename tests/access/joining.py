@@ -3,6 +3,7 @@ import secrets
 
 from asking import await_that
 from guarded import Caller, Guarded
+from levels import NEWEST
 from parts import Run
 from rig import Member
 
@@ -28,21 +29,27 @@ def test_a_cluster_is_born_closed_with_its_first_operator(run: Run) -> None:
         await_that('it is closed', is_closed)
         assert told <= {0, 403, 503}
         cluster.start()
+        (cluster.folder / 'admin.token').unlink()
+        cluster.members[2].stop()
+        cluster.start()
         assert Caller(cluster.members[2], token).call('GET', 'access')['operator']
 
 
-def test_a_cluster_in_use_is_not_closed_by_one_member_s_option(run: Run) -> None:
+def test_a_cluster_in_use_is_not_closed_by_the_option_of_a_member_that_lags(run: Run) -> None:
     with Guarded(run) as cluster:
         cluster.start()
-        cluster.write('a')
         strict = cluster.members[2]
+        await_that('the level has risen', lambda: cluster.status(strict)['format_level'] == NEWEST)
         strict.stop()
+        cluster.write('a', 900_000)
         strict.options.append('--require-access=true')
         strict.start()
         assert strict.comes_to('/livez')
         await_that('it says why', lambda: 'keeps this member closed' in str(cluster.status(strict)['alarms']))
+        assert cluster.root.call('POST', 'access/enable')['changed']
+        assert cluster.root.at(strict).call('GET', 'access')['enabled']
         assert strict.ask('GET', '/v1/config/a').status == 503 and cluster.anonymous.ask('GET', 'config/a').ok
-        cluster.root.call('POST', 'access/enable')
+        cluster.narrow()
         cluster.start()
 
 
@@ -71,6 +78,7 @@ def test_a_newcomer_needs_an_invitation_for_its_name_which_serves_once(run: Run)
         await_that('it votes', lambda: cluster.status(newcomer)['role'] == 'follower')
         invited = Caller(cluster.members[0], (cluster.folder / 'n4.invitation').read_text().strip())
         assert invited.ask('GET', 'config/a').status == invited.ask('GET', 'members').status == 403
-        cluster.gavel('sudo member rm n4')
         again = {'name': 'n4', 'peer_address': '127.0.0.1:1', 'incarnation': 16 * 'a'}
-        assert invited.ask('POST', 'members', again, Gavel_Levels='1-9').status == 403
+        assert invited.ask('POST', 'members', again, Gavel_Levels='1-9').status in (403, 409)
+        cluster.gavel('sudo member rm n4')
+        assert invited.ask('POST', 'members', again, Gavel_Levels='1-9').status == 401

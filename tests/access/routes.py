@@ -117,4 +117,5 @@ def test_the_past_needs_history_beyond_where_watches_resume(run: Run) -> None:
             assert reader.ask('GET', target).status == 403, target
             assert b'old' in historian.ask('GET', target).body, target
         assert b'"old"' not in reader.ask('GET', 'history?key=a').body
+        assert historian.ask('POST', 'rollback?dry_run', {'key': 'a', 'to_revision': old}).status == 403
         assert reader.ask('POST', 'rollback', {'key': 'a', 'to_revision': old}).status == 403

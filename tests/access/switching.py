@@ -75,6 +75,14 @@ def test_only_the_socket_switches_it_on_and_a_token_changes_nothing_before(run: 
         assert stranger.ask('GET', 'config/a').status == 401 and cluster.anonymous.ask('GET', 'config/a').ok
 
 
+def test_a_watch_from_before_counts_among_the_anonymous(run: Run) -> None:
+    with Guarded(run, 1) as cluster:
+        cluster.start()
+        with cluster.anonymous.watch('prefix='):
+            cluster.switch_on()
+            await_that('it is known', lambda: cluster.status(cluster.members[0])['access']['anonymous_addresses'])
+
+
 def test_it_outlives_a_restart_of_all_and_names_who_changed_a_key(run: Run) -> None:
     with Guarded(run) as cluster:
         cluster.close()

@@ -78,5 +78,6 @@ def test_limits_hold_one_identity_and_never_a_keep_alive_or_a_release(run: Run) 
         await_that('it is too fast', lambda: 'Retry-After' in greedy.ask('GET', 'config').headers)
         for _ in range(20):
             assert greedy.ask('POST', f'sessions/{session}/keepalive').ok and other.ask('GET', 'config').ok
+        assert 429 in {greedy.ask('DELETE', f'locks/none?session={session}').status for _ in range(20)}
         assert greedy.ask('DELETE', f'locks/a?session={session}').ok
         await_that('it is served again', lambda: greedy.ask('GET', 'config').ok)

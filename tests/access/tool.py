@@ -3,7 +3,7 @@ import stat
 import subprocess
 
 from asking import await_that
-from guarded import ALL_KEYS, ALL_LOCKS, Guarded
+from guarded import ALL_KEYS, ALL_LOCKS, Guarded, socket_of
 from parts import Run
 
 
@@ -21,6 +21,10 @@ def test_an_operator_gives_rights_and_is_told_why(run: Run) -> None:
             cluster.gavel(line, GAVEL_TOKEN_FILE='ci.token')
         assert 'lacks write' in cluster.gavel('put b 1', 125, GAVEL_TOKEN_FILE='ci.token')
         assert 'only what you may read' in cluster.gavel('--token-file ci.token ls')
+        completing = [str(run.programs / 'gavel'), '__complete', 'bash', ' ', 'gavel get app/']
+        assert b'app/a' in subprocess.check_output(completing, env={
+            **cluster.environment(), 'GAVEL_TOKEN_FILE': str(cluster.folder / 'ci.token')})
+        assert 'may read the members' in cluster.gavel('doctor', 125)
         assert 'no token' in cluster.gavel('get app/a', 125)
         assert 'ci' in cluster.gavel('sudo policy rm deployers', 125)
 
@@ -70,3 +74,31 @@ def test_login_keeps_a_token_for_its_own_cluster_only(run: Run) -> None:
         assert 'as app' in cluster.gavel(f'--endpoint {endpoint} login prod', 0, token, GAVEL_ENDPOINTS='')
         cluster.gavel('--cluster prod put a 1', GAVEL_ENDPOINTS='')
         cluster.gavel(f'--endpoint {endpoint} get a', 125, GAVEL_ENDPOINTS='', GAVEL_CLUSTER='prod')
+
+
+def test_a_watch_tells_that_it_sees_a_part_and_takes_no_hidden_key_for_deleted(run: Run) -> None:
+    with Guarded(run, 1) as cluster:
+        cluster.close()
+        (cluster.folder / 'token').write_text(cluster.enrol('app', {'config': 'a', 'allow': ['read']}).token)
+        for key in 'a', 'b':
+            cluster.root.call('PUT', f'config/{key}', 1)
+        with subprocess.Popen(['timeout', '60', 'gavel', 'watch', '', '--snapshot', '--count=3', '-o', 'jsonl'],
+                              env={**cluster.environment(), 'GAVEL_TOKEN_FILE': str(cluster.folder / 'token')},
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as watch:
+            assert watch.stdout and 'only what you may read' in watch.stdout.readline()
+            assert '"a"' in watch.stdout.readline() and 'bookmark' in watch.stdout.readline()
+            cluster.allow('app', {'config': 'b', 'allow': ['read']})
+            assert 'more or less' in watch.stdout.readline() and '"b"' in watch.stdout.readline()
+            assert 'bookmark' in watch.stdout.readline()
+            cluster.root.call('PUT', 'config/b', 2)
+
+
+def test_a_command_is_stopped_at_the_keep_alive_after_its_identity_was_thrown_out(run: Run) -> None:
+    with Guarded(run, 1) as cluster:
+        cluster.close()
+        (cluster.folder / 'token').write_text(cluster.enrol('app', ALL_LOCKS).token)
+        (cluster.folder / 'job').write_text(
+            f'gavel --endpoint unix:{socket_of(cluster.members[0])} identity set app --no-policies --now\n'
+            'sleep 60')
+        told = cluster.gavel('--token-file token lock a --ttl 6s -- sh job', 122)
+        assert 'jeopardy' not in told and 'could not end' not in told, told

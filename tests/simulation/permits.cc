@@ -117,6 +117,16 @@ struct Permits::Asking {
         const auto owner = permits.owner_of(session);
         return !owner || owner->first == "anonymous" || owns(session);
     }
+    bool could_get_all_of(SessionId session) const {
+        return std::ranges::all_of(permits.held_,
+                                   [&](const auto& held) {
+                                       return held.first.second != session ||
+                                              acquires(held.first.first);
+                                   }) &&
+               std::ranges::all_of(permits.ephemeral_, [&](const auto& key) {
+                   return key.second != session || writes(key.first);
+               });
+    }
     template <class Write>
     bool changes(const Write& one) const {
         const bool compares = one.precondition.kind != Precondition::Kind::none;
@@ -156,7 +166,7 @@ struct Permits::Asking {
     bool operator()(const OpenSession&) const { return actor.may_have_sessions(); }
     bool operator()(const EndSession& end) const {
         return owns(end.session) || actor.is_operator ||
-               (actor.may_have_sessions() && uses(end.session));
+               (actor.may_have_sessions() && uses(end.session) && could_get_all_of(end.session));
     }
     template <OneOf<AcquireLock, AcquireLocks> Acquire>
     bool operator()(const Acquire& command) const {
@@ -171,7 +181,9 @@ struct Permits::Asking {
             const bool is_meant = hold.first == release.name && token == release.token;
             if (!release.session && whose == 0 && is_meant) whose = hold.second;
         }
-        return owns(whose) || (acquires(release.name) && uses(whose));
+        const bool has_it = permits.held_.contains({release.name, whose}) ||
+                            permits.waits_.contains({release.name, whose});
+        return (owns(whose) && has_it) || (acquires(release.name) && uses(whose));
     }
 
     bool operator()(const ChangeMembers& command) const {
@@ -212,7 +224,8 @@ bool Permits::is_allowed(const Entry& entry) const {
 bool Permits::may_wait(const std::string& lock, SessionId session) const {
     const Wait& wait = waits_.at({lock, session});
     const auto actor = books().actor(wait.caller);
-    return actor && actor->who == wait.who && actor->may(Realm::locks, verb::acquire, lock);
+    return actor && (actor->who == wait.who || wait.who.first == "anonymous") &&
+           actor->may(Realm::locks, verb::acquire, lock);
 }
 
 bool Permits::may_read(const Caller& caller, const std::string& key, Revision at) const {
@@ -245,7 +258,14 @@ void Permits::check(const Entry& entry, const Applied& applied) {
         }
         const bool ages = std::holds_alternative<NoteTokenUses>(entry.command);
         if (ages && std::holds_alternative<Done>(applied.outcome)) note_the_time();
+        if (std::holds_alternative<MembersChanged>(applied.outcome)) note_members();
     }
+    // A command that a member has sent twice is no new request of its client.
+    const auto& [member, boot, number] = entry.request;
+    const bool is_sent_anew =
+        entry.idempotency && (member == 0 || requests_.emplace(member, boot, number).second);
+    if (applied.repeated && is_sent_anew) note_repeat(entry, applied.outcome);
+    follow_keys(applied);
     follow_locks(applied);
     history_floor_ = machine_.globals().history_floor;
     // Sessions are many, and only identities need them.
@@ -293,6 +313,37 @@ void Permits::note(const ChangeAccess& command) {
     }
 }
 
+void Permits::note_repeat(const Entry& entry, const Outcome& outcome) {
+    const auto* queued = std::get_if<LockQueued>(&outcome);
+    if (queued == nullptr || books().identities.empty()) return;
+    for (auto& [where, wait] : waits_) {
+        const bool is_asked = std::ranges::count(locks_asked_by(entry.command), where.first) > 0;
+        const SessionId asking = session_that_asks(entry.command);
+        const bool is_its = where.second == (asking != 0 ? asking : queued->session);
+        if (is_asked && is_its && wait.attempt == queued->attempt) wait.caller = entry.caller;
+    }
+}
+
+void Permits::note_members() {
+    const auto is_spent = [this](const auto& token) {
+        const auto& members = machine_.globals().epochs.back().members;
+        return token.second.used_by != 0 && std::ranges::count(members, token.second.made.invites,
+                                                               &statemachine::Member::name) == 0;
+    };
+    if (std::ranges::any_of(books().tokens, is_spent)) std::erase_if(amend().tokens, is_spent);
+}
+
+void Permits::follow_keys(const Applied& applied) {
+    for (const auto& event : applied.events) {
+        if (const auto* gone = std::get_if<KeyDeletedEvent>(&event.body))
+            ephemeral_.erase(gone->key);
+        const auto* put = std::get_if<KeyPutEvent>(&event.body);
+        if (put == nullptr) continue;
+        ephemeral_.erase(put->value->key);
+        if (put->value->session != 0) ephemeral_[put->value->key] = put->value->session;
+    }
+}
+
 void Permits::note_the_time() {
     const auto is_over = [this](const auto& token) {
         return token.second.ends_at != 0 && token.second.ends_at <= machine_.globals().elapsed;
@@ -310,7 +361,7 @@ void Permits::note_what_is_owned(const Entry& entry, const Outcome& outcome) {
     if (std::holds_alternative<LockQueued>(outcome)) {
         const Caller caller = books().identities.empty() ? Caller{} : entry.caller;
         for (const auto& lock : locks_asked_by(entry.command)) {
-            waits_[{lock, session}] = {caller, actor->who};
+            waits_[{lock, session}] = {caller, actor->who, machine_.applied()};
         }
     }
     const bool has_joined = actor->who.first.empty() && entry.request.member != 0 &&

@@ -3,8 +3,10 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -63,6 +65,7 @@ private:
     struct Wait {
         statemachine::Caller caller{};
         Somebody who{};
+        statemachine::Revision attempt{};
     };
     struct Asking;
 
@@ -74,6 +77,9 @@ private:
     void note(const statemachine::ChangeAccess& command);
     void note_the_time();
     void note_what_is_owned(const statemachine::Entry& entry, const statemachine::Outcome& outcome);
+    void note_repeat(const statemachine::Entry& entry, const statemachine::Outcome& outcome);
+    void note_members();
+    void follow_keys(const statemachine::Applied& applied);
     void follow_locks(const statemachine::Applied& applied);
     void check_sessions_ended(const statemachine::ChangeAccess& command);
 
@@ -84,6 +90,8 @@ private:
     std::map<statemachine::SessionId, bool> present_;     // Before the command; true: it lived.
     std::map<std::pair<std::string, statemachine::SessionId>, Wait> waits_;
     std::map<std::pair<std::string, statemachine::SessionId>, statemachine::Token> held_;
+    std::map<std::string, statemachine::SessionId> ephemeral_;
+    std::set<std::tuple<std::uint64_t, std::uint64_t, std::uint64_t>> requests_;  // With a key.
     statemachine::Revision history_floor_{};
 };
 

@@ -191,6 +191,8 @@ def test_one_file_for_both_ports_is_taken_or_left_at_both(run: Run) -> None:
         member.context.check_hostname = False
         replace(file, below.sign('n1', 'DNS:gavel1.example'))
         await_that('the alarm ends', lambda: not member.status()['alarms'])
+        replace(file, below.sign('n2', 'DNS:gavel2.example'))
+        await_that('it alarms', lambda: member.has_alarm('not in force: --tls-cert'))
 
 
 def test_no_file_is_taken_that_would_shut_the_member_out(run: Run) -> None:

@@ -206,6 +206,57 @@ TEST_F(Access, LetsAClientWithItsFirstTokenKeepItsLockAndRepeatItsWrite) {
     EXPECT_FALSE(is_denied(as({}, ReleaseLock{.name = "l", .session = session})));
 }
 
+TEST_F(Access, LetsNobodyEndASessionOfAnonymousWhoMayNotHaveItsLocks) {
+    const SessionId session = open({});
+    as({}, acquire(session));
+    const Caller other = enrol("other", {{Realm::locks, "other", verb::acquire}});
+
+    EXPECT_TRUE(driver.machine().denial_of_keep_alive(other, session));
+    EXPECT_TRUE(is_denied(as(other, EndSession{session})));
+    EXPECT_FALSE(is_denied(as(enrol("app", all_locks), EndSession{session})));
+}
+
+TEST_F(Access, ExemptsAnOwnerOnlyForWhatItHas) {
+    const Caller app = enrol("app", all_locks);
+    const SessionId session = open(app);
+    change(SetPolicy{{"app"}});
+
+    EXPECT_TRUE(is_denied(as(app, ReleaseLock{.name = "any", .session = session})));
+}
+
+TEST_F(Access, KeepsAWaitThatWasRepeatedWithTheNextToken) {
+    const Caller old = enrol("app", all_locks), next = token_for("app");
+    as(old, acquire(open(old)));
+    const SessionId waits = open(old);
+    run(old, acquire(waits), "once");
+    ASSERT_TRUE(run(next, acquire(waits), "once").repeated);
+
+    change(RemoveToken{old.token});
+
+    EXPECT_EQ(driver.machine().position("l", waits), 1U);
+}
+
+TEST_F(Access, EndsTheSessionsOfACertificateThatIsTakenAwayNow) {
+    change(EnableAccess{});
+    change(SetIdentity{{"app", {"everything"}, {"cn:app"}}});
+    open({.by = Caller::By::certificate, .certificate = "cn:app"});
+
+    EXPECT_EQ(change(SetIdentity{{"app", {"everything"}}}, true),
+              Outcome(AccessChanged{.sessions_ended = 1}));
+}
+
+TEST_F(Access, ShutsOutAndLetsGoThoughNoIdempotencyKeyHasRoom) {
+    driver = Driver({.idempotency_keys = 1});
+    driver.run(RaiseLevel{access_level, driver.machine().globals().epochs.back().number});
+    const Caller app = enrol("app", all_locks);
+    const SessionId session = open(app);
+    run(app, ReleaseLock{.name = "l", .session = session}, "fills");
+
+    EXPECT_TRUE(std::holds_alternative<SessionEnded>(run(app, EndSession{session}, "a").outcome));
+    EXPECT_EQ(run(socket, ChangeAccess{RemoveToken{app.token}}, "b").outcome,
+              Outcome(AccessChanged{}));
+}
+
 TEST_F(Access, KeepsIdempotencyKeysOfIdentitiesApart) {
     const std::vector<Rule> writes{{Realm::config, "", verb::write}};
     const Caller one = enrol("one", writes), other = enrol("other", writes);
