@@ -147,7 +147,8 @@ class SecureEtcd(Asked):
         self.ask(0, 'POST', '/v3/auth/role/grant',
                  {'name': 'load', 'perm': {'permType': 'READWRITE', 'key': first, 'range_end': end}})
         self.ask(0, 'POST', '/v3/auth/enable', {})
-        return str(self.ask(0, 'POST', '/v3/auth/authenticate', {'name': 'load', 'password': password})['token'])
+        told = self.ask(0, 'POST', '/v3/auth/authenticate', {'name': 'load', 'password': password})
+        return str(told['token'])
 
 
 class SecureConsul(Asked):

@@ -154,8 +154,13 @@ private:
             if (survey_.lacks_files_for(asked)) {
                 if (answers) continue;
                 add(Level::note, "not-asked", member != nullptr ? called(*member) : asked.url,
-                    "the socket leads to one member, and this one speaks TLS",
-                    "To ask it, give --ca, --cert and --endpoint " + survey_.asked.front().url);
+                    asked.refuses_caller
+                        ? "it does not let this caller read the members"
+                        : "the socket leads to one member, and this one speaks TLS",
+                    asked.refuses_caller
+                        ? "To ask it, give the --token-file or --cert of an identity that may."
+                        : "To ask it, give --ca, --cert and --endpoint " +
+                              survey_.asked.front().url);
                 continue;
             }
             if (is_mismatched(asked)) {

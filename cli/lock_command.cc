@@ -293,6 +293,8 @@ private:
                           " (it lapses by itself): " + describe(ended.error()));
         }
         if (released || !lookout_) return false;
+        // An owner is never forbidden to release what it still holds.
+        if (released.error().code == "forbidden") return true;
         // A refusal may also follow a release by the command itself, a first try whose answer was
         // lost, or a lapse after the command's end. Members that are silent are not asked again.
         const auto sight =

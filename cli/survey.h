@@ -105,8 +105,10 @@ struct Survey {
     bool is_by_socket_alone = false;  // No other endpoint was given, and no file of TLS.
     std::string cluster{};            // Its name in config.toml, if any.
 
-    // It may be well: whoever comes by the socket has no certificate for the members' ports.
+    // It may be well: whoever comes by the socket has no certificate or token for the members'
+    // ports.
     bool lacks_files_for(const Asked& one) const {
+        if (one.refuses_caller) return true;
         return is_by_socket_alone && !one.given && one.mismatch != Failure::Mismatch::none;
     }
     bool cannot_ask(const KnownMember& member) const;

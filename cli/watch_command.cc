@@ -113,7 +113,9 @@ private:
         Call call{.target = target(),
                   .attempt_limit = watch_silence_limit,
                   .header_limit = may_wait ? waiting_limit : opening_limit};
+        is_partial_ = false;
         call.on_partial = [this] {
+            is_partial_ = true;
             const std::string notice = "this shows only what you may read";
             if (told_.insert(notice).second) context_.say(notice);
         };
@@ -168,7 +170,6 @@ private:
             // Only a new snapshot shows what may be read from now on.
             if (options_.snapshot && text_of(data, "reason") == "rights-changed")
                 position_.forget();
-            has_other_rights_ = true;
             return true;
         }
         if (data.is_object() && data.value("snapshot", false)) {
@@ -245,14 +246,16 @@ private:
         const auto revision = to_revision(text_of(data, "revision"));
         if (!id || !revision) return true;
         for (auto at = there_.begin(); at != there_.end();) {
-            if (at->second.stream == streams_) {
+            const bool is_missing = at->second.stream != streams_;
+            const auto is_gone = is_missing && is_partial_ ? may_read(at->second.data) : is_missing;
+            if (!is_gone) return false;  // The next stream brings the snapshot again.
+            if (!*is_gone) {
                 ++at;
                 continue;
             }
             // It was there when another stream brought it.
             auto gone = std::move(at->second.data);
             at = there_.erase(at);
-            if (has_other_rights_ && !may_read(gone)) continue;
             if (!tell_gone(std::move(gone), *revision)) return false;
         }
         position_.begin_anew(*id);
@@ -260,16 +263,16 @@ private:
         return true;
     }
 
-    // What a snapshot lacks for want of a right has not gone.
-    bool may_read(const nlohmann::json& data) const {
+    // What a snapshot lacks for want of a right has not gone. None: no member has told.
+    std::optional<bool> may_read(const nlohmann::json& data) const {
         const std::string realm = data.contains("key")    ? "config"
                                   : data.contains("lock") ? "locks"
                                                           : "members";
         const std::string name = text_of(data, data.contains("key") ? "key" : "lock");
-        Client client(context_.endpoints);
+        Client client(context_.endpoints, signals_.fd());
         const auto told = call_json(client, {.target = "/v1/access/can?verb=read&realm=" + realm +
                                                        "&name=" + percent_encode(name)});
-        return told && told->value("allowed", false);
+        return told ? std::optional(told->value("allowed", false)) : std::nullopt;
     }
 
     bool is_for_programs() const {
@@ -443,7 +446,7 @@ private:
     std::map<std::string, There> there_{};  // With --snapshot: as far as it was shown.
     std::uint64_t streams_ = 0;             // A reset begins another one.
     bool opened_ = false;
-    bool has_other_rights_ = false;
+    bool is_partial_ = false;  // This stream leaves out what may not be read.
     std::uint64_t shown_ = 0;
     std::optional<int> exit_code_{};
 };

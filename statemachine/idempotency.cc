@@ -104,7 +104,9 @@ Idempotency::Room Idempotency::make_room(Step& step, std::string_view key, const
                              std::holds_alternative<EndSession>(command) ||
                              std::holds_alternative<ChangeAccess>(command);
         if (!has_own_room(step, lets_go ? 2 * own_max : own_max)) {
-            return lets_go ? Room{} : Room{.refusal = LimitReached{What::own_idempotency_keys}};
+            return is_the_same_twice(command)
+                       ? Room{}
+                       : Room{.refusal = LimitReached{What::own_idempotency_keys}};
         }
     }
     const std::size_t room =

@@ -58,6 +58,8 @@ void Witness::tell(const Call& call, unsigned status) {
             pass.is_judged ? pass.who.rights->is_operator() : pass.shown.wire.is_operator_at_socket;
         if (pass.is_admitted || is_operator) audit(call, event, status);
     }
+    if (!pass.is_judged && !call.services.options.access.proxies.empty())
+        behind_proxy_ = address_of(call);
     if (!pass.is_judged || pass.who.rights == nullptr ||
         pass.who.rights->id() != statemachine::anonymous_id || !pass.refusal.empty() ||
         call.route >= routes().size() || routes()[call.route].right.way == RouteRight::Way::open) {
@@ -75,7 +77,7 @@ void Witness::keep_known(const Call& call, std::chrono::steady_clock::time_point
     const auto book = call.services.gateway.access();
     const auto rights = book->is_on() ? identify(*book, call.pass.shown).rights : nullptr;
     if (rights != nullptr && rights->id() == statemachine::anonymous_id) {
-        note_anonymous(call, address_of(call), now, 200);
+        note_anonymous(call, behind_proxy_.empty() ? address_ : behind_proxy_, now, 200);
     }
 }
 
@@ -99,7 +101,10 @@ void Witness::audit(const Call& call, std::string_view event, unsigned status) c
     const Pass& pass = call.pass;
     std::string proof = proof_text(pass.who.caller);
     if (pass.shown.has_authorization && pass.who.caller.by != statemachine::Caller::By::token) {
-        proof = pass.shown.token ? "unknown token " + hex(pass.shown.token->id) : "malformed token";
+        const std::string unknown =
+            pass.shown.token ? "unknown token " + hex(pass.shown.token->id) : "malformed token";
+        proof = pass.who.caller.by == statemachine::Caller::By::nothing ? unknown
+                                                                        : proof + ", " + unknown;
     }
     const bool is_first_operator = !pass.is_judged && pass.shown.wire.is_operator_at_socket;
     const std::string_view identity = pass.who.rights == nullptr ? std::string_view()
@@ -108,7 +113,7 @@ void Witness::audit(const Call& call, std::string_view event, unsigned status) c
     write({.event = event,
            .identity = identity,
            .proof = is_first_operator ? statemachine::socket_name : proof,
-           .address = address_of(call),
+           .address = event == "anonymous" ? anonymous_ : address_of(call),
            .request_id = call.request_id,
            .method = to_string(call.request.method),
            .target = call.request.target,

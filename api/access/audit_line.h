@@ -35,7 +35,8 @@ private:
     std::string address_of(const Call& call) const;
 
     std::string address_;
-    std::string anonymous_;  // The address of the last request, if that was anonymous.
+    std::string behind_proxy_;  // Of the last request that came before access control.
+    std::string anonymous_;     // The address of the last request, if that was anonymous.
     std::chrono::steady_clock::time_point noted_at_{};
 };
 

@@ -68,7 +68,9 @@ std::optional<Problem> objection_to(Call& call, const Executed& executed) {
         return problem_of(call, *denied);
     const bool may_have_waited = std::holds_alternative<statemachine::LockHeld>(outcome) ||
                                  std::holds_alternative<statemachine::SessionNotFound>(outcome);
-    return executed.repeated || may_have_waited ? objection_now(call) : std::nullopt;
+    // A repeat with another token may have kept the wait going.
+    const bool is_grant = std::holds_alternative<statemachine::LockGranted>(outcome);
+    return executed.repeated || may_have_waited || is_grant ? objection_now(call) : std::nullopt;
 }
 
 bool is_beyond_allowance(const statemachine::Outcome& outcome) {
@@ -77,6 +79,8 @@ bool is_beyond_allowance(const statemachine::Outcome& outcome) {
 }
 
 void submit(const CallPtr& call, Submission submission, Finish finish) {
+    // It is let through for what it frees. Under a key that is known it would free nothing.
+    if (call->pass.is_beyond_rate) submission.idempotency.reset();
     const bool has_key = submission.idempotency.has_value();
     submit_and_tell(
         call, std::move(submission),

@@ -14,10 +14,10 @@ namespace {
 
 // `field` gives the value in the options.
 template <class Field>
-Setting access_switch(std::string name, std::string help, Field field) {
+Setting access_switch(const std::string& name, const std::string& help, Field field) {
     return {
-        .name = std::move(name),
-        .help = std::move(help),
+        .name = name,
+        .help = help,
         .set = [field](Options& options, const std::string& text) -> std::optional<std::string> {
             if (text != "true" && text != "false") return "true or false";
             field(options) = text == "true";

@@ -1,5 +1,6 @@
 #include "statemachine/access/judge.h"
 
+#include <algorithm>
 #include <variant>
 #include <vector>
 
@@ -70,11 +71,16 @@ std::optional<Denied> Judge::denial_of_keep_alive(SessionId session) const {
     if (rights_ == nullptr) return Denied{.why = Why::unproved};
     if (owner_of(session) == rights_->id()) return std::nullopt;
     if (!rights_->allows({.kind = Need::Kind::sessions})) return Denied{.why = Why::no_sessions};
-    return may_decide_on(session) ? std::nullopt : std::optional(Denied{.why = Why::not_owner});
+    // Not by may_decide_on(): a stranger could add a key, and so shut the session's client out.
+    return is_foreign(session) ? std::optional(Denied{.why = Why::not_owner}) : std::nullopt;
 }
 
 bool Judge::may_decide_on(SessionId session) const {
-    return !is_foreign(session) && may_keep(*rights_, session, locks_, keys_);
+    const auto may_wait = [this](const auto& place) {
+        return rights_->allows(Realm::locks, verb::acquire, place.first);
+    };
+    return !is_foreign(session) && may_keep(*rights_, session, locks_, keys_) &&
+           std::ranges::all_of(locks_.claim_of(session).places, may_wait);
 }
 
 std::optional<IdentityId> Judge::owner_of(SessionId session) const {

@@ -13,7 +13,7 @@ namespace gavel::statemachine {
 // Says whether a caller may do something in the state as it is. It lives for one question.
 //
 // A session serves the identity that opened it, and one of anonymous serves everybody who has the
-// right to the act. Keeping it alive or ending it acts on all that it has. An owner needs no right
+// right to the act. Ending it acts on all that it has. An owner needs no right
 // to keep, release and end what it has.
 class Judge {
 public:

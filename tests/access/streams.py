@@ -1,9 +1,16 @@
 """What is taken away ends watches and waits at once, and disturbs nobody else."""
 from concurrent.futures import ThreadPoolExecutor
+from typing import Any
 
 from asking import await_that
 from guarded import ALL_KEYS, ALL_LOCKS, Guarded, next_event
 from parts import Run
+from rig import Member
+
+
+def await_waiting(cluster: Guarded, member: Member, count: int) -> None:
+    line = f'\ngavel_http_waiting {count}\n'.encode()
+    await_that(f'{count} wait', lambda: line in cluster.root.at(member).ask('GET', '/metrics').body)
 
 
 def test_a_stream_shows_only_what_may_be_read_and_ends_with_the_reason(run: Run) -> None:
@@ -51,7 +58,7 @@ def test_waits_end_with_their_right_and_the_lock_goes_to_the_next(run: Run) -> N
         tag = f'"{cluster.root.call("PUT", "config/k", 1)["revision"]}"'
         polls = [pool.submit(revoked.ask, 'GET', 'config/k?wait=5m', If_None_Match=tag),
                  pool.submit(revoked.ask, 'GET', f'watch?prefix=&wait=5m&since={tag[1:-1]}')]
-        await_that('both poll', lambda: b'\ngavel_http_waiting 2\n' in cluster.root.ask('GET', '/metrics').body)
+        await_waiting(cluster, cluster.members[0], 2)
         waits = []
         for caller in revoked, narrowed, spared:
             waits.append(pool.submit(caller.ask, 'PUT', 'locks/a?ttl=10m&wait=5m'))
@@ -70,10 +77,29 @@ def test_a_session_serves_only_its_identity_at_any_member(run: Run) -> None:
         session = owner.open_session()
         token = owner.call('PUT', 'locks/a', {'session': session})['token']
         for thief in (other.at(each) for each in cluster.members):
-            assert [each.status for each in (
-                thief.ask('POST', f'sessions/{session}/keepalive'), thief.ask('DELETE', f'sessions/{session}'),
-                thief.ask('PUT', 'locks/b', {'session': session}), thief.ask('DELETE', f'locks/a?token={token}'),
-                thief.ask('PUT', f'config/a?session={session}', 1))] == 5 * [403]
+            assert [each.status for each in (thief.ask('POST', f'sessions/{session}/keepalive'),
+                                             thief.ask('DELETE', f'sessions/{session}'),
+                                             thief.ask('PUT', 'locks/b', {'session': session}),
+                                             thief.ask('DELETE', f'locks/a?token={token}'),
+                                             thief.ask('PUT', f'config/a?session={session}', 1))] == 5 * [403]
         assert cluster.token_for('owner').ask('POST', f'sessions/{session}/keepalive').ok
         assert cluster.root.call('DELETE', 'access/identities/owner?now=true')['sessions_ended'] == 1
         assert other.ask('PUT', 'locks/a?ttl=1m').ok
+
+
+def test_a_revoked_token_is_not_told_the_grant_that_its_successor_waited_for(run: Run) -> None:
+    with Guarded(run) as cluster, ThreadPoolExecutor(2) as pool:
+        cluster.close()
+        old, new = cluster.enrol('app', ALL_LOCKS), cluster.token_for('app').at(cluster.members[1])
+        held = cluster.root.call('PUT', 'locks/a?ttl=10m')
+
+        def waiter() -> Any:
+            return cluster.root.call('GET', 'locks/a')['queue']
+
+        first = pool.submit(old.ask, 'PUT', 'locks/a?ttl=10m&wait=5m', Idempotency_Key='k')
+        await_that('it waits', waiter)
+        second = pool.submit(new.ask, 'PUT', 'locks/a?ttl=10m&wait=5m', Idempotency_Key='k')
+        await_that('it is repeated', lambda: cluster.status(new.member)['waiting'])
+        cluster.revoke(old)
+        cluster.root.call('DELETE', f'locks/a?token={held["token"]}')
+        assert first.result().status == 401 and second.result().ok

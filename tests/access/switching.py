@@ -29,7 +29,7 @@ def test_no_write_and_no_lock_is_lost_on_the_way(run: Run) -> None:
             await_that('all write', lambda: all(each.done() or count >= least
                                                 for each, count, least in zip(writing, counts, enough)))
 
-        holder = subprocess.Popen(['gavel', 'lock', 'held', '--ttl', '5s', '--', 'sh', '-c', 'echo; exec cat'],
+        holder = subprocess.Popen(['gavel', 'lock', 'held', '--ttl=5s', '--', 'sh', '-c', 'echo; exec cat'],
                                   env=cluster.environment(), stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         writing = [pool.submit(write, each) for each in range(3)]
         try:
@@ -76,11 +76,13 @@ def test_only_the_socket_switches_it_on_and_a_token_changes_nothing_before(run: 
 
 
 def test_a_watch_from_before_counts_among_the_anonymous(run: Run) -> None:
-    with Guarded(run, 1) as cluster:
+    with Guarded(run, 1, ['--trusted-proxies=127.0.0.1']) as cluster:
         cluster.start()
-        with cluster.anonymous.watch('prefix='):
+        connection = cluster.anonymous.connect()
+        connection.request('GET', '/v1/watch?prefix=', headers={'X-Forwarded-For': '192.0.2.7'})
+        with connection.getresponse():
             cluster.switch_on()
-            await_that('it is known', lambda: cluster.status(cluster.members[0])['access']['anonymous_addresses'])
+            await_that('it is known', lambda: '192.0.2.7' in cluster.gavel('sudo access status'))
 
 
 def test_it_outlives_a_restart_of_all_and_names_who_changed_a_key(run: Run) -> None:

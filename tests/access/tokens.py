@@ -60,7 +60,8 @@ def test_a_token_is_shown_once_counts_everywhere_at_once_and_tells_its_last_use(
         await_that('its use is noted', is_used)
         cluster.stop()
         secret = first['token'].split('_')[2].encode()
-        assert not [each for each in cluster.folder.rglob('*') if each.is_file() and secret in each.read_bytes()]
+        files = [each for each in cluster.folder.rglob('*') if each.is_file()]
+        assert not [each for each in files if secret in each.read_bytes()]
 
 
 def test_limits_hold_one_identity_and_never_a_keep_alive_or_a_release(run: Run) -> None:

@@ -25,6 +25,7 @@ def test_an_operator_gives_rights_and_is_told_why(run: Run) -> None:
         assert b'app/a' in subprocess.check_output(completing, env={
             **cluster.environment(), 'GAVEL_TOKEN_FILE': str(cluster.folder / 'ci.token')})
         assert 'may read the members' in cluster.gavel('doctor', 125)
+        assert 'member-unreachable' not in cluster.gavel('sudo doctor -o json')
         assert 'no token' in cluster.gavel('get app/a', 125)
         assert 'ci' in cluster.gavel('sudo policy rm deployers', 125)
 
@@ -82,15 +83,18 @@ def test_a_watch_tells_that_it_sees_a_part_and_takes_no_hidden_key_for_deleted(r
         (cluster.folder / 'token').write_text(cluster.enrol('app', {'config': 'a', 'allow': ['read']}).token)
         for key in 'a', 'b':
             cluster.root.call('PUT', f'config/{key}', 1)
-        with subprocess.Popen(['timeout', '60', 'gavel', 'watch', '', '--snapshot', '--count=3', '-o', 'jsonl'],
-                              env={**cluster.environment(), 'GAVEL_TOKEN_FILE': str(cluster.folder / 'token')},
+        with subprocess.Popen('timeout 60 gavel --token-file token watch "" --snapshot --count=3 -o jsonl',
+                              shell=True, env=cluster.environment(), cwd=cluster.folder,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as watch:
             assert watch.stdout and 'only what you may read' in watch.stdout.readline()
             assert '"a"' in watch.stdout.readline() and 'bookmark' in watch.stdout.readline()
             cluster.allow('app', {'config': 'b', 'allow': ['read']})
             assert 'more or less' in watch.stdout.readline() and '"b"' in watch.stdout.readline()
             assert 'bookmark' in watch.stdout.readline()
-            cluster.root.call('PUT', 'config/b', 2)
+            cluster.root.call('DELETE', 'config/a')
+            cluster.allow('app', {'config': 'a', 'allow': ['read']})
+            rest = [each for each in watch.stdout if 'delete' in each]
+            assert len(rest) == 1 and '"a"' in rest[0], rest
 
 
 def test_a_command_is_stopped_at_the_keep_alive_after_its_identity_was_thrown_out(run: Run) -> None:
@@ -102,3 +106,13 @@ def test_a_command_is_stopped_at_the_keep_alive_after_its_identity_was_thrown_ou
             'sleep 60')
         told = cluster.gavel('--token-file token lock a --ttl 6s -- sh job', 122)
         assert 'jeopardy' not in told and 'could not end' not in told, told
+
+
+def test_a_break_is_not_missed_by_a_holder_that_has_lost_its_right(run: Run) -> None:
+    with Guarded(run, 1) as cluster:
+        cluster.close()
+        (cluster.folder / 'token').write_text(cluster.enrol('app', ALL_LOCKS).token)
+        sudo = f'gavel --endpoint unix:{socket_of(cluster.members[0])}'
+        (cluster.folder / 'job').write_text(
+            f'{sudo} identity set app --no-policies && {sudo} locks break a --reason hangs')
+        cluster.gavel('--token-file token lock a -- sh job', 122)

@@ -2,14 +2,21 @@
 import {call, carry} from './http.mjs';
 
 // What the requests must leave alone, or their own token would end.
-export const own = {identity: 'driver', policy: 'operators', token: undefined};
+export const own = {identity: 'driver', policy: 'operators', token: ''};
 
+/**
+ * @param {string} endpoint
+ * @param {string} method
+ * @param {string} target
+ * @param {object} [body]
+ */
 async function ask(endpoint, method, target, body) {
     const answer = await call(endpoint, {method, target, headers: {}, body: body && Buffer.from(JSON.stringify(body))});
     if (answer.status >= 300) throw new Error(`${method} ${target}: ${answer.body}`);
     return JSON.parse(answer.body);
 }
 
+/** @param {string} socket */
 export async function switchOn(socket) {
     await ask(socket, 'POST', '/v1/access/enable');
     await ask(socket, 'PUT', `/v1/access/identities/${own.identity}`, {policies: [own.policy]});
@@ -18,7 +25,12 @@ export async function switchOn(socket) {
     carry(made.token);
 }
 
-// The answer to a stream whose token is revoked while it is open.
+/**
+ * The answer to a stream whose token is revoked while it is open.
+ * @param {string} socket
+ * @param {string} endpoint
+ * @param {{method: string, target: string}} request
+ */
 export async function revokedStream(socket, endpoint, request) {
     await ask(socket, 'PUT', '/v1/access/identities/anonymous', {});
     const made = await ask(socket, 'POST', '/v1/access/tokens', {identity: own.identity});

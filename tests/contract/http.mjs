@@ -12,7 +12,12 @@ export function carry(token) {
     carried = {Authorization: `Bearer ${token}`};
 }
 
-// With `whenStreaming` a stream is read to its end.
+/**
+ * With `whenStreaming` a stream is read to its end.
+ * @param {string} endpoint
+ * @param {{method: string, target: string, headers: object, body?: Buffer, noHost?: boolean,
+ *          whenStreaming?: () => Promise<unknown>}} request
+ */
 export function call(endpoint, {method, target, headers, body, noHost, whenStreaming}) {
     const {hostname, port, protocol, pathname} = new URL(endpoint);
     const place = protocol === 'unix:' ? {socketPath: pathname} : {hostname, port};

@@ -118,7 +118,12 @@ struct Permits::Asking {
         return !owner || owner->first == "anonymous" || owns(session);
     }
     bool could_get_all_of(SessionId session) const {
-        return std::ranges::all_of(permits.held_,
+        return std::ranges::all_of(permits.waits_,
+                                   [&](const auto& wait) {
+                                       return wait.first.second != session ||
+                                              acquires(wait.first.first);
+                                   }) &&
+               std::ranges::all_of(permits.held_,
                                    [&](const auto& held) {
                                        return held.first.second != session ||
                                               acquires(held.first.first);

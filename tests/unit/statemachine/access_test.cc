@@ -211,9 +211,30 @@ TEST_F(Access, LetsNobodyEndASessionOfAnonymousWhoMayNotHaveItsLocks) {
     as({}, acquire(session));
     const Caller other = enrol("other", {{Realm::locks, "other", verb::acquire}});
 
-    EXPECT_TRUE(driver.machine().denial_of_keep_alive(other, session));
+    const SessionId waits = open({});
+    as({}, acquire(waits));
+
     EXPECT_TRUE(is_denied(as(other, EndSession{session})));
+    EXPECT_TRUE(is_denied(as(other, EndSession{waits})));
     EXPECT_FALSE(is_denied(as(enrol("app", all_locks), EndSession{session})));
+}
+
+TEST_F(Access, LetsNoStrangersKeyKeepAClientFromItsSessionOfBefore) {
+    const SessionId session = open({});
+    as(enrol("stranger", {{Realm::config, "k", verb::write}}),
+       PutKey{.key = "k", .session = session});
+
+    EXPECT_FALSE(driver.machine().denial_of_keep_alive(enrol("app", all_locks), session));
+}
+
+TEST_F(Access, BreaksNoLockWithoutItsIdempotencyKey) {
+    const Caller app =
+        enrol("app", {{Realm::locks, "", verb::break_lock}}, {.idempotency_keys = 1});
+    const ReleaseLock breaks{.name = "l", .force = true};
+    for (const char* key : {"a", "b"}) run(app, breaks, key);
+
+    EXPECT_EQ(run(app, breaks, "c").outcome,
+              Outcome(LimitReached{LimitReached::What::own_idempotency_keys}));
 }
 
 TEST_F(Access, ExemptsAnOwnerOnlyForWhatItHas) {

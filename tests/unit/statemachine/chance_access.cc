@@ -68,7 +68,7 @@ Caller Chance::caller(const Machine& machine, SessionId session) {
     if (const auto named = machine.session(session); named != nullptr && percent(75)) {
         if (named->owner == socket_id) return {.by = Caller::By::socket};
         for (const auto& [id, token] : book.tokens) {
-            const Caller by_token{.by = Caller::By::token, .token = id};
+            Caller by_token{.by = Caller::By::token, .token = id};
             if (book.rights_of(by_token)->id() == named->owner) return by_token;
         }
     }
