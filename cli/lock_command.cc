@@ -293,13 +293,13 @@ private:
                           " (it lapses by itself): " + describe(ended.error()));
         }
         if (released || !lookout_) return false;
-        // An owner is never forbidden to release what it still holds.
-        if (released.error().code == "forbidden") return true;
         // A refusal may also follow a release by the command itself, a first try whose answer was
         // lost, or a lapse after the command's end. Members that are silent are not asked again.
         const auto sight =
             done ? lookout_->look(client, {.each = tidy_attempt_limit, .all = tidy_patience})
                  : BreakLookout::Sight::none;
+        // An owner is never forbidden to release what it still holds.
+        if (sight == BreakLookout::Sight::none && released.error().code == "forbidden") return true;
         const bool is_turned_away = !ended && ended.error().status == 401;
         if (sight == BreakLookout::Sight::none && !was_over)
             messages_.say("cannot tell whether " + options_.name + " was broken: " +

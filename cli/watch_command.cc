@@ -247,7 +247,7 @@ private:
         if (!id || !revision) return true;
         for (auto at = there_.begin(); at != there_.end();) {
             const bool is_missing = at->second.stream != streams_;
-            const auto is_gone = is_missing && is_partial_ ? may_read(at->second.data) : is_missing;
+            const auto is_gone = is_missing && is_partial_ ? has_gone(at->second.data) : is_missing;
             if (!is_gone) return false;  // The next stream brings the snapshot again.
             if (!*is_gone) {
                 ++at;
@@ -263,15 +263,20 @@ private:
         return true;
     }
 
-    // What a snapshot lacks for want of a right has not gone. None: no member has told.
-    std::optional<bool> may_read(const nlohmann::json& data) const {
-        const std::string realm = data.contains("key")    ? "config"
-                                  : data.contains("lock") ? "locks"
-                                                          : "members";
-        const std::string name = text_of(data, data.contains("key") ? "key" : "lock");
+    // Of what a partial snapshot lacks: it may only be hidden. None: no member has told.
+    std::optional<bool> has_gone(const nlohmann::json& data) const {
         Client client(context_.endpoints, signals_.fd());
-        const auto told = call_json(client, {.target = "/v1/access/can?verb=read&realm=" + realm +
-                                                       "&name=" + percent_encode(name)});
+        if (data.contains("key")) {
+            // The key itself, for the rights may be others again than those of the snapshot.
+            const auto read =
+                client.call({.target = "/v1/config/" + percent_encode(text_of(data, "key"))});
+            if (read || read.error().code == "forbidden") return false;
+            return read.error().code == "key-not-found" ? std::optional(true) : std::nullopt;
+        }
+        const std::string realm = data.contains("lock") ? "locks" : "members";
+        const auto told =
+            call_json(client, {.target = "/v1/access/can?verb=read&realm=" + realm +
+                                         "&name=" + percent_encode(text_of(data, "lock"))});
         return told ? std::optional(told->value("allowed", false)) : std::nullopt;
     }
 

@@ -68,9 +68,15 @@ std::optional<Problem> objection_to(Call& call, const Executed& executed) {
         return problem_of(call, *denied);
     const bool may_have_waited = std::holds_alternative<statemachine::LockHeld>(outcome) ||
                                  std::holds_alternative<statemachine::SessionNotFound>(outcome);
-    // A repeat with another token may have kept the wait going.
-    const bool is_grant = std::holds_alternative<statemachine::LockGranted>(outcome);
-    return executed.repeated || may_have_waited || is_grant ? objection_now(call) : std::nullopt;
+    if (executed.repeated || may_have_waited) return objection_now(call);
+    if (!call.pass.is_judged || !std::holds_alternative<statemachine::LockGranted>(outcome)) {
+        return std::nullopt;
+    }
+    // A repeat with another token may have kept the wait going. The caller counts as it was
+    // submitted, for that one is granted the lock.
+    const auto rights = call.services.gateway.access()->rights_of(call.pass.who.caller);
+    return rights != nullptr && !rights->denial(call.pass.needs, 0) ? std::nullopt
+                                                                    : objection_now(call);
 }
 
 bool is_beyond_allowance(const statemachine::Outcome& outcome) {
@@ -79,8 +85,6 @@ bool is_beyond_allowance(const statemachine::Outcome& outcome) {
 }
 
 void submit(const CallPtr& call, Submission submission, Finish finish) {
-    // It is let through for what it frees. Under a key that is known it would free nothing.
-    if (call->pass.is_beyond_rate) submission.idempotency.reset();
     const bool has_key = submission.idempotency.has_value();
     submit_and_tell(
         call, std::move(submission),

@@ -3,7 +3,7 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 from asking import await_that
-from guarded import ALL_KEYS, ALL_LOCKS, Guarded, next_event
+from guarded import ALL_KEYS, ALL_LOCKS, Caller, Guarded, next_event
 from parts import Run
 from rig import Member
 
@@ -103,3 +103,14 @@ def test_a_revoked_token_is_not_told_the_grant_that_its_successor_waited_for(run
         cluster.revoke(old)
         cluster.root.call('DELETE', f'locks/a?token={held["token"]}')
         assert first.result().status == 401 and second.result().ok
+
+
+def test_a_wait_with_a_token_that_counted_as_none_is_told_its_grant_after_a_narrowing(run: Run) -> None:
+    with Guarded(run, 1) as cluster, ThreadPoolExecutor(1) as pool:
+        cluster.switch_on()
+        held = cluster.root.call('PUT', 'locks/a?ttl=10m')
+        wait = pool.submit(Caller(cluster.members[0], 'of-a-proxy').ask, 'PUT', 'locks/a?ttl=10m&wait=5m')
+        await_that('it waits', lambda: cluster.root.call('GET', 'locks/a')['queue'])
+        cluster.allow('everything', ALL_LOCKS)
+        cluster.root.call('DELETE', f'locks/a?token={held["token"]}')
+        assert wait.result().ok

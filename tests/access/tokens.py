@@ -80,5 +80,8 @@ def test_limits_hold_one_identity_and_never_a_keep_alive_or_a_release(run: Run) 
         for _ in range(20):
             assert greedy.ask('POST', f'sessions/{session}/keepalive').ok and other.ask('GET', 'config').ok
         assert 429 in {greedy.ask('DELETE', f'locks/none?session={session}').status for _ in range(20)}
-        assert greedy.ask('DELETE', f'locks/a?session={session}').ok
+        released = greedy.call('DELETE', f'locks/a?session={session}', Idempotency_Key='k')
+        await_that('it holds again', lambda: greedy.ask('PUT', 'locks/a', {'session': session}).ok)
+        for _ in range(5):
+            assert greedy.call('DELETE', f'locks/a?session={session}', Idempotency_Key='k') == released
         await_that('it is served again', lambda: greedy.ask('GET', 'config').ok)

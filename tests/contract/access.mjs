@@ -18,6 +18,11 @@ async function ask(endpoint, method, target, body) {
 
 /** @param {string} socket */
 export async function switchOn(socket) {
+    // The addresses of members that requests have added do not look like loopback.
+    const {members} = await ask(socket, 'GET', '/v1/members');
+    for (const {member_id: id} of members) {
+        if (id > 3) await ask(socket, 'DELETE', `/v1/members/${id}?force=true`);
+    }
     await ask(socket, 'POST', '/v1/access/enable');
     await ask(socket, 'PUT', `/v1/access/identities/${own.identity}`, {policies: [own.policy]});
     const made = await ask(socket, 'POST', '/v1/access/tokens', {identity: own.identity});

@@ -48,6 +48,9 @@ async function drive() {
     const watch = operations.find(({id}) => id === 'watch');
     for (let count = 0; count < wanted; ++count) {
         if (count === Math.floor(wanted / 2)) {
+            // Random deletes seldom meet a key.
+            await call(members.endpoints[0], {method: 'PUT', target: '/v1/config/goes', headers: {}});
+            await call(members.endpoints[0], {method: 'DELETE', target: '/v1/config/goes', headers: {}});
             await hearAll(watch, judge);
             await switchOn(members.socket);
         }

@@ -80,11 +80,11 @@ def try_every_error(cluster: Cluster, level: int, from_the_start: bool) -> None:
     expect_one_state(cluster)
 
 
-def test_at_level_2_from_its_start_or_later(run: Run) -> None:
+def test_at_the_newest_level_from_its_start_or_later(run: Run) -> None:
     with Cluster(run) as cluster:
         set_clock(cluster.members[0], ERRORS[2])
         cluster.start()
-        try_every_error(cluster, 2, from_the_start=True)
+        try_every_error(cluster, NEWEST, from_the_start=True)
 
 
 def test_at_level_1_among_new_programs_from_its_start_or_later(run: Run) -> None:

@@ -54,7 +54,7 @@ def test_an_operator_is_told_each_step_and_all_data_stays(run: Run) -> None:
         await_that('the quiet state is compared', lambda: first.status()['compared'] > 0)
         assert f'n2, n3: its program does not know format level {NEWEST}' in gavel(cluster, 'doctor')
         new, old = (line.split()[9:] for line in gavel(cluster, 'status').splitlines()[1:3])
-        assert new[:2] == ['1', '1-2'] and int(new[2]) > 0 and old[:2] == ['1', '1'], (new, old)
+        assert new[:2] == ['1', f'1-{NEWEST}'] and int(new[2]) > 0 and old[:2] == ['1', '1'], (new, old)
         assert gavel(cluster, 'upgrade', code=125).count('knows only format level 1') == 2
         refusal = gavel(cluster, 'member', 'update', 'n2', '--peer-address=127.0.0.1:1', code=125)
         assert 'needs-level' in refusal, refusal
@@ -158,7 +158,7 @@ def test_a_recovered_cluster_has_the_level_of_its_state(run: Run) -> None:
         cluster.write('after')
         files[1].write_bytes(first.ask('GET', '/v1/backup').body)
         cluster.stop()
-        for level, file in enumerate(files, 1):
+        for level, file in zip([1, NEWEST], files):
             assert f'format_level={level}\n'.encode() in file.read_bytes()[:200]
             member = cluster.make_member()
             recover = [str(member.gaveld), 'recover', '-o', 'json', f'--backup={file}']

@@ -639,6 +639,14 @@ void see_access(Rounds& rounds) {
         rounds.see(used, M::put, "/v1/access/identities/x", R"({"policies":["x"]})");
         rounds.see(used, M::get, "/v1/access/can?identity=x&realm=locks&verb=read");
     }
+    Desk full({}, {.idempotency_keys = 1, .policies = 2, .identities = 1}, {testing::a_member(1)});
+    full.wire.is_operator_at_socket = true;
+    full.gateway.raise_level();
+    full.put("/v1/config/other", "1", {{"idempotency-key", "another"}});
+    rounds.see(full, M::post, "/v1/access/enable", "", key);
+    full.change_access(statemachine::EnableAccess{});
+    rounds.see(full, M::put, "/v1/access/policies/p", "{}");
+    rounds.see(full, M::put, "/v1/access/identities/i", "{}");
 }
 
 TEST(OpenApi, HasEachStatusThatComesUpAndNoOther) {
