@@ -111,6 +111,7 @@ void get_access(const CallPtr& call) {
 
 void enable_access(const CallPtr& call) {
     using statemachine::Denied;
+    if (const auto problem = bad_idempotency_key(*call)) return respond(call, *problem);
     if (!call->pass.is_judged) {
         if (!call->pass.shown.wire.is_operator_at_socket) {
             return refuse_caller(call, problem_of(Denied{Denied::Why::not_at_socket}, {}));
