@@ -46,11 +46,14 @@ async function drive() {
     const operations = document.operations();
     for (const {id} of operations) statuses.set(id, new Map());
     const watch = operations.find(({id}) => id === 'watch');
+    // Random deletes seldom meet a key. Here no schema or quota is in the way yet.
+    for (const method of ['PUT', 'DELETE']) {
+        const answer = await call(members.endpoints[0], {method, target: '/v1/config/goes', headers: {}});
+        if (answer.status >= 300) throw new Error(`${method} of a key: ${answer.body}`);
+    }
+    await hearAll(watch, judge);
     for (let count = 0; count < wanted; ++count) {
         if (count === Math.floor(wanted / 2)) {
-            // Random deletes seldom meet a key.
-            await call(members.endpoints[0], {method: 'PUT', target: '/v1/config/goes', headers: {}});
-            await call(members.endpoints[0], {method: 'DELETE', target: '/v1/config/goes', headers: {}});
             await hearAll(watch, judge);
             await switchOn(members.socket);
         }
