@@ -79,6 +79,6 @@ def test_a_newcomer_needs_an_invitation_for_its_name_which_serves_once(run: Run)
         invited = Caller(cluster.members[0], (cluster.folder / 'n4.invitation').read_text().strip())
         assert invited.ask('GET', 'config/a').status == invited.ask('GET', 'members').status == 403
         again = {'name': 'n4', 'peer_address': '127.0.0.1:1', 'incarnation': 16 * 'a'}
-        assert invited.ask('POST', 'members', again, Gavel_Levels='1-9').status in (403, 409)
+        assert invited.ask('POST', 'members', again, Gavel_Levels='1-9').json()['reason'] == 'not-invited'
         cluster.gavel('sudo member rm n4')
         assert invited.ask('POST', 'members', again, Gavel_Levels='1-9').status == 401

@@ -25,7 +25,8 @@ def test_an_operator_gives_rights_and_is_told_why(run: Run) -> None:
         assert b'app/a' in subprocess.check_output(completing, env={
             **cluster.environment(), 'GAVEL_TOKEN_FILE': str(cluster.folder / 'ci.token')})
         assert 'may read the members' in cluster.gavel('doctor', 125)
-        assert 'member-unreachable' not in cluster.gavel('sudo doctor -o json')
+        told = cluster.gavel('sudo doctor -o json')
+        assert 'not-asked' in told and 'member-unreachable' not in told
         assert 'no token' in cluster.gavel('get app/a', 125)
         assert 'ci' in cluster.gavel('sudo policy rm deployers', 125)
 

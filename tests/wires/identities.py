@@ -29,7 +29,7 @@ def test_a_certificate_proves_its_identity_until_it_is_taken_away(run: Run) -> N
         assert who(cluster.client_ca.sign('other', 'DNS:tester'), {}) == 'anonymous'
         tester = cluster.client_ca.sign('tester')
         assert who(tester, {}) == 'by-name'
-        assert who(tester, {'Sec-Fetch-Site': 'cross-site'}) in ('anonymous', 403)
+        assert who(tester, {'Sec-Fetch-Site': 'cross-site'}) == 'anonymous'
         assert who(tester, {'Authorization': 'Bearer wrong'}) == 401
         token = at_home(cluster, 'token create by-uri -o value').stdout.strip()
         assert who(tester, {'Authorization': f'Bearer {token}'}) == 'by-uri'
