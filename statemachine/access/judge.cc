@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <variant>
-#include <vector>
 
 #include "statemachine/access/needs.h"
 #include "statemachine/access/outlaws.h"
@@ -10,22 +9,19 @@
 namespace gavel::statemachine {
 namespace {
 
-// Those that the command acquires by, or ties keys to; 0 stands for none.
-std::vector<SessionId> sessions_used_by(const Command& command) {
-    if (const auto* one = std::get_if<AcquireLock>(&command)) return {one->session};
-    if (const auto* several = std::get_if<AcquireLocks>(&command)) return {several->session};
-    std::vector<SessionId> sessions;
-    const auto* put = std::get_if<PutKey>(&command);
-    if (put != nullptr && put->session != 0) sessions.push_back(put->session);
-    if (const auto* transact = std::get_if<Transact>(&command)) {
-        for (const auto* branch : {&transact->then, &transact->otherwise}) {
-            for (const Operation& operation : *branch) {
-                const auto* each = std::get_if<PutOperation>(&operation);
-                if (each != nullptr) sessions.push_back(each->session);
-            }
-        }
-    }
-    return sessions;
+// Of those that the command acquires by, or ties keys to; 0 stands for none.
+template <class Fits>
+bool uses_a_session_that(const Command& command, Fits fits) {
+    if (const auto* one = std::get_if<AcquireLock>(&command)) return fits(one->session);
+    if (const auto* several = std::get_if<AcquireLocks>(&command)) return fits(several->session);
+    if (const auto* put = std::get_if<PutKey>(&command)) return fits(put->session);
+    const auto* transact = std::get_if<Transact>(&command);
+    const auto ties = [&](const Operation& operation) {
+        const auto* put = std::get_if<PutOperation>(&operation);
+        return put != nullptr && fits(put->session);
+    };
+    return transact != nullptr && (std::ranges::any_of(transact->then, ties) ||
+                                   std::ranges::any_of(transact->otherwise, ties));
 }
 
 bool switches_on(const Command& command) {
@@ -45,18 +41,18 @@ std::optional<Denied> Judge::denial(const Command& command) const {
     if (rights_ == nullptr) return Denied{.why = Why::unproved};
 
     const SessionId let_go = let_go_of_by(command);
-    const auto* release = std::get_if<ReleaseLock>(&command);
-    const bool has_it = release == nullptr || locks_.holder(release->name, let_go) != nullptr ||
-                        locks_.claim_of(let_go).places.contains(release->name);
-    if (owner_of(let_go) == rights_->id() && has_it) return std::nullopt;
-    if (auto denied = rights_->denial(needs_of(command), history_floor_)) return denied;
+    auto denied = denial_of(command, *rights_, history_floor_);
+    if (owner_of(let_go) == rights_->id() && (!denied || has_what_it_lets_go(let_go, command))) {
+        return std::nullopt;
+    }
+    if (denied) return denied;
 
     const bool may_let_go = std::holds_alternative<EndSession>(command)
                                 ? rights_->is_operator() || may_decide_on(let_go)
                                 : !is_foreign(let_go);
-    if (!may_let_go) return Denied{.why = Why::not_owner};
-    for (const SessionId session : sessions_used_by(command)) {
-        if (is_foreign(session)) return Denied{.why = Why::not_owner};
+    if (!may_let_go ||
+        uses_a_session_that(command, [this](SessionId id) { return is_foreign(id); })) {
+        return Denied{.why = Why::not_owner};
     }
     const auto* members = std::get_if<ChangeMembers>(&command);
     if (members != nullptr && rights_->id() == invited_id && !is_invited_to(*members)) {
@@ -75,6 +71,12 @@ std::optional<Denied> Judge::denial_of_keep_alive(SessionId session) const {
     return is_foreign(session) ? std::optional(Denied{.why = Why::not_owner}) : std::nullopt;
 }
 
+bool Judge::has_what_it_lets_go(SessionId session, const Command& command) const {
+    const auto* release = std::get_if<ReleaseLock>(&command);
+    return release == nullptr || locks_.holder(release->name, session) != nullptr ||
+           locks_.claim_of(session).places.contains(release->name);
+}
+
 bool Judge::may_decide_on(SessionId session) const {
     const auto may_wait = [this](const auto& place) {
         return rights_->allows(Realm::locks, verb::acquire, place.first);
@@ -85,9 +87,11 @@ bool Judge::may_decide_on(SessionId session) const {
 
 std::optional<IdentityId> Judge::owner_of(SessionId session) const {
     if (session == 0) return std::nullopt;
-    auto found = sessions_.find(session);
-    if (found == nullptr) found = sessions_.find_ending(session);
-    return found != nullptr ? std::optional(found->owner) : std::nullopt;
+    for (const auto* among : {&sessions_.all(), &sessions_.ending()}) {
+        const auto found = among->find(session);
+        if (found != among->end()) return found->second->owner;
+    }
+    return std::nullopt;
 }
 
 bool Judge::is_foreign(SessionId session) const {

@@ -9,15 +9,17 @@ namespace gavel::statemachine {
 namespace {
 
 // Lists every command by name, so a new one does not compile before it says what it needs.
+template <class Take>
 struct NeedsOfCommand {
     using Kind = Need::Kind;
-    Needs& needs;
+    Take take;
 
-    void key(Verbs verbs, std::string name, Kind kind = Kind::name) const {
-        needs.push_back({kind, Realm::config, verbs, std::move(name)});
+    void need(const NeedView& one) const { take(one); }
+    void key(Verbs verbs, std::string_view name, Kind kind = Kind::name) const {
+        need({kind, Realm::config, verbs, name});
     }
-    void lock(Verbs verbs, std::string name) const {
-        needs.push_back({Kind::name, Realm::locks, verbs, std::move(name)});
+    void lock(Verbs verbs, std::string_view name) const {
+        need({Kind::name, Realm::locks, verbs, name});
     }
     // Whether a token is live tells who holds the lock.
     void token_of(const std::string& name) const { lock(verb::read | verb::acquire, name); }
@@ -64,7 +66,7 @@ struct NeedsOfCommand {
         const Kind kind = command.is_prefix ? Kind::prefix : Kind::name;
         key(verb::write, command.target, kind);
         key(verb::read, command.target, kind);
-        needs.push_back(need_of_history(command.target, kind, command.to));
+        need({kind, Realm::config, verb::history, command.target, command.to});
         rests_on(command.guard);
     }
     void operator()(const SetQuota& command) const {
@@ -83,16 +85,16 @@ struct NeedsOfCommand {
     }
     template <OneOf<OpenSession, EndSession> OfSession>
     void operator()(const OfSession&) const {
-        needs.push_back({.kind = Kind::sessions});
+        need({.kind = Kind::sessions});
     }
 
-    void operator()(const ChangeMembers&) const { needs.push_back({.kind = Kind::joining}); }
+    void operator()(const ChangeMembers&) const { need({.kind = Kind::joining}); }
     void operator()(const ChangeAccess& command) const {
         const auto* token = std::get_if<AddToken>(&command.change);
         const bool invites = token != nullptr && !token->invites.empty();
-        needs.push_back(invites ? Need{Kind::name, Realm::members, verb::write} : Need{});
+        need(invites ? NeedView{Kind::name, Realm::members, verb::write} : NeedView{});
     }
-    void operator()(const ErasePast&) const { needs.push_back({.kind = Kind::operators}); }
+    void operator()(const ErasePast&) const { need({.kind = Kind::operators}); }
 
     // The cluster does these by itself, and no route leads to them.
     template <OneOf<LeaderStart, ExpireSession, ExpireSessions, LeaveQueue, EndLockDelay,
@@ -105,8 +107,21 @@ struct NeedsOfCommand {
 
 Needs needs_of(const Command& command) {
     Needs needs;
-    std::visit(NeedsOfCommand{needs}, command);
+    const auto keep = [&](const NeedView& need) {
+        needs.push_back({need.kind, need.realm, need.verbs, std::string(need.name), need.to_reach});
+    };
+    std::visit(NeedsOfCommand<decltype(keep)>{keep}, command);
     return needs;
+}
+
+std::optional<Denied> denial_of(const Command& command, const Rights& rights,
+                                Revision history_floor) {
+    std::optional<Denied> first;
+    const auto judge = [&](const NeedView& need) {
+        if (!first) first = rights.denial(need, history_floor);
+    };
+    std::visit(NeedsOfCommand<decltype(judge)>{judge}, command);
+    return first;
 }
 
 Need need_of_history(std::string name, Need::Kind kind, Revision revision) {

@@ -8,6 +8,9 @@ namespace gavel::statemachine {
 // What the policies must allow for the command, whatever the state is. Who owns the sessions that
 // it names is for Judge to say.
 Needs needs_of(const Command& command);
+// As rights.denial(needs_of(command), history_floor), without a copy of any name.
+std::optional<Denied> denial_of(const Command& command, const Rights& rights,
+                                Revision history_floor);
 
 // To read one key, or all with a prefix, as they were at a revision.
 Need need_of_history(std::string name, Need::Kind kind, Revision revision);

@@ -20,7 +20,11 @@ bool covers(const Rule& rule, std::string_view name) {
     return covers_all(rule, name) || rule.name == name;
 }
 
-bool meets(const Rule& rule, const Need& need) {
+NeedView view_of(const Need& need) {
+    return {need.kind, need.realm, need.verbs, need.name, need.to_reach};
+}
+
+bool meets(const Rule& rule, const NeedView& need) {
     const bool has_it = has_verb(rule, need.realm, need.verbs);
     switch (need.kind) {
         case Need::Kind::name:
@@ -40,7 +44,7 @@ bool meets(const Rule& rule, const Need& need) {
     return false;
 }
 
-Denied lack_of(const Need& need) {
+Denied lack_of(const NeedView& need) {
     using Why = Denied::Why;
     if (need.kind == Need::Kind::operators) return {.why = Why::not_operator};
     if (need.kind == Need::Kind::sessions) return {.why = Why::no_sessions};
@@ -50,7 +54,7 @@ Denied lack_of(const Need& need) {
     return {.why = Why::no_right,
             .realm = need.realm,
             .verbs = need.verbs,
-            .name = need.name,
+            .name = std::string(need.name),
             .is_prefix = need.kind != Need::Kind::name};
 }
 
@@ -95,12 +99,15 @@ bool Rights::has_everything() const {
 }
 
 std::optional<Rights::Grant> Rights::grant_of(const Need& need) const {
-    return find([&](const Rule& rule) { return meets(rule, need); });
+    return find([&](const Rule& rule) { return meets(rule, view_of(need)); });
 }
 
-bool Rights::allows(const Need& need) const {
-    return (need.kind == Need::Kind::joining && id() == invited_id) || grant_of(need).has_value();
+bool Rights::has(const NeedView& need) const {
+    if (need.kind == Need::Kind::joining && id() == invited_id) return true;
+    return find([&](const Rule& rule) { return meets(rule, need); }).has_value();
 }
+
+bool Rights::allows(const Need& need) const { return has(view_of(need)); }
 
 bool Rights::allows(Realm realm, Verbs verbs, std::string_view name) const {
     const auto fits = [&](const Rule& rule) {
@@ -116,10 +123,14 @@ bool Rights::allows_all(Realm realm, Verbs verbs, std::string_view prefix) const
     return find(fits).has_value();
 }
 
+std::optional<Denied> Rights::denial(const NeedView& need, Revision history_floor) const {
+    if ((need.to_reach && *need.to_reach >= history_floor) || has(need)) return std::nullopt;
+    return lack_of(need);
+}
+
 std::optional<Denied> Rights::denial(std::span<const Need> needs, Revision history_floor) const {
     for (const Need& need : needs) {
-        if (need.to_reach && *need.to_reach >= history_floor) continue;
-        if (!allows(need)) return lack_of(need);
+        if (auto denied = denial(view_of(need), history_floor)) return denied;
     }
     return std::nullopt;
 }

@@ -37,6 +37,15 @@ struct Need {
 };
 using Needs = std::vector<Need>;
 
+// The same, with a name that lives elsewhere.
+struct NeedView {
+    Need::Kind kind{};
+    Realm realm{};
+    Verbs verbs{};
+    std::string_view name{};
+    std::optional<Revision> to_reach{};
+};
+
 // The verbs that a rule of that realm may have.
 Verbs verbs_of(Realm realm);
 
@@ -60,6 +69,7 @@ public:
     bool allows(const Need& need) const;
     bool allows(Realm realm, Verbs verbs, std::string_view name) const;
     bool allows_all(Realm realm, Verbs verbs, std::string_view prefix) const;
+    std::optional<Denied> denial(const NeedView& need, Revision history_floor) const;
     // The first need that is not met. Watches can resume from `history_floor`.
     std::optional<Denied> denial(std::span<const Need> needs, Revision history_floor) const;
 
@@ -67,6 +77,7 @@ public:
     std::vector<NameRange> scope(Realm realm, Verbs verbs, std::string_view prefix) const;
 
 private:
+    bool has(const NeedView& need) const;
     template <class Fits>
     std::optional<Grant> find(Fits fits) const;
 
