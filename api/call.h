@@ -40,6 +40,8 @@ public:
     [[nodiscard]] virtual Timer after(std::chrono::milliseconds delay, Task task) = 0;
     // Likewise: long work, through about so many bytes. It comes in no order with other tasks.
     virtual void in_turn(std::size_t bytes, Task task) = 0;
+    // Likewise: as Gateway::read(), together with the reads of all requests that have arrived.
+    virtual void read_with_others(ReadOptions options, Query query) = 0;
 };
 
 // What a resource may use, the same for all calls of one HTTP thread.

@@ -194,6 +194,14 @@ public:
     // wait is over: LockGranted, or LockHeld when it timed out, or SessionNotFound.
     virtual void submit(Submission submission, std::function<void(SubmitResult)> done) = 0;
     virtual void read(ReadOptions options, Query query) = 0;
+    // The same for several, which then share one confirmation.
+    struct Read {
+        ReadOptions options{};
+        Query query{};
+    };
+    virtual void read_all(std::vector<Read> reads) {
+        for (Read& each : reads) read(each.options, std::move(each.query));
+    }
     virtual void keep_alive(statemachine::SessionId session, statemachine::Caller caller,
                             std::chrono::milliseconds timeout,
                             std::function<void(KeepAliveResult)> done) = 0;

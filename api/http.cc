@@ -42,6 +42,7 @@ std::string_view Request::query() const {
 }
 
 Response& Response::add(std::string_view name, std::string_view value) {
+    if (fields.empty()) fields.reserve(320);  // Those of a key's value fit.
     fields.append(name).append(": ").append(value).append("\r\n");
     return *this;
 }

@@ -27,7 +27,13 @@ std::optional<std::uint64_t> parse_hex(std::string_view text) {
 }
 
 bool is_lower_hex(std::string_view text) {
-    return text.find_first_not_of(lower_hex_digits) == std::string_view::npos;
+    // Secrets pass here, so the time does not depend on the digits.
+    unsigned others = 0;
+    for (const unsigned char c : text) {
+        others |= static_cast<unsigned>(c - unsigned{'0'} > 9U) &
+                  static_cast<unsigned>(c - unsigned{'a'} > 5U);
+    }
+    return others == 0;
 }
 
 std::string percent_encode(std::string_view text) {

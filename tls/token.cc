@@ -6,6 +6,7 @@
 #include <openssl/rand.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cctype>
 #include <cerrno>
 #include <memory>
@@ -75,9 +76,20 @@ private:
 
 }  // namespace
 
+bool is_same_secret(std::string_view one, std::string_view other) {
+    if (one.size() != other.size()) return false;
+    constexpr std::size_t block = 16;  // OpenSSL compares all other lengths byte by byte.
+    if (one.size() < block) return CRYPTO_memcmp(one.data(), other.data(), one.size()) == 0;
+    int differences = 0;
+    for (std::size_t at = 0; at < one.size(); at += block) {
+        const std::size_t from = std::min(at, one.size() - block);
+        differences |= CRYPTO_memcmp(&one[from], &other[from], block);
+    }
+    return differences == 0;
+}
+
 bool TokenProof::has_digest(std::string_view other) const {
-    return other.size() == digest.size() &&
-           CRYPTO_memcmp(other.data(), digest.data(), digest.size()) == 0;
+    return is_same_secret(digest_text(), other);
 }
 
 std::string make_token() {

@@ -22,6 +22,9 @@ struct TokenProof {
     bool has_digest(std::string_view other) const;
 };
 
+// In a time that depends on their lengths alone.
+bool is_same_secret(std::string_view one, std::string_view other);
+
 // With a secret of 192 random bits.
 std::string make_token();
 // None: the text is no token.

@@ -16,15 +16,6 @@
 namespace gavel::api {
 namespace {
 
-using BookPtr = statemachine::Ptr<statemachine::AccessBook>;
-
-BookPtr look_at_book(Call& call) {
-    auto book = call.services.gateway.access();
-    call.pass.is_judged = book->is_on();
-    call.pass.who = identify(*book, call.pass.shown);
-    return book;
-}
-
 // By the rights that were last looked up. The book does not know how far back watches can resume,
 // so the query or the command judges what reaches into the past.
 std::optional<Problem> early_objection(const Pass& pass) {
@@ -52,13 +43,15 @@ bool has_unknown_token(const Call& call) {
            call.services.gateway.level() >= statemachine::access_level;
 }
 
-void note_token_use(const Call& call) {
+void note_token_use(Call& call) {
+    Pass& pass = call.pass;
+    if (pass.came_at < pass.use_known_until) return;
+    pass.use_known_until = pass.came_at + std::chrono::seconds(1);
     const Services& services = call.services;
-    const auto token = services.gateway.access()->token(call.pass.who.caller.token);
+    const auto token = services.gateway.access()->token(pass.who.caller.token);
     if (token == nullptr) return;
     const std::chrono::milliseconds since(std::abs(services.gateway.time() - token->used_at));
-    if (since < Ledger::use_precision ||
-        !services.ledger.note_use(token->id, std::chrono::steady_clock::now())) {
+    if (since < Ledger::use_precision || !services.ledger.note_use(token->id, pass.came_at)) {
         return;
     }
     const auto timer = std::make_shared<Timer>();  // Its own task keeps it.
@@ -124,9 +117,9 @@ std::optional<Problem> beyond_allowance(Call& call, const Route& route) {
     return too_many(identity, identity.allowance.streams, "watches", "streams");
 }
 
+// It has met no objection.
 void let_through(const CallPtr& call, const Route& route) {
     Pass& pass = call->pass;
-    if (const auto problem = early_objection(pass)) return refuse_caller(call, *problem);
     pass.is_admitted = !pass.needs.empty();
     if (pass.who.caller.by == statemachine::Caller::By::token) note_token_use(*call);
     if (route.right.way == RouteRight::Way::lets_go && !breaks_a_lock(*call)) {
@@ -175,30 +168,51 @@ bool is_letting_go(const statemachine::Command& command) {
 
 }  // namespace
 
-void begin_pass(Call& call, const WireProofs& wire) {
-    statemachine::Needs room = std::move(call.pass.needs);
-    room.clear();
-    call.pass = {.shown = shown_by(call.request, wire), .needs = std::move(room)};
+void begin_pass(Call& call, const WireProofs& wire, const Request& before,
+                std::chrono::steady_clock::time_point now) {
+    Pass& pass = call.pass;
+    pass.needs.clear();  // Its room serves again.
+    if (shows_the_same(call.request, wire, before, pass.shown)) {
+        pass = {.shown = std::move(pass.shown),
+                .who = std::move(pass.who),
+                .book = std::move(pass.book),
+                .needs = std::move(pass.needs),
+                .use_known_until = pass.use_known_until};
+    } else {
+        pass = {.shown = shown_by(call.request, wire), .needs = std::move(pass.needs)};
+    }
+    pass.came_at = now;
     look_at_book(call);
+}
+
+void look_at_book(Call& call) {
+    const auto book = call.services.gateway.access();
+    call.pass.is_judged = book->is_on();
+    if (call.pass.is_identified_by(book)) return;
+    call.pass.who = identify(*book, call.pass.shown);
+    call.pass.book = book;
 }
 
 void admit(const CallPtr& call, const Route& route) {
     if (!name_needs(*call, route)) return handle(call, route);
     const Pass& pass = call->pass;
     const bool is_by_socket = pass.who.caller.by == statemachine::Caller::By::socket;
-    // A large body has waited for its turn since begin_pass().
-    if (pass.is_judged && !is_by_socket && look_at_book(*call) == statemachine::closed_book()) {
+    if (!is_by_socket && pass.is_identified_by(statemachine::closed_book())) {
         return respond(call, {ProblemCode::not_ready,
                               "this member does not know yet who may do what; nothing was done"});
     }
     const bool must_be_confirmed =
         pass.is_judged && !is_by_socket && route.right.way == RouteRight::Way::confirmed;
+    const auto problem = early_objection(pass);
     const bool is_in_doubt = pass.who.rights == nullptr
                                  ? pass.shown.token.has_value()
-                                 : has_unknown_token(*call) || early_objection(pass).has_value();
-    if (!must_be_confirmed && !is_in_doubt) return let_through(call, route);
+                                 : problem.has_value() || has_unknown_token(*call);
+    if (!must_be_confirmed && !is_in_doubt) {
+        return problem ? refuse_caller(call, *problem) : let_through(call, route);
+    }
     look_once_more(call, [call, &route, must_be_confirmed](bool is_confirmed) {
-        if (must_be_confirmed && !is_confirmed && !early_objection(call->pass)) {
+        if (const auto still = early_objection(call->pass)) return refuse_caller(call, *still);
+        if (must_be_confirmed && !is_confirmed) {
             return respond(call, to_problem(Failure{Failure::Kind::no_leader}, false));
         }
         let_through(call, route);
@@ -256,7 +270,7 @@ void submit_on_second_look(const CallPtr& call, const statemachine::Command& com
 std::optional<Problem> objection_now(Call& call) {
     auto book = call.services.gateway.access();
     if (book == call.pass.passed) return std::nullopt;
-    auto problem = objection(*book, 0, call.pass);
+    auto problem = objection(book, 0, call.pass);
     if (!problem) call.pass.passed = std::move(book);
     return problem;
 }

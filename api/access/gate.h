@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <functional>
 #include <optional>
 
@@ -12,8 +13,11 @@ namespace gavel::api {
 
 struct Route;
 
-// Before anything else is done with a request.
-void begin_pass(Call& call, const WireProofs& wire);
+// Before anything else is done with a request. `before` is the call's last one, or empty.
+void begin_pass(Call& call, const WireProofs& wire, const Request& before,
+                std::chrono::steady_clock::time_point now);
+// Identifies the caller by this member's newest book: due when a request has waited for its turn.
+void look_at_book(Call& call);
 // Has the route's resource answer, or refuses.
 void admit(const CallPtr& call, const Route& route);
 

@@ -1,6 +1,7 @@
 #include "api/access/pass.h"
 
 #include <algorithm>
+#include <limits>
 #include <string_view>
 
 #include "api/access/words.h"
@@ -27,6 +28,28 @@ statemachine::Caller caller_by_wire(const statemachine::AccessBook& book, const 
     return {};
 }
 
+WireProofs proofs_for(const Request& request, const WireProofs& wire) {
+    if (wire == WireProofs{} || is_of_another_site(request)) return {};
+    // Whoever can change packets can make a page of this host that comes without TLS.
+    const auto* origin = request.header("origin");
+    const bool is_plain_page = origin != nullptr && !origin->starts_with("https://");
+    return wire.certificate != nullptr && is_plain_page ? WireProofs{} : wire;
+}
+
+std::optional<Problem> objection_to_rights(const statemachine::Ptr<statemachine::Rights>& rights,
+                                           statemachine::Revision history_floor, const Pass& pass) {
+    using statemachine::Denied;
+    if (rights == nullptr) return problem_of(Denied{Denied::Why::unproved}, {});
+    if (const auto denied = rights->denial(pass.needs, history_floor)) {
+        return problem_of(*denied, rights->identity().name);
+    }
+    if (pass.still_fits && rights != pass.fitted && !pass.still_fits(*rights)) {
+        return Problem{ProblemCode::rights_changed,
+                       "the caller may now see more or less of what it watches"};
+    }
+    return std::nullopt;
+}
+
 }  // namespace
 
 Shown shown_by(const Request& request, const WireProofs& wire) {
@@ -35,9 +58,18 @@ Shown shown_by(const Request& request, const WireProofs& wire) {
         shown.has_authorization = true;
         shown.token = bearer_token(*field);
     }
-    const bool proves = wire.certificate != nullptr || wire.is_operator_at_socket;
-    if (proves && !is_of_another_site(request)) shown.wire = wire;
+    shown.wire = proofs_for(request, wire);
     return shown;
+}
+
+bool shows_the_same(const Request& request, const WireProofs& wire, const Request& before,
+                    const Shown& shown_before) {
+    if (proofs_for(request, wire) != shown_before.wire) return false;
+    const auto* field = request.header("authorization");
+    if (field == nullptr) return !shown_before.has_authorization;
+    const auto* field_before = before.header("authorization");
+    // A proxy sends the requests of several clients over one connection.
+    return field_before != nullptr && tls::is_same_secret(*field, *field_before);
 }
 
 Identified identify(const statemachine::AccessBook& book, const Shown& shown) {
@@ -62,20 +94,19 @@ bool Pass::is_outsider() const {
                                                    who.rights->identity().policies.empty()));
 }
 
-std::optional<Problem> objection(const statemachine::AccessBook& book,
+std::optional<Problem> objection(const statemachine::Ptr<statemachine::AccessBook>& book,
                                  statemachine::Revision history_floor, const Pass& pass) {
-    using statemachine::Denied;
-    if (!book.is_on()) return std::nullopt;
-    const auto rights = identify(book, pass.shown).rights;
-    if (rights == nullptr) return problem_of(Denied{Denied::Why::unproved}, {});
-    if (const auto denied = rights->denial(pass.needs, history_floor)) {
-        return problem_of(*denied, rights->identity().name);
-    }
-    if (pass.still_fits && rights != pass.fitted && !pass.still_fits(*rights)) {
-        return Problem{ProblemCode::rights_changed,
-                       "the caller may now see more or less of what it watches"};
-    }
-    return std::nullopt;
+    if (!book->is_on()) return std::nullopt;
+    if (pass.is_identified_by(book))
+        return objection_to_rights(pass.who.rights, history_floor, pass);
+    return objection_to_rights(identify(*book, pass.shown).rights, history_floor, pass);
+}
+
+statemachine::Ptr<statemachine::AccessBook> book_without_objection(const Pass& pass) {
+    constexpr auto highest_floor = std::numeric_limits<statemachine::Revision>::max();
+    if (!pass.is_judged || objection_to_rights(pass.who.rights, highest_floor, pass))
+        return nullptr;
+    return pass.book.lock();
 }
 
 statemachine::Ptr<statemachine::Rights> rights_in(const statemachine::Machine& state,

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -17,6 +18,7 @@ struct WireProofs {
     // As identities list them, the most telling first. Null: it has shown no certificate.
     std::shared_ptr<const std::vector<std::string>> certificate{};
     bool is_operator_at_socket{};
+    bool operator==(const WireProofs&) const = default;
 };
 
 // All that a request shows of who sends it.
@@ -27,6 +29,9 @@ struct Shown {
 };
 // A page of another site gets nothing from the browser's certificate.
 Shown shown_by(const Request& request, const WireProofs& wire);
+// Whether it shows just what `before` did, the request before it on its connection.
+bool shows_the_same(const Request& request, const WireProofs& wire, const Request& before,
+                    const Shown& shown_before);
 
 struct Identified {
     statemachine::Caller caller{};
@@ -36,16 +41,19 @@ Identified identify(const statemachine::AccessBook& book, const Shown& shown);
 
 // Who sends one request, and what that needs.
 struct Pass {
-    // The core thread reads these four, so they rest while a query is under way.
+    // The core thread reads these six, so they rest while a query is under way.
     Shown shown{};
+    // By this member's book, when the request was last looked at.
+    Identified who{};
+    std::weak_ptr<const statemachine::AccessBook> book{};  // An idle connection keeps none alive.
     statemachine::Needs needs{};
     // Of a watch: whether other rights than `fitted` leave its filter as it is.
     std::function<bool(const statemachine::Rights&)> still_fits{};
     statemachine::Ptr<statemachine::Rights> fitted{};
 
-    // By this member's book, when the request was last looked at.
-    Identified who{};
-    bool is_judged{};                                      // Access control was on.
+    std::chrono::steady_clock::time_point came_at{};
+    std::chrono::steady_clock::time_point use_known_until{};  // Of its token, in the book.
+    bool is_judged{};                                         // Access control was on.
     bool has_looked_again{};                               // Behind a confirmed read, or in vain.
     statemachine::Ptr<statemachine::AccessBook> passed{};  // The last one without an objection.
     bool is_admitted{};     // It was found to have the right that it needs.
@@ -58,13 +66,18 @@ struct Pass {
     std::string subject{};  // As in AuditRecord.
     std::string refusal{};  // Not empty: it was refused for who sent it.
 
+    bool is_identified_by(const statemachine::Ptr<statemachine::AccessBook>& other) const {
+        return !book.owner_before(other) && !other.owner_before(book);
+    }
     // It has proved nothing and may do nothing, so it is not told of revision and leader.
     bool is_outsider() const;
 };
 
 // Why the book does not let the request through. From any thread.
-std::optional<Problem> objection(const statemachine::AccessBook& book,
+std::optional<Problem> objection(const statemachine::Ptr<statemachine::AccessBook>& book,
                                  statemachine::Revision history_floor, const Pass& pass);
+// A book that has no objection, whatever the history's floor is. Null: none is known.
+statemachine::Ptr<statemachine::AccessBook> book_without_objection(const Pass& pass);
 // The rights of a request that objection() lets through.
 statemachine::Ptr<statemachine::Rights> rights_in(const statemachine::Machine& state,
                                                   const Pass& pass);

@@ -60,7 +60,7 @@ void respond(const CallPtr& call, const Problem& problem) {
 }
 
 bool is_refused_by(const statemachine::Machine& state, const CallPtr& call) {
-    auto problem = objection(*state.access(), state.globals().history_floor, call->pass);
+    auto problem = objection(state.access(), state.globals().history_floor, call->pass);
     if (!problem) return false;
     call->services.mailbox.post(
         [call, problem = *std::move(problem)] { refuse_caller(call, problem); });

@@ -234,8 +234,10 @@ void query(const CallPtr& call, ReadOptions options, Take take, Then then, Refus
 // Reads, and answers with what `render` makes of it.
 template <class Take, class Render>
 void read(const CallPtr& call, ReadOptions options, Take take, Render render) {
-    call->services.gateway.read(options, [call, take, render](const statemachine::Machine* state,
-                                                              std::optional<Failure> failure) {
+    // The core thread would have to fetch the pass from another processor's cache.
+    auto passed = book_without_objection(call->pass);
+    auto ask = [call, take, render, passed = std::move(passed)](const statemachine::Machine* state,
+                                                                std::optional<Failure> failure) {
         auto& mailbox = call->services.mailbox;
         if (state == nullptr) {
             mailbox.post([call, why = failure.value_or(Failure{})] {
@@ -243,7 +245,7 @@ void read(const CallPtr& call, ReadOptions options, Take take, Render render) {
             });
             return;
         }
-        if (is_refused_by(*state, call)) return;
+        if (state->access() != passed && is_refused_by(*state, call)) return;
         mailbox.post([call, render, taken = take(*state), applied = state->applied()]() mutable {
             call->revision = applied;
             const std::size_t bytes = bytes_to_tell(taken);
@@ -252,7 +254,8 @@ void read(const CallPtr& call, ReadOptions options, Take take, Render render) {
                 return render(*call, taken);
             });
         });
-    });
+    };
+    call->services.mailbox.read_with_others(options, std::move(ask));
 }
 template <class Take, class Render>
 void read(const CallPtr& call, Take take, Render render) {

@@ -384,6 +384,8 @@ private:
     // --- Handling ---
 
     void begin() {
+        const Request before = parser_ ? std::exchange(request, parser_->take()) : Request{};
+        parser_.reset();
         started_ = steady_clock::now();
         phase_ = Phase::handling;
         deadline_ = steady_clock::time_point::max();
@@ -395,15 +397,13 @@ private:
         route = routes().size();
         const auto given = given_request_id(request);
         request_id = given.empty() ? worker_->make_request_id() : std::string(given);
-        begin_pass(*this, stream_.proofs());
+        begin_pass(*this, stream_.proofs(), before, started_);
         is_untold_ = true;
         if (!witness_.knows_address()) witness_.set_address(stream_.address());
     }
 
     void handle() {
         if (!stream_.is_still_trusted()) return close();
-        request = parser_->take();
-        parser_.reset();
         begin();
         if (const auto problem = stream_.admit(request)) return fail(*problem);
         if (const auto problem = refuse(request, door_rules())) {
@@ -419,6 +419,7 @@ private:
         if (steady_clock::now() - started_ >= services.options.request_timeout / 2) {
             return respond(to_response(no_room_for_request(), request_id));
         }
+        look_at_book(*this);
         dispatch(shared_from_this());
         // A wait may take minutes, and its command has all that it needs.
         if (waiting != nullptr) let_go_of_body();
@@ -442,8 +443,6 @@ private:
     // What was sent cannot be understood, or is too much, or not all: where the next request starts
     // is not known, so the connection ends with the answer.
     void refuse_part(const Problem& problem) {
-        request = parser_->take();
-        parser_.reset();
         begin();
         fail(problem);
     }

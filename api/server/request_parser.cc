@@ -82,23 +82,23 @@ bool is_later_minor(std::string_view version) {
            version[7] <= '9';
 }
 
-// RFC 9112, section 5.2: a field that goes on in a line that starts with a blank. Beast joins such
-// lines, others take them for fields. `bytes` start with a line of the header, or with its end.
-bool has_folded_line(std::string_view bytes) {
-    if (bytes.starts_with("\r\n")) return false;
-    const auto header = bytes.substr(0, bytes.find("\r\n\r\n"));
-    return header.find("\r\n ") != std::string_view::npos ||
-           header.find("\r\n\t") != std::string_view::npos;
-}
-
-// Beast would wait for the CRLF that ends the header.
-bool has_bare_line_feed(std::string_view bytes) {
-    if (bytes.starts_with("\r\n")) return false;
-    const auto header = bytes.substr(0, bytes.find("\r\n\r\n"));
-    for (auto at = header.find('\n'); at != header.npos; at = header.find('\n', at + 1)) {
-        if (at == 0 || header[at - 1] != '\r') return true;
+// Null: the header's lines are well-formed. `bytes` start with one of them, or with its end.
+const char* fault_of_lines(std::string_view bytes) {
+    if (bytes.starts_with("\r\n")) return nullptr;
+    const char* fault = nullptr;
+    for (auto at = bytes.find('\n'); at != bytes.npos; at = bytes.find('\n', at + 1)) {
+        const auto next = bytes.substr(at + 1);
+        if (at == 0 || bytes[at - 1] != '\r') {
+            // Beast would wait for the CRLF that ends the header.
+            fault = "a line ends without a carriage return";
+        } else if (next.starts_with(' ') || next.starts_with('\t')) {
+            // RFC 9112, section 5.2. Beast joins such lines, others take them for fields.
+            return "a field is folded over several lines";
+        } else if (next.starts_with("\r\n")) {
+            break;
+        }
     }
-    return false;
+    return fault;
 }
 
 // RFC 9112, section 3.2.2: "http://host/path". Leaves the path and the query in `target`.
@@ -170,12 +170,8 @@ private:
     std::size_t put_header(std::string_view bytes, error_code& error) {
         // A refusal has no body then, however early it comes.
         if (!line_complete_ && bytes.starts_with("HEAD ")) request.method = Method::head;
-        if (has_folded_line(bytes)) {
-            problem = {ProblemCode::malformed_request, "a field is folded over several lines"};
-            return 0;
-        }
-        if (has_bare_line_feed(bytes)) {
-            problem = {ProblemCode::malformed_request, "a line ends without a carriage return"};
+        if (const char* fault = fault_of_lines(bytes)) {
+            problem = {ProblemCode::malformed_request, fault};
             return 0;
         }
         if (line_complete_ || !is_later_minor(bytes.substr(version_at(bytes)))) {
@@ -244,6 +240,7 @@ private:
             each.value.append(", ").append(value.data(), value.size());
             return;
         }
+        if (request.headers.empty()) request.headers.reserve(4);
         request.headers.push_back({std::move(known), std::string(value.data(), value.size())});
     }
 

@@ -16,8 +16,10 @@ bool has_content(unsigned status) { return status != 204 && status != 304; }
 
 // The response's own fields stand in `head` from `fields` on.
 void keep_from_shared_caches(std::string& head, std::size_t fields) {
-    constexpr std::string_view own = "\r\nCache-Control: ";
-    const std::size_t at = head.find(own, fields - 2);
+    constexpr std::string_view own = "Cache-Control: ";
+    std::size_t at = head.find(own, fields);
+    // A user's text in another field may read the same.
+    while (at != std::string::npos && head[at - 1] != '\n') at = head.find(own, at + 1);
     if (at == std::string::npos) {
         head += "Cache-Control: no-store\r\n";
     } else if (head.compare(at + own.size(), 8, "no-store") != 0) {

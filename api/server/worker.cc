@@ -4,6 +4,7 @@
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/post.hpp>
 #include <ctime>
+#include <utility>
 
 #include "api/durations.h"
 #include "api/router.h"
@@ -107,6 +108,13 @@ void Worker::post_fenced(Task task) {
         open_changes_ = none;
     }
     if (first) wake();
+}
+
+// One by one, each few reads would cost all members a round of messages.
+void Worker::read_with_others(ReadOptions options, Query query) {
+    reads_.push_back({options, std::move(query)});
+    if (reads_.size() > 1) return;
+    asio::post(context_, [this] { shared_->gateway.read_all(std::exchange(reads_, {})); });
 }
 
 void Worker::post_changes(const Gateway::Changes& changes) {

@@ -76,6 +76,7 @@ public:
     void post_fenced(Task task) override;
     Timer after(std::chrono::milliseconds delay, Task task) override;
     void in_turn(std::size_t bytes, Task task) override { chores_.add(bytes, std::move(task)); }
+    void read_with_others(ReadOptions options, Query query) override;
 
     boost::asio::io_context& context() { return context_; }
     ServerShared& shared() { return *shared_; }
@@ -124,6 +125,7 @@ private:
     boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_;
     Chores chores_{context_};
     HandshakeLine handshakes_{shared_->options.handshakes_max};
+    std::vector<Gateway::Read> reads_{};  // They are about to be handed over when not empty.
     bool tells_watchers_{};
     std::size_t watchers_told_{};
     WatchHub hub_{};

@@ -421,6 +421,12 @@ void Node::read(api::ReadOptions options, api::Query query) {
     });
 }
 
+void Node::read_all(std::vector<Read> reads) {
+    impl_->enter([this, reads = std::move(reads)]() mutable {
+        for (Read& each : reads) impl_->read(each.options, std::move(each.query));
+    });
+}
+
 void Node::keep_alive(statemachine::SessionId session, statemachine::Caller caller,
                       std::chrono::milliseconds timeout,
                       std::function<void(api::KeepAliveResult)> done) {

@@ -73,6 +73,7 @@ public:
 
     void submit(api::Submission submission, std::function<void(api::SubmitResult)> done) override;
     void read(api::ReadOptions options, api::Query query) override;
+    void read_all(std::vector<Read> reads) override;
     void keep_alive(statemachine::SessionId session, statemachine::Caller caller,
                     std::chrono::milliseconds timeout,
                     std::function<void(api::KeepAliveResult)> done) override;

@@ -39,6 +39,7 @@ class Member:
         self.seam = Seam(programs / 'disk-seam.so', self.volume, folder / f'{name}.seam')
         self.environment: dict[str, str] = {}
         self.options: list[str] = []
+        self.group: int | None = None
         self.context: ssl.SSLContext | None = None  # With one it is asked over TLS.
         self.process: subprocess.Popen[bytes] | None = None
 
@@ -49,7 +50,17 @@ class Member:
                 [self.gaveld, f'--name={self.name}', f'--data-dir={self.directory}', '--log-format=text',
                  f'--listen=127.0.0.1:{self.port}', f'--peer-listen=127.0.0.1:{self.peer_port}',
                  *self.options],
-                env={**os.environ, **self.environment}, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+                env={**os.environ, **self.environment}, stdin=subprocess.DEVNULL, stdout=log, stderr=log,
+                group=self.group)
+
+    def leave_the_group_of_root(self) -> None:
+        """Before its start; may_dump_core() needs it."""
+        self.group = os.getegid() or 1
+
+    def may_dump_core(self) -> bool:
+        """The kernel gives the files of a process that may not to root (proc(5))."""
+        assert self.process and self.group
+        return os.stat(f'/proc/{self.process.pid}/environ').st_gid == self.group
 
     def runs(self) -> bool:
         return self.process is not None and self.process.poll() is None

@@ -1,7 +1,7 @@
 """A certificate speaks for the identity that lists it, and for no other."""
 from pathlib import Path
 
-from asking import await_that
+from asking import ask, await_that
 from local import at_home, give_socket
 from parts import Run
 from secured import Secured
@@ -30,6 +30,11 @@ def test_a_certificate_proves_its_identity_until_it_is_taken_away(run: Run) -> N
         tester = cluster.client_ca.sign('tester')
         assert who(tester, {}) == 'by-name'
         assert who(tester, {'Sec-Fetch-Site': 'cross-site'}) == 'anonymous'
+        kept, host = member.connect(), f'127.0.0.1:{member.port}'
+        for fields, identity in [({}, 'by-name'), ({'Sec-Fetch-Site': 'cross-site'}, 'anonymous'),
+                                 ({'Origin': f'https://{host}'}, 'by-name'),
+                                 ({'Origin': f'http://{host}'}, 'anonymous'), ({}, 'by-name')]:
+            assert ask(kept, 'GET', '/v1/access', headers=fields).json()['identity'] == identity, fields
         assert who(tester, {'Authorization': 'Bearer wrong'}) == 401
         token = at_home(cluster, 'token create by-uri -o value').stdout.strip()
         assert who(tester, {'Authorization': f'Bearer {token}'}) == 'by-uri'

@@ -40,6 +40,14 @@ def test_the_peers_port_refuses_all_but_members(run: Run) -> None:
         assert 'PROTOCOL_VERSION' in refusal_at_peer_port(cluster, stolen, ssl.TLSVersion.TLSv1_2)
 
 
+def test_a_member_with_a_key_writes_no_core_dump(run: Run) -> None:
+    with Secured(run, 1) as cluster:
+        cluster.secure()
+        cluster.members[0].leave_the_group_of_root()
+        cluster.start()
+        assert not cluster.members[0].may_dump_core()
+
+
 def test_one_ca_for_all_needs_the_names_of_members(run: Run) -> None:
     with Secured(run, options=['--peer-names=n1, n2,spiffe://example/n3']) as cluster:
         cluster.client_ca = cluster.member_ca

@@ -124,7 +124,7 @@ std::shared_ptr<FakeCall> Desk::send(Method method, const std::string& target,
     call->request_id = "r1";
     call->revision = gateway.applied();
     calls_.push_back(call);
-    begin_pass(*call, wire);
+    begin_pass(*call, wire, {}, std::chrono::steady_clock::now());
     dispatch(call);
     return call;
 }

@@ -61,6 +61,9 @@ public:
     void post(Task task) override { mail_.push_back(std::move(task)); }
     void post_fenced(Task task) override { mail_.push_back(std::move(task)); }
     Timer after(std::chrono::milliseconds delay, Task task) override;
+    void read_with_others(ReadOptions asked, Query query) override {
+        gateway.read(asked, std::move(query));
+    }
     void in_turn(std::size_t, Task task) override { mail_.push_back(std::move(task)); }
 
     bool take_one();

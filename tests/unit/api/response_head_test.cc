@@ -33,6 +33,16 @@ TEST(ResponseHead, LetsAPageOfAListedOriginReadIt) {
     EXPECT_EQ(others.find("Access-Control"), std::string::npos);
 }
 
+TEST(ResponseHead, KeepsWhatDependsOnTheCallerFromSharedCaches) {
+    Response response;
+    response.add("Gavel-Reason", "Cache-Control: no-store");
+    const CommonFields common{.keep_alive = true, .depends_on_caller = true};
+    EXPECT_NE(head(response, common).find("\r\nCache-Control: no-store\r\n"), std::string::npos);
+    response.add("Cache-Control", "no-cache");
+    EXPECT_NE(head(response, common).find("\r\nCache-Control: private, no-cache\r\n"),
+              std::string::npos);
+}
+
 TEST(ResponseHead, SaysNoneWhenThereIsNoLeader) {
     const auto text = head({}, {.leader = 0, .keep_alive = true});
     EXPECT_NE(text.find("Gavel-Leader: none\r\n"), std::string::npos);

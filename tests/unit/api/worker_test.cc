@@ -86,6 +86,23 @@ struct Held {
     std::thread thread{};
 };
 
+TEST(Worker, HandsOverTheReadsOfOneRoundTogether) {
+    Held held;
+    std::vector<int> served;
+    std::promise<void> done;
+    held.ask([&] {
+        for (const int number : {1, 2, 3}) {
+            held.worker->read_with_others({}, [&, number](const auto*, auto) {
+                served.push_back(number);
+                if (number == 3) done.set_value();
+            });
+        }
+        EXPECT_THAT(held.gateway.reads, IsEmpty());
+    });
+    done.get_future().wait();
+    EXPECT_THAT(served, ElementsAre(1, 2, 3));
+}
+
 TEST(Worker, CutsItsWatchersBeforeTheFirstChangeThatItHasNoRoomFor) {
     Held held;
     const auto early = std::make_shared<Noted>(held.hub);

@@ -17,5 +17,13 @@ TEST(Hex, IsReadInEitherCaseAndWithNothingAroundIt) {
     }
 }
 
+TEST(Hex, KnowsTheDigitsThatItWrites) {
+    for (int byte = 0; byte < 256; ++byte) {
+        const char c = static_cast<char>(byte);
+        const bool is_digit = (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f');
+        EXPECT_EQ(is_lower_hex(std::string{'0', c, 'f'}), is_digit) << byte;
+    }
+}
+
 }  // namespace
 }  // namespace gavel
