@@ -175,6 +175,21 @@ Asked ask_securely(const Endpoint& endpoint, milliseconds patience, int interrup
     return ask_member(endpoint, false, patience, interrupt_fd);
 }
 
+// Null: the member did not refuse, or has gone since.
+const Asked* lasting_refusal(Endpoint endpoint, const Survey& last, milliseconds patience,
+                             int interrupt_fd) {
+    for (const Asked& asked : last.asked) {
+        const auto place = parse_endpoint(asked.url);
+        if (!asked.refuses_caller || !place || !place->is_at(endpoint)) continue;
+        endpoint.is_secure = place->is_secure;
+        Client client({endpoint}, interrupt_fd);
+        const auto alive = client.call(
+            {.target = "/livez", .attempt_limit = patience, .patience = milliseconds{0}});
+        return alive ? &asked : nullptr;
+    }
+    return nullptr;
+}
+
 template <class Ask>
 void ask_all(const std::vector<Endpoint>& endpoints, Ask ask, std::vector<Asked>& into) {
     const std::size_t before = into.size();
@@ -230,8 +245,8 @@ bool Survey::is_partial() const {
     return std::ranges::any_of(asked, [&](const Asked& each) { return lacks_files_for(each); });
 }
 
-Survey take_survey(const std::vector<Endpoint>& endpoints, milliseconds patience,
-                   int interrupt_fd) {
+Survey take_survey(const std::vector<Endpoint>& endpoints, milliseconds patience, int interrupt_fd,
+                   const Survey& last) {
     Survey survey;
     std::vector<Endpoint> given;
     for (const auto& endpoint : endpoints) add_unasked(endpoint, {}, given);
@@ -263,6 +278,8 @@ Survey take_survey(const std::vector<Endpoint>& endpoints, milliseconds patience
             return each.url.starts_with("unix:") && each.status.clients.mode != "off";
         });
     const auto ask_named = [&](const Endpoint& each) {
+        if (const Asked* refusal = lasting_refusal(each, last, patience, interrupt_fd))
+            return *refusal;
         return is_secure ? ask_securely(each, patience, interrupt_fd)
                          : ask_member(each, false, patience, interrupt_fd);
     };

@@ -124,8 +124,9 @@ struct Survey {
 
 // Asks all endpoints at once, then the members that these name and that nobody asked yet. Takes
 // little more than twice `patience`, whoever is silent; nobody is waited for any more once
-// `interrupt_fd` is readable.
+// `interrupt_fd` is readable. A named member that refused the caller in `last` is only asked
+// whether it lives, for each refusal goes into its audit.
 Survey take_survey(const std::vector<Endpoint>& endpoints, std::chrono::milliseconds patience,
-                   int interrupt_fd = -1);
+                   int interrupt_fd = -1, const Survey& last = {});
 
 }  // namespace gavel::cli

@@ -96,7 +96,7 @@ private:
     std::optional<int> take() {
         before_ = std::move(now_);
         const auto begun = Clock::now();
-        now_ = take_survey(context_.endpoints, top_patience, signals_.fd());
+        now_ = take_survey(context_.endpoints, top_patience, signals_.fd(), before_);
         apart_ = std::chrono::duration_cast<milliseconds>(begun - taken_);
         taken_ = begun;
         return signals_.take();

@@ -31,6 +31,24 @@ def test_an_operator_gives_rights_and_is_told_why(run: Run) -> None:
         assert 'ci' in cluster.gavel('sudo policy rm deployers', 125)
 
 
+def test_status_and_top_tell_of_access(run: Run) -> None:
+    with Guarded(run, 1) as cluster:
+        def last_column() -> list[str]:
+            return [line.split()[-1] for line in cluster.gavel('sudo status -o table').splitlines()[:2]]
+
+        cluster.start()
+        assert 'ACCESS' not in last_column() and 'refused' not in cluster.gavel('sudo top -o table')
+        cluster.switch_on()
+        assert last_column() == ['ACCESS', 'open']
+        cluster.narrow()
+        assert last_column() == ['ACCESS', 'on']
+        for _ in range(3):
+            assert cluster.anonymous.ask('GET', 'config').status == 403
+        # It looks twice, and tries the member's port without a token only once.
+        assert ' 4 refused' in (told := cluster.gavel('sudo top -o table')), told
+        assert cluster.status(cluster.members[0])['access']['refusals'] == 4
+
+
 def test_a_token_file_is_read_as_people_save_it_and_no_message_holds_a_token(run: Run) -> None:
     with Guarded(run, 1) as cluster:
         cluster.close()
