@@ -52,3 +52,11 @@ on 2 "$(from_page access.md '(umask 077')
     gaveld --data-dir closed --listen 127.0.0.1:7410 --peer-listen 127.0.0.1:7510 --require-access \
         --first-token-file admin.token 2>closed.log &"
 eventually on 2 'gavel --endpoint 127.0.0.1:7410 --token-file admin.token policy ls' >/dev/null
+
+boot 4
+on 4 "$(from_page access.md '(umask 077')
+    mkdir -p /etc/gavel /etc/systemd/system/gaveld.service.d; cp admin.token /etc/gavel"
+from_page access.md '[Service]' | on 4 'cat >/etc/systemd/system/gaveld.service.d/override.conf'
+on 4 'systemctl daemon-reload; systemctl start gaveld'
+eventually on 4 'gavel --endpoint 127.0.0.1 --token-file admin.token policy ls' >/dev/null
+expect 1 "$(on 4 'gavel --endpoint 127.0.0.1 put a 1 2>&1 || true' | grep -c 'no token')"

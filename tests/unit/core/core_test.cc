@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "proto/codec.h"
 #include "tests/unit/core/core_cluster.h"
 
 namespace gavel::core {
@@ -28,6 +29,32 @@ TEST(Core, ExecutesACommandOfAnyMembersClientOnEveryMember) {
     for (std::uint16_t id = 1; id <= 3; ++id) {
         ASSERT_NE(cluster.core(id).machine().key("a"), nullptr);
         EXPECT_EQ(cluster.core(id).machine().hash(), cluster.core(1).machine().hash());
+    }
+}
+
+TEST(Core, DoesNothingThatANumberAsksForWhichTheStateHasNotGivenOut) {
+    const statemachine::Entry entry{.request = {.member = 2, .boot = 1, .number = 1},
+                                    .command = put("a", "1")};
+    const std::vector<proto::PeerMessage> questions{proto::Forward{Bytes(proto::encode(entry))},
+                                                    proto::KeepAlive{.number = 1, .session = 1},
+                                                    proto::LeasesAsk{.number = 1, .sessions = {1}},
+                                                    proto::SnapshotAsk{},
+                                                    proto::HandOverAsk{.force = true},
+                                                    paxos::Message{paxos::Learn{.from = {1}}}};
+    for (const auto& question : questions) {
+        Cluster cluster(3);
+        const auto leader = cluster.leader();
+        cluster.run_for(2'000);
+        const auto is_heeded_from = [&](std::uint16_t number) {
+            cluster.core(leader).receive({number}, question);
+            const Turn turn = cluster.core(leader).end_turn();
+            cluster.run_for(200);
+            return !turn.at_once.empty() || !turn.log_reads.empty() ||
+                   !turn.snapshot_asks.empty() || cluster.leader() != leader;
+        };
+
+        EXPECT_FALSE(is_heeded_from(4)) << question.index();
+        EXPECT_TRUE(is_heeded_from(cluster.follower())) << question.index();
     }
 }
 

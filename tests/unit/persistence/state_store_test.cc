@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <atomic>
+#include <csignal>
 #include <fstream>
 #include <map>
 #include <set>
@@ -11,6 +12,7 @@
 
 #include "base/prng.h"
 #include "proto/codec.h"
+#include "statemachine/rows.h"
 #include "tests/unit/persistence/scratch.h"
 
 namespace gavel::persistence {
@@ -59,6 +61,24 @@ TEST_F(State, ThatIsFreshHoldsNothing) {
 
     ASSERT_TRUE(globals.has_value());
     EXPECT_FALSE(globals->has_value());
+}
+
+// The table of access is made by a commit of its own, before that of its first rows.
+TEST_F(State, IsAsBeforeAfterAKillBehindTheMakingOfATable) {
+    const Row key = key_row("k", "v");
+    const Row policy{policy_row("p"), std::make_shared<const Policy>(Policy{.name = "p"})};
+    const Globals before{.applied = 1, .alpha = 8};
+    const Globals after{.applied = 2, .alpha = 8, .level = access_level};
+    store().commit(std::vector<Row>{key}, before);
+
+    EXPECT_EXIT(store().commit(std::vector<Row>{policy}, after, [] { std::raise(SIGKILL); }),
+                testing::KilledBySignal(SIGKILL), "");
+
+    EXPECT_EQ(store().marked(), access_level) << "the table was made";
+    EXPECT_EQ(store().load([](const Row&) {}).value(), before);
+    EXPECT_EQ(rows_of(store()), (Rows{{key.key, proto::encode(key.value)}}));
+    store().commit(std::vector<Row>{policy}, after);
+    EXPECT_TRUE(rows_of(store()).contains(policy.key));
 }
 
 TEST_F(State, GivesBackTheRowsAndTheGlobalsTheyBelongTo) {
