@@ -32,14 +32,17 @@ class Asked(untyped.Cluster):  # type: ignore[misc]
         own = f'{self.certs}/members/n{i + 1}'
         return f'{self.certs}/member-ca.crt', f'{own}.crt', f'{own}.key'
 
-    def ask(self, i: int, method: str, target: str, body: object = None) -> Any:
+    def fetch(self, i: int, method: str, target: str, body: object = None) -> str:
         request = urllib.request.Request(
             f'{"https" if self.certs else "http"}://127.0.0.1:{self.ports[i]}{target}', method=method,
             data=None if body is None else json.dumps(body).encode(),
             headers={'Authorization': self.authorization} if self.authorization else {})
         context = ssl.create_default_context(cafile=self.files(i)[0]) if self.certs else None
         with urllib.request.urlopen(request, timeout=5, context=context) as answer:
-            return json.loads(answer.read() or b'{}')
+            return str(answer.read().decode())
+
+    def ask(self, i: int, method: str, target: str, body: object = None) -> Any:
+        return json.loads(self.fetch(i, method, target, body) or '{}')
 
     def leads(self, i: int) -> bool:
         raise NotImplementedError
@@ -83,6 +86,9 @@ class OpenGavel(Asked):
 
     def leads(self, i: int) -> bool:
         return bool(self.ask(i, 'GET', '/v1/status')['role'] == 'leader')
+
+    def metrics(self) -> str:
+        return self.fetch(self.leader() or 0, 'GET', '/metrics')
 
 
 class GuardedGavel(OpenGavel):
