@@ -176,6 +176,9 @@ std::optional<Complaint> add_named_cluster(const std::string& file, const std::s
     text << tls::as_utf8(*bytes).value_or("") << (bytes->empty() ? "" : "\n") << "[clusters."
          << name << "]\n"
          << table << '\n';
+    if (text.view().size() > file_bytes_max || std::ranges::count(text.view(), '.') > dots_max) {
+        return Complaint{file + " has no room for another cluster"};
+    }
     // A file that has all clusters in one inline table takes no further one.
     try {
         if (auto read = ClustersReader(file, home).read(toml::parse(text.str())); !read)

@@ -175,12 +175,13 @@ Asked ask_securely(const Endpoint& endpoint, milliseconds patience, int interrup
     return ask_member(endpoint, false, patience, interrupt_fd);
 }
 
-// Null: the member did not refuse, or has gone since.
+// Null: the member did not refuse lately, or has gone since.
 const Asked* lasting_refusal(Endpoint endpoint, const Survey& last, milliseconds patience,
                              int interrupt_fd) {
     for (const Asked& asked : last.asked) {
         const auto place = parse_endpoint(asked.url);
         if (!asked.refuses_caller || !place || !place->is_at(endpoint)) continue;
+        if (std::chrono::steady_clock::now() - asked.at > std::chrono::minutes(1)) break;
         endpoint.is_secure = place->is_secure;
         Client client({endpoint}, interrupt_fd);
         const auto alive = client.call(
@@ -245,18 +246,32 @@ bool Survey::is_partial() const {
     return std::ranges::any_of(asked, [&](const Asked& each) { return lacks_files_for(each); });
 }
 
+bool are_bare_sockets(const std::vector<Endpoint>& endpoints) {
+    return std::ranges::all_of(endpoints, [](const Endpoint& each) {
+        return each.is_socket() && !(each.credentials && each.credentials->has_files());
+    });
+}
+
+Survey take_survey_of(const std::vector<Endpoint>& endpoints, milliseconds patience) {
+    Survey survey{.is_by_socket_alone = are_bare_sockets(endpoints)};
+    ask_all(
+        endpoints, [&](const Endpoint& each) { return ask_member(each, true, patience, -1); },
+        survey.asked);
+    return survey;
+}
+
 Survey take_survey(const std::vector<Endpoint>& endpoints, milliseconds patience, int interrupt_fd,
                    const Survey& last) {
     Survey survey;
     std::vector<Endpoint> given;
     for (const auto& endpoint : endpoints) add_unasked(endpoint, {}, given);
-    ask_all(
-        given, [&](const Endpoint& each) { return ask_member(each, true, patience, interrupt_fd); },
-        survey.asked);
+    const auto ask_given = [&](const Endpoint& each) {
+        const Asked* refusal = lasting_refusal(each, last, patience, interrupt_fd);
+        return refusal != nullptr ? *refusal : ask_member(each, true, patience, interrupt_fd);
+    };
+    ask_all(given, ask_given, survey.asked);
 
-    survey.is_by_socket_alone = std::ranges::all_of(given, [](const Endpoint& each) {
-        return each.is_socket() && !(each.credentials && each.credentials->has_files());
-    });
+    survey.is_by_socket_alone = are_bare_sockets(given);
     std::vector<Endpoint> named;
     for (const auto& each : survey.asked) {
         const bool would_refuse = survey.is_by_socket_alone && each.status.clients.mode != "off";

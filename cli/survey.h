@@ -95,6 +95,7 @@ struct Asked {
     std::chrono::milliseconds clock_error{};
     bool lacks_state = false;
     bool refuses_caller = false;
+    std::chrono::steady_clock::time_point at = std::chrono::steady_clock::now();
     Failure::Mismatch mismatch{};
 
     bool answered() const { return error.empty(); }
@@ -124,9 +125,13 @@ struct Survey {
 
 // Asks all endpoints at once, then the members that these name and that nobody asked yet. Takes
 // little more than twice `patience`, whoever is silent; nobody is waited for any more once
-// `interrupt_fd` is readable. A named member that refused the caller in `last` is only asked
-// whether it lives, for each refusal goes into its audit.
+// `interrupt_fd` is readable. A member that refused the caller in `last` is for a minute only asked
+// whether it lives, since each refusal goes into its audit.
 Survey take_survey(const std::vector<Endpoint>& endpoints, std::chrono::milliseconds patience,
                    int interrupt_fd = -1, const Survey& last = {});
+// Asks only the endpoints.
+Survey take_survey_of(const std::vector<Endpoint>& endpoints, std::chrono::milliseconds patience);
+// None of them takes a file of TLS along, or leads beyond this machine's member.
+bool are_bare_sockets(const std::vector<Endpoint>& endpoints);
 
 }  // namespace gavel::cli

@@ -58,6 +58,7 @@ nlohmann::json row_json(const TopView& view) {
                             {"sessions", view.sessions},   {"keys", view.keys},
                             {"key_bytes", view.key_bytes}, {"watches", view.watches},
                             {"waiting", view.waiting},     {"alarms", view.alarms}};
+    if (view.refusals) document["refusals"] = *view.refusals;
     document["leader"] = nullptr;
     if (!view.leader.empty()) document["leader"] = view.leader;
     document["members"] = nlohmann::json::array();
@@ -134,7 +135,9 @@ private:
 
     void show() {
         if (now_.best() == nullptr) {
-            return paint({"no member answers; trying on"});
+            return paint({std::ranges::any_of(now_.asked, &Asked::refuses_caller)
+                              ? "no member lets this caller in; trying once a minute"
+                              : "no member answers; trying on"});
         }
         const TopView view = view_of(before_, now_, apart_);
         if (context_.format == Format::json || context_.format == Format::jsonl) {

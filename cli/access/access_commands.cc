@@ -34,7 +34,12 @@ int enable_access(const Context& context) {
 
 // Each member knows only its own callers.
 void add_anonymous_callers(const Context& context, nlohmann::json& told) {
-    const Survey survey = take_survey(context.endpoints, std::chrono::seconds(2));
+    constexpr std::chrono::seconds patience{2};
+    // At the members' ports this caller would count as anonymous itself.
+    const bool has_no_proof =
+        text_of(told, "proof") == "socket" && are_bare_sockets(context.endpoints);
+    const Survey survey = has_no_proof ? take_survey_of(context.endpoints, patience)
+                                       : take_survey(context.endpoints, patience);
     const Asked* best = survey.best();
     if (best == nullptr) return;
     std::set<std::string> addresses;

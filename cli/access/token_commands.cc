@@ -50,7 +50,7 @@ int make_and_show_token(const Context& context, const std::string& target,
     if (const auto failure = check_utf8(body)) return context.fail(*failure);
     // First, so that no token is made that cannot be kept.
     std::optional<AtomicFile> file;
-    if (!path.empty()) {
+    if (!path.empty() && path != "-") {
         auto opened = AtomicFile::make(path);
         if (!opened) return context.fail(opened.error().text);
         file.emplace(*std::move(opened));
@@ -141,7 +141,7 @@ void add_token_commands(CLI::App& app, Action& action) {
     });
 
     auto* ls = group->add_subcommand("ls", "List tokens and invitations, with their last use");
-    ls->add_option("IDENTITY", options->name, "Only its tokens");
+    add_name(*ls, "IDENTITY", options->name, "Only its tokens");
     ls->callback([&action, options] {
         action = [options](Context& context) { return list_tokens(context, options->name); };
     });

@@ -1,4 +1,5 @@
 """gavel manages access, and takes its token from a file."""
+import json
 import stat
 import subprocess
 
@@ -29,6 +30,7 @@ def test_an_operator_gives_rights_and_is_told_why(run: Run) -> None:
         assert 'not-asked' in told and 'member-unreachable' not in told
         assert 'no token' in cluster.gavel('get app/a', 125)
         assert 'ci' in cluster.gavel('sudo policy rm deployers', 125)
+        assert cluster.gavel('sudo token create ci --file -').startswith('gavel_')
 
 
 def test_status_and_top_tell_of_access(run: Run) -> None:
@@ -40,6 +42,8 @@ def test_status_and_top_tell_of_access(run: Run) -> None:
         assert 'ACCESS' not in last_column() and 'refused' not in cluster.gavel('sudo top -o table')
         cluster.switch_on()
         assert last_column() == ['ACCESS', 'open']
+        for _ in range(2):
+            assert 'nobody in the last' in cluster.gavel('sudo access status')
         cluster.narrow()
         assert last_column() == ['ACCESS', 'on']
         for _ in range(3):
@@ -47,6 +51,9 @@ def test_status_and_top_tell_of_access(run: Run) -> None:
         # It looks twice, and tries the member's port without a token only once.
         assert ' 4 refused' in (told := cluster.gavel('sudo top -o table')), told
         assert cluster.status(cluster.members[0])['access']['refusals'] == 4
+        port = cluster.environment()['GAVEL_ENDPOINTS']
+        assert json.loads(cluster.gavel(f'sudo --endpoint {port} top -o json'))['refusals'] in (4, 5)
+        assert cluster.status(cluster.members[0])['access']['refusals'] == 5
 
 
 def test_a_token_file_is_read_as_people_save_it_and_no_message_holds_a_token(run: Run) -> None:
@@ -83,6 +90,14 @@ def test_a_held_lock_outlives_the_rotation_of_its_token(run: Run) -> None:
             assert new.ask('PUT', 'locks/a?ttl=1m&wait=5s').status == 409
             holder.communicate(timeout=60)
         assert holder.returncode == 0
+
+
+def test_a_lock_that_the_new_token_cannot_release_is_told_of(run: Run) -> None:
+    with Guarded(run, 1) as cluster:
+        cluster.close()
+        for name in 'own', 'other':
+            (cluster.folder / name).write_text(cluster.enrol(name, ALL_LOCKS).token)
+        assert 'could not end session' in cluster.gavel('--token-file own lock a --ttl 1m -- mv other own')
 
 
 def test_login_keeps_a_token_for_its_own_cluster_only(run: Run) -> None:
