@@ -109,7 +109,7 @@ paths:
     get:
       tags: [sessions]
       operationId: getSession
-      x-needs: 'The own session, or `read` on all locks.'
+      x-needs: 'The own session, one of anonymous for whoever may have sessions, or `read` on all locks.'
       summary: One session, with the locks it holds and waits for.
       parameters:
         - $ref: '#/components/parameters/Consistency'
@@ -136,7 +136,7 @@ paths:
     delete:
       tags: [sessions]
       operationId: endSession
-      x-needs: 'The own session, or an operator.'
+      x-needs: 'The own session, or an operator. One of anonymous takes the rights to all its locks, waits and keys.'
       summary: End a session. Its locks are released, its waits end.
       parameters:
         - $ref: '#/components/parameters/IdempotencyKey'
@@ -163,7 +163,7 @@ paths:
     post:
       tags: [sessions]
       operationId: keepSessionAlive
-      x-needs: 'The own session.'
+      x-needs: 'The own session, or one of anonymous for whoever may have sessions.'
       summary: Give the session a full TTL, counted from when the request was sent.
       responses:
         '200':
@@ -350,7 +350,7 @@ paths:
     delete:
       tags: [locks]
       operationId: releaseLock
-      x-needs: 'The own session. With `force`, `break` on the lock.'
+      x-needs: 'The own session, or one of anonymous with `acquire` on the lock. With `force`, `break` on the lock.'
       summary: Release a lock, or leave its queue.
       parameters:
         - name: session
@@ -1722,7 +1722,7 @@ paths:
     post:
       tags: [access]
       operationId: enableAccess
-      x-needs: 'An operator at the Unix socket.'
+      x-needs: 'An operator at the Unix socket. Once it is on, any operator.'
       summary: Switch access control on, for good. Anonymous keeps all its rights.
       parameters:
         - $ref: '#/components/parameters/IdempotencyKey'

@@ -76,6 +76,7 @@ inline constexpr std::size_t leases_max = 1'000;          // Asked for at once: 
 inline constexpr std::size_t access_name_bytes_max = 63;  // Of identities and policies.
 inline constexpr std::size_t rules_per_policy_max = 64;
 inline constexpr std::size_t listed_per_identity_max = 16;  // Policies, and certificates.
+inline constexpr std::size_t unlisted_names_max = 16;       // Of a caller.
 inline constexpr std::size_t token_digest_bytes = 32;
 inline constexpr std::size_t noted_tokens_max = 1'024;  // In one command.
 inline constexpr std::int64_t token_ttl_ms_max = 3'660LL * 24 * 3600 * 1000;

@@ -296,8 +296,10 @@ private:
         const Ptr<AccessBook> before = registry_.book();
         Outcome outcome = registry_.change(step, command);
         auto* changed = std::get_if<AccessChanged>(&outcome);
-        // What is made takes nothing away, unless it is the switch.
-        if (changed == nullptr || (changed->created && before->is_on())) return outcome;
+        // What is made takes nothing away, unless it is the switch or claims a certificate.
+        const bool only_adds =
+            before->is_on() && before->certificates.size() == registry_.book()->certificates.size();
+        if (changed == nullptr || (changed->created && only_adds)) return outcome;
         std::vector<SessionId> outlawed;
         if (command.now) {
             outlawed = outlawed_sessions(*before, *registry_.book(), command.change, sessions_,

@@ -18,6 +18,14 @@ bool is_left_behind(const Row& row) {
     return is_invitation || row.key.table == Table::history || row.key.table == Table::requests;
 }
 
+// A repeat of a change of access would be told that it is done.
+bool is_of_access(const Row& row) {
+    const auto* kept = std::get_if<Ptr<IdempotencyRecord>>(&row.value);
+    if (kept == nullptr) return row.key.table == Table::access;
+    return std::holds_alternative<AccessChanged>((*kept)->outcome) ||
+           std::holds_alternative<AccessRefused>((*kept)->outcome);
+}
+
 // Everyone of the epochs that were known, each once.
 void remove_members(const std::vector<Epoch>& epochs, Revision first_slot, std::size_t most,
                     std::vector<RemovedMember>& removed) {
@@ -75,7 +83,7 @@ Refounding refound(const Machine& old, Revision base, Member founder, OldAccess 
     std::vector<Row> rows = old.rows();
     std::erase_if(rows, is_left_behind);
     if (access == OldAccess::dropped && old.access()->is_on()) {
-        std::erase_if(rows, [](const Row& row) { return row.key.table == Table::access; });
+        std::erase_if(rows, is_of_access);
         for (Row& row : rows_of_closed_access(base)) rows.push_back(std::move(row));
     }
     std::ranges::for_each(rows, delay_by_its_ttl);

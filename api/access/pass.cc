@@ -6,6 +6,7 @@
 
 #include "api/access/words.h"
 #include "api/server/door.h"
+#include "statemachine/limits.h"
 
 namespace gavel::api {
 namespace {
@@ -22,10 +23,18 @@ statemachine::Caller caller_by_wire(const statemachine::AccessBook& book, const 
     using By = statemachine::Caller::By;
     if (wire.is_operator_at_socket) return {.by = By::socket};
     if (wire.certificate == nullptr) return {};
+    // The state that executes a command may list them.
+    std::vector<std::string> unlisted;
     for (const std::string& name : *wire.certificate) {
-        if (book.certificates.contains(name)) return {.by = By::certificate, .certificate = name};
+        if (book.certificates.contains(name)) {
+            return {.by = By::certificate, .certificate = name, .unlisted = std::move(unlisted)};
+        }
+        if (unlisted.size() < statemachine::unlisted_names_max &&
+            name.size() <= statemachine::label_bytes_max) {
+            unlisted.push_back(name);
+        }
     }
-    return {};
+    return {.unlisted = std::move(unlisted)};
 }
 
 WireProofs proofs_for(const Request& request, const WireProofs& wire) {
@@ -87,6 +96,11 @@ Identified identify(const statemachine::AccessBook& book, const Shown& shown) {
     }
     auto rights = book.rights_of(caller);
     return {std::move(caller), std::move(rights)};
+}
+
+void Pass::count_as_socket() {
+    who.caller = {.by = statemachine::Caller::By::socket};
+    book.reset();  // The connection's next request is identified anew.
 }
 
 bool Pass::is_outsider() const {

@@ -69,6 +69,8 @@ struct Pass {
     bool is_identified_by(const statemachine::Ptr<statemachine::AccessBook>& other) const {
         return !book.owner_before(other) && !other.owner_before(book);
     }
+    // For the command that switches access control on: until then the book knows no callers.
+    void count_as_socket();
     // It has proved nothing and may do nothing, so it is not told of revision and leader.
     bool is_outsider() const;
 };

@@ -116,7 +116,7 @@ void enable_access(const CallPtr& call) {
         if (!call->pass.shown.wire.is_operator_at_socket) {
             return refuse_caller(call, problem_of(Denied{Denied::Why::not_at_socket}, {}));
         }
-        call->pass.who.caller = {.by = statemachine::Caller::By::socket};
+        call->pass.count_as_socket();
     }
     look_at_status(call, [](const CallPtr& back, const Status& status) {
         if (const auto name = plain_member_elsewhere(*back, status); !name.empty()) {

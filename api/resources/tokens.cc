@@ -38,9 +38,10 @@ std::optional<Problem> read_token_field(const JsonField& field, statemachine::Ad
         return std::nullopt;
     }
     const bool is_note = field.name == "note";
-    const auto unfit = is_note ? check_label(field.text) : check_access_name(field.text);
+    std::string text = tls::without_secrets(field.text);
+    const auto unfit = is_note ? check_label(text) : check_access_name(text);
     if (unfit) return bad_field(field.name, unfit->why);
-    (is_note ? into.note : into.identity) = tls::without_secrets(field.text);
+    (is_note ? into.note : into.identity) = std::move(text);
     return std::nullopt;
 }
 

@@ -98,6 +98,8 @@ struct Caller {
     By by{};
     TokenId token{};
     std::string certificate{};  // As in Identity::certificates.
+    // More telling names of its certificate, which no identity listed as far as that member knew.
+    std::vector<std::string> unlisted{};
     bool operator==(const Caller&) const = default;
 };
 

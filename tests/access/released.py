@@ -1,7 +1,7 @@
 """Access control waits for the cluster's level, and the released gavel works as anonymous."""
 import subprocess
 
-from asking import await_that
+from asking import ask, await_that
 from guarded import Guarded
 from levels import gaveld_of, release_of
 from parts import Run
@@ -16,6 +16,8 @@ def test_it_is_switched_on_only_when_no_old_member_is_left(run: Run) -> None:
             member.start()
         cluster.write('a')
         assert 'gavel upgrade' in cluster.gavel('sudo access enable', 125)
+        kept = cluster.root.connect()
+        assert ask(kept, 'POST', '/v1/access/enable').status == 409 and ask(kept, 'PUT', '/v1/config/b').ok
         assert cluster.root.ask('DELETE', 'history?key=a').json()['code'] == 'needs-level'
         cluster.expect_whole()
         old.stop()

@@ -11,6 +11,7 @@ def test_the_operator_chooses_between_the_old_access_and_none(run: Run) -> None:
         cluster.close()
         fired = cluster.enrol('fired', ALL_KEYS)
         fired.call('PUT', 'config/a', 1)
+        cluster.root.call('PUT', 'access/policies/again', {}, Idempotency_Key='k')
         cluster.gavel('sudo backup backup')
         cluster.revoke(fired)
         cluster.stop()
@@ -28,6 +29,8 @@ def test_the_operator_chooses_between_the_old_access_and_none(run: Run) -> None:
             cluster.members = [member]
             cluster.start()
             assert fired.at(member).ask('GET', 'config/a').status == status
+            cluster.root.call('PUT', 'access/policies/again', {}, Idempotency_Key='k')
+            assert cluster.root.ask('GET', 'access/policies/again').ok
             assert cluster.anonymous.ask('GET', 'config/a').status == 403
             assert cluster.root.call('GET', 'config/a') == 1
             member.stop()

@@ -71,6 +71,10 @@ std::optional<Permits::Actor> Permits::Books::actor(const std::string& identity)
 
 std::optional<Permits::Actor> Permits::Books::actor(const Caller& caller) const {
     if (identities.empty()) return Actor{.who = {"anonymous", 0}, .is_operator = true};
+    for (const auto& shown : caller.unlisted) {
+        if (auto listed = actor(Caller{.by = Caller::By::certificate, .certificate = shown}))
+            return listed;
+    }
     if (caller.by == Caller::By::nothing) return actor("anonymous");
     if (caller.by == Caller::By::socket) return actor("socket");
     if (caller.by == Caller::By::token) {

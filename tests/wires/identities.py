@@ -1,4 +1,5 @@
 """A certificate speaks for the identity that lists it, and for no other."""
+import signal
 from pathlib import Path
 
 from asking import ask, await_that
@@ -44,3 +45,22 @@ def test_a_certificate_proves_its_identity_until_it_is_taken_away(run: Run) -> N
         assert stream.status == 200 and 'no-store' in stream.headers['Cache-Control']
         assert at_home(cluster, 'identity set by-name --no-certificates').returncode == 0
         assert b'event: access' in stream.read()
+
+
+def test_a_member_that_is_behind_writes_nothing_by_a_name_that_no_longer_counts(run: Run) -> None:
+    with Secured(run) as cluster:
+        cluster.secure()
+        give_socket(cluster.members[0])
+        cluster.start()
+        await_that('it is on', lambda: at_home(cluster, 'access enable').returncode == 0)
+        laggard = next(each for each in cluster.members[1:] if each is not cluster.leader())
+        laggard.context = cluster.context(cluster.client_ca.sign('app', 'DNS:app.example'))
+        for _ in range(10):
+            assert at_home(cluster, 'identity set none --no-certificates').returncode == 0
+            connection = laggard.connect()
+            assert ask(connection, 'GET', '/v1/access').json()['identity'] == 'anonymous'
+            laggard.send(signal.SIGSTOP)
+            assert at_home(cluster, 'identity set none --certificate dns:app.example').returncode == 0
+            connection.request('PUT', '/v1/config/a')
+            laggard.send(signal.SIGCONT)
+            assert connection.getresponse().status == 403

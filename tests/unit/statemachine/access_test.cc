@@ -266,6 +266,24 @@ TEST_F(Access, EndsTheSessionsOfACertificateThatIsTakenAwayNow) {
               Outcome(AccessChanged{.sessions_ended = 1}));
 }
 
+// The member that took the request was behind.
+TEST_F(Access, JudgesACertificateByTheMostTellingNameThatIsListedNow) {
+    change(EnableAccess{});
+    change(SetIdentity{{"wide", {"everything"}, {"cn:a"}}});
+    const Caller listed{
+        .by = Caller::By::certificate, .certificate = "cn:a", .unlisted = {"dns:a"}};
+    const Caller unknown{.unlisted = {"uri:a", "dns:a"}};
+    as(socket, acquire(open(socket)));
+    for (const Caller& caller : {listed, unknown}) as(caller, acquire(open(caller)));
+    EXPECT_EQ(driver.machine().queue_length("l"), 2U);
+
+    change(SetIdentity{{"none", {}, {"dns:a"}}});
+
+    EXPECT_EQ(driver.machine().queue_length("l"), 0U);
+    for (const Caller& caller : {listed, unknown})
+        EXPECT_TRUE(is_denied(as(caller, PutKey{.key = "a"})));
+}
+
 TEST_F(Access, ShutsOutAndLetsGoThoughNoIdempotencyKeyHasRoom) {
     driver = Driver({.idempotency_keys = 1});
     driver.run(RaiseLevel{access_level, driver.machine().globals().epochs.back().number});

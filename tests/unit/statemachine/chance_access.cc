@@ -73,9 +73,14 @@ Caller Chance::caller(const Machine& machine, SessionId session) {
         }
     }
     const std::uint64_t dice = prng_.below(100);
-    if (dice < 25) return {};
+    if (dice < 20) return {};
+    if (dice < 25) return {.unlisted = {name("cn:c", 3), name("cn:c", 3)}};
     if (dice < 40) return {.by = Caller::By::socket};
-    if (dice < 50) return {.by = Caller::By::certificate, .certificate = name("cn:c", 3)};
+    if (dice < 50) {
+        Caller caller{.by = Caller::By::certificate, .certificate = name("cn:c", 3)};
+        if (dice < 44) caller.unlisted = {name("cn:c", 3)};
+        return caller;
+    }
     if (dice < 54 || book.tokens.empty()) return {.by = Caller::By::token, .token = prng_.below(8)};
     const auto which = static_cast<std::ptrdiff_t>(prng_.below(book.tokens.size()));
     return {.by = Caller::By::token, .token = std::next(book.tokens.begin(), which)->first};
