@@ -38,6 +38,7 @@ public:
     ~Credentials();
 
     bool has_files() const { return files_.any(); }
+    bool has_certificate() const { return !files_.certificate.empty(); }
     Result<std::shared_ptr<const tls::Keyring>, Complaint> keyring();
     TokenFile& token() { return token_; }
 

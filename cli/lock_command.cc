@@ -62,10 +62,9 @@ bool others_may_need_the_terminal() {
            ::sigaction(SIGTTIN, nullptr, &asking) == 0 && asking.sa_handler != SIG_IGN;
 }
 
-// False also when the token file has come to hold the token of another identity.
-bool lacks_a_right(const Failure& failure) {
-    return failure.code == "forbidden" &&
-           text_of(nlohmann::json::parse(failure.body, nullptr, false), "reason") != "not-owner";
+// The token file has come to hold the token of another identity than the session's.
+bool is_not_the_owners(const Failure& failure) {
+    return text_of(nlohmann::json::parse(failure.body, nullptr, false), "reason") == "not-owner";
 }
 
 class LockRun {
@@ -292,9 +291,10 @@ private:
         end.patience = tidy_patience;
         end.attempt_limit = tidy_attempt_limit;
         const auto ended = client.call(end);
+        const bool is_anothers = !ended && is_not_the_owners(ended.error());
         // An identity that was thrown out is forbidden to end a session that is no more.
-        const bool is_thrown_out = !ended && lacks_a_right(ended.error());
-        const bool done = ended || released || is_thrown_out ||
+        const bool done = ended || released ||
+                          (ended.error().code == "forbidden" && !is_anothers) ||
                           (ended.error().status == 404 && !ended.error().is_foreign);
         if (!done && farewell == Farewell::told) {
             messages_.say("could not end session " + session_ +
@@ -307,10 +307,10 @@ private:
             done ? lookout_->look(client, {.each = tidy_attempt_limit, .all = tidy_patience})
                  : BreakLookout::Sight::none;
         // An owner is never forbidden to release what it still holds.
-        if (sight == BreakLookout::Sight::none && lacks_a_right(released.error())) return true;
-        const bool is_turned_away =
-            !ended &&
-            (ended.error().status == 401 || (ended.error().code == "forbidden" && !is_thrown_out));
+        if (sight == BreakLookout::Sight::none && released.error().code == "forbidden" &&
+            !is_anothers)
+            return true;
+        const bool is_turned_away = is_anothers || (!ended && ended.error().status == 401);
         if (sight == BreakLookout::Sight::none && !was_over)
             messages_.say("cannot tell whether " + options_.name + " was broken: " +
                               (is_turned_away ? "the token does not count any more"

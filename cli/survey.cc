@@ -246,14 +246,8 @@ bool Survey::is_partial() const {
     return std::ranges::any_of(asked, [&](const Asked& each) { return lacks_files_for(each); });
 }
 
-bool are_bare_sockets(const std::vector<Endpoint>& endpoints) {
-    return std::ranges::all_of(endpoints, [](const Endpoint& each) {
-        return each.is_socket() && !(each.credentials && each.credentials->has_files());
-    });
-}
-
 Survey take_survey_of(const std::vector<Endpoint>& endpoints, milliseconds patience) {
-    Survey survey{.is_by_socket_alone = are_bare_sockets(endpoints)};
+    Survey survey;
     ask_all(
         endpoints, [&](const Endpoint& each) { return ask_member(each, true, patience, -1); },
         survey.asked);
@@ -271,10 +265,13 @@ Survey take_survey(const std::vector<Endpoint>& endpoints, milliseconds patience
     };
     ask_all(given, ask_given, survey.asked);
 
-    survey.is_by_socket_alone = are_bare_sockets(given);
+    survey.is_by_socket_alone = std::ranges::all_of(given, [](const Endpoint& each) {
+        return each.is_socket() && !(each.credentials && each.credentials->has_files());
+    });
     std::vector<Endpoint> named;
     for (const auto& each : survey.asked) {
-        const bool would_refuse = survey.is_by_socket_alone && each.status.clients.mode != "off";
+        const bool would_refuse = survey.is_by_socket_alone &&
+                                  (each.status.clients.mode != "off" || each.status.access.is_on);
         for (const auto& member : each.members) {
             if (would_refuse && member.id == each.status.id) continue;
             auto endpoint = parse_endpoint(member.client_address);

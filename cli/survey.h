@@ -131,7 +131,5 @@ Survey take_survey(const std::vector<Endpoint>& endpoints, std::chrono::millisec
                    int interrupt_fd = -1, const Survey& last = {});
 // Asks only the endpoints.
 Survey take_survey_of(const std::vector<Endpoint>& endpoints, std::chrono::milliseconds patience);
-// None of them takes a file of TLS along, or leads beyond this machine's member.
-bool are_bare_sockets(const std::vector<Endpoint>& endpoints);
 
 }  // namespace gavel::cli

@@ -10,6 +10,7 @@
 #include "cli/access/access_call.h"
 #include "cli/api_call.h"
 #include "cli/commands.h"
+#include "cli/credentials.h"
 #include "cli/exit_code.h"
 #include "cli/survey.h"
 #include "cli/text.h"
@@ -36,8 +37,9 @@ int enable_access(const Context& context) {
 void add_anonymous_callers(const Context& context, nlohmann::json& told) {
     constexpr std::chrono::seconds patience{2};
     // At the members' ports this caller would count as anonymous itself.
+    const auto& credentials = context.endpoints.front().credentials;
     const bool has_no_proof =
-        text_of(told, "proof") == "socket" && are_bare_sockets(context.endpoints);
+        text_of(told, "proof") == "socket" && !(credentials && credentials->has_certificate());
     const Survey survey = has_no_proof ? take_survey_of(context.endpoints, patience)
                                        : take_survey(context.endpoints, patience);
     const Asked* best = survey.best();

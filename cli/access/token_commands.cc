@@ -147,7 +147,7 @@ void add_token_commands(CLI::App& app, Action& action) {
     });
 
     auto* rm = group->add_subcommand("rm", "Revoke a token or an invitation");
-    rm->add_option("ID", options->name, "As gavel token ls shows it")->required();
+    add_name(*rm, "ID", options->name, "As gavel token ls shows it")->required();
     rm->add_flag("--now", options->now, "End all sessions of its identity, too");
     rm->callback([&action, options] {
         action = [options](Context& context) { return revoke_token(context, *options); };

@@ -48,12 +48,11 @@ def test_status_and_top_tell_of_access(run: Run) -> None:
         assert last_column() == ['ACCESS', 'on']
         for _ in range(3):
             assert cluster.anonymous.ask('GET', 'config').status == 403
-        # It looks twice, and tries the member's port without a token only once.
-        assert ' 4 refused' in (told := cluster.gavel('sudo top -o table')), told
-        assert cluster.status(cluster.members[0])['access']['refusals'] == 4
+        assert ' 3 refused' in (told := cluster.gavel('sudo top -o table')), told
+        # It looks twice, and tries the port without a token only once.
         port = cluster.environment()['GAVEL_ENDPOINTS']
-        assert json.loads(cluster.gavel(f'sudo --endpoint {port} top -o json'))['refusals'] in (4, 5)
-        assert cluster.status(cluster.members[0])['access']['refusals'] == 5
+        assert json.loads(cluster.gavel(f'sudo --endpoint {port} top -o json'))['refusals'] == 4
+        assert cluster.status(cluster.members[0])['access']['refusals'] == 4
 
 
 def test_a_token_file_is_read_as_people_save_it_and_no_message_holds_a_token(run: Run) -> None:
@@ -95,9 +94,10 @@ def test_a_held_lock_outlives_the_rotation_of_its_token(run: Run) -> None:
 def test_a_lock_that_the_new_token_cannot_release_is_told_of(run: Run) -> None:
     with Guarded(run, 1) as cluster:
         cluster.close()
-        for name in 'own', 'other':
-            (cluster.folder / name).write_text(cluster.enrol(name, ALL_LOCKS).token)
-        assert 'could not end session' in cluster.gavel('--token-file own lock a --ttl 1m -- mv other own')
+        for lock, rule in ('a', ALL_LOCKS), ('b', ALL_KEYS):
+            (cluster.folder / 'own').write_text(cluster.enrol('own', ALL_LOCKS).token)
+            (cluster.folder / 'other').write_text(cluster.enrol('other', rule).token)
+            assert 'could not end' in cluster.gavel(f'--token-file own lock {lock} --ttl 1m -- mv other own')
 
 
 def test_login_keeps_a_token_for_its_own_cluster_only(run: Run) -> None:
