@@ -16,7 +16,6 @@ from typing import Any
 LAST_REQUEST = {'put': ('PUT', '/v1/config/'), 'get': ('GET', '/v1/config/'),
                 'lock': ('DELETE', '/v1/locks/')}
 ANSWERS = re.compile(r'^gavel_http_requests_total{method="(\w*)",route="(.*)",status="(\d+)"} (\d+)$', re.M)
-DRAIN_S = 0.02  # For the requests that are under way when a turn ends.
 
 
 @dataclass
@@ -57,7 +56,7 @@ class Load:
 
     def pause(self) -> None:
         self.process.send_signal(signal.SIGSTOP)
-        time.sleep(DRAIN_S)
+        time.sleep(0.02 + self.clients / 5_000)  # For the requests that are under way.
 
     def begin(self) -> None:
         self.operations_before, self.nanoseconds_before = self.operations(), self.nanoseconds()
