@@ -46,6 +46,7 @@ struct Executed {
     // Of a repeat: what the first execution gave is over, which the outcome says in place of the
     // first one (statemachine/repeats.h).
     bool over{};
+    statemachine::Ptr<statemachine::Rights> certified{};  // As in statemachine::Applied.
 };
 using SubmitResult = std::variant<Executed, Failure>;
 

@@ -280,6 +280,7 @@ private:
         statemachine::Revision attempt{};  // Of the acquire that it came with.
         bool opened_session{};  // By the acquire itself: the client is told of it by the grant.
         std::optional<std::weak_ptr<void>> asker{};
+        statemachine::Ptr<statemachine::Rights> certified{};
 
         bool is_over(paxos::Tick now) const {
             return deadline <= now || (asker && asker->expired());

@@ -38,7 +38,7 @@ api::KeepAliveResult result_of(const proto::KeepAliveAnswer& answer) {
 void Core::submit(std::uint64_t ticket, api::Submission submission) {
     auto lines = lock_line_.lines_for(submission.command, machine_);
     const bool lines_up = !lines.empty();
-    std::uint64_t weight = weight_of(submission.command, machine_);
+    std::uint64_t weight = weight_of(submission.command, machine_, submission.caller);
     if (!lines_up) {
         lock_line_.pass_by(ticket, submission.command);
         if (!sluice_.is_heavy(weight)) return send_off(ticket, std::move(submission));

@@ -45,7 +45,7 @@ bool Core::execute(const paxos::Chosen& chosen, bool may_wait) {
     if (!entry) {
         machine_.apply_noop(slot);
     } else {
-        const std::uint64_t weight = weight_of(entry->command, machine_);
+        const std::uint64_t weight = weight_of(entry->command, machine_, entry->caller);
         // The others first hear that a long command is chosen. So all execute it at the same time,
         // and not one after the other.
         const bool is_long = weight >= config_.limits.turn_weight && sluice_.is_heavy(weight) &&
@@ -214,15 +214,17 @@ void Core::answer_own(const statemachine::Entry& entry, const statemachine::Appl
     const auto* queued = std::get_if<statemachine::LockQueued>(&applied.outcome);
     if (!acquire || queued == nullptr) {
         const auto told = statemachine::told(machine_, entry.command, applied);
-        answer(pending.ticket, api::Executed{applied.revision, applied.repeated, told.outcome,
-                                             told.as_of, applied.got, told.over});
+        answer(pending.ticket,
+               api::Executed{applied.revision, applied.repeated, told.outcome, told.as_of,
+                             applied.got, told.over, applied.certified});
         return;
     }
     // Not final: the client waits on, and for a repeat the wait may be over already.
     if (pending.ticket == 0) return;
     const bool opened = queued->session != 0;
     const auto session = opened ? queued->session : acquire->session;
-    const Wait wait{pending.ticket, pending.deadline, queued->attempt, opened, pending.asker};
+    const Wait wait{pending.ticket, pending.deadline, queued->attempt,
+                    opened,         pending.asker,    applied.certified};
     const Revision place = machine_.place(*acquire->lock, session);
     if (place == 0) {
         statemachine::Outcome end = end_of_wait(wait, session, *acquire->lock, nullptr);
@@ -235,7 +237,8 @@ void Core::answer_own(const statemachine::Entry& entry, const statemachine::Appl
                                                             *std::move(over),
                                                             machine_.applied(),
                                                             {},
-                                                            true});
+                                                            true,
+                                                            applied.certified});
             }
         }
         // The wait went on as another request's: this one's key will not get the lock any more.
@@ -333,7 +336,10 @@ void Core::tell(const Wait& wait, statemachine::SessionId session, statemachine:
         revision = granted->token;
         if (wait.opened_session) granted->session = session;
     }
-    answer(wait.ticket, api::Executed{revision, repeated, std::move(outcome), machine_.applied()});
+    answer(
+        wait.ticket,
+        api::Executed{
+            revision, repeated, std::move(outcome), machine_.applied(), {}, false, wait.certified});
 }
 
 // The leases of sessions that the command ended, whichever did: one may go with the last lock that

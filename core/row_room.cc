@@ -37,7 +37,9 @@ struct Content {
     std::uint64_t operator()(const Ptr<Session>&) const { return fixed + metadata_bytes_max; }
     std::uint64_t operator()(const Ptr<Lock>&) const { return fixed + metadata_bytes_max; }
     std::uint64_t operator()(const Ptr<Holder>&) const { return fixed + metadata_bytes_max; }
-    std::uint64_t operator()(const Ptr<Waiter>&) const { return fixed + metadata_bytes_max; }
+    std::uint64_t operator()(const Ptr<Waiter>& waiter) const {
+        return fixed + metadata_bytes_max + waiter->caller.bytes();
+    }
     template <class T>
     std::uint64_t operator()(const Ptr<T>&) const {
         return fixed;

@@ -21,10 +21,12 @@ constexpr std::uint64_t wait_weight = 8U << 10U;
 constexpr std::uint64_t search_weight_min = 128U << 10U;
 constexpr std::uint64_t search_weight_max = 512U << 10U;  // A search gives up.
 
-// Each lock keeps a copy of the metadata. That of one lock is never heavy.
-std::uint64_t copies_weight(const AcquireLocks& several) {
+// Each lock keeps a copy of the metadata, and each wait one of its caller. Those of one lock are
+// never heavy.
+std::uint64_t copies_weight(const AcquireLocks& several, std::size_t caller_bytes) {
     constexpr std::uint64_t heavy = 8U << 10U;
-    const std::uint64_t bytes = several.locks.size() * several.details.metadata.size();
+    const std::uint64_t bytes = several.locks.size() * (several.details.metadata.size() +
+                                                        (several.wait > 0 ? caller_bytes : 0));
     return bytes >= heavy ? bytes : 0;
 }
 
@@ -36,6 +38,7 @@ std::size_t crowd_at(const std::string& lock, const Machine& state) {
 struct Scales {
     const Machine& state;
     bool expects_a_crowd{};
+    std::size_t caller_bytes{};
 
     std::uint64_t operator()(const PutKey& put) const { return put.value.size(); }
     std::uint64_t operator()(const SetSchema& schema) const { return schema.text.size(); }
@@ -53,7 +56,7 @@ struct Scales {
         const std::uint64_t waits = sum(several.locks, [&](const auto& one) {
             return several.wait > 0 ? waiting(one.name, several.session) : 0;
         });
-        return waits + copies_weight(several);
+        return waits + copies_weight(several, caller_bytes);
     }
     std::uint64_t operator()(const Transact& all) const {
         return sum(all.compares, *this) + sum(all.then, *this) + sum(all.otherwise, *this);
@@ -118,15 +121,15 @@ bool is_crowded(const std::string& lock, const Machine& state, std::size_t comin
 
 bool is_bulky_acquire(const Command& command) {
     const auto* several = std::get_if<AcquireLocks>(&command);
-    return several != nullptr && copies_weight(*several) > 0;
+    return several != nullptr && copies_weight(*several, 0) > 0;
 }
 
 std::uint64_t weight_in_a_crowd(const Command& command, const Machine& state) {
     return std::min(std::visit(Scales{state, true}, command), weight_max);
 }
 
-std::uint64_t weight_of(const Command& command, const Machine& state) {
-    return std::min(std::visit(Scales{state}, command), weight_max);
+std::uint64_t weight_of(const Command& command, const Machine& state, const Caller& caller) {
+    return std::min(std::visit(Scales{state, false, caller.bytes()}, command), weight_max);
 }
 
 }  // namespace gavel::core

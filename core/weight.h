@@ -10,7 +10,8 @@ namespace gavel::core {
 
 // What a command will cost each member if it meets that state, about: as much as a put of so many
 // bytes. It decides only when a command runs, never what it does.
-std::uint64_t weight_of(const statemachine::Command& command, const statemachine::Machine& state);
+std::uint64_t weight_of(const statemachine::Command& command, const statemachine::Machine& state,
+                        const statemachine::Caller& caller = {});
 
 // So many hold or want that lock that their waits may come together. `coming` are on their way.
 bool is_crowded(const std::string& lock, const statemachine::Machine& state,

@@ -170,30 +170,25 @@ EnableAccess take(schema::EnableAccess& from, Check& check) {
 }  // namespace
 
 void put_access(const Caller& from, schema::Caller& to) {
-    static_assert(fields_of<Caller> == 4);
+    static_assert(fields_of<Caller> == 3);
     if (from.by == Caller::By::token) to.set_token(from.token);
-    if (from.by == Caller::By::certificate) to.set_certificate(from.certificate);
     if (from.by == Caller::By::socket) to.set_socket(true);
-    for (const auto& name : from.unlisted) to.add_unlisted(name);
+    for (const auto& name : from.names) to.add_names(name);
 }
 
 Caller take_access(schema::Caller& from, Check& check) {
-    static_assert(fields_of<Caller> == 4);
+    static_assert(fields_of<Caller> == 3);
     static_assert(is_last_enumerator<Caller::By::socket>);
-    if (from.has_token() || from.has_socket()) {
-        check.that(from.unlisted().empty() && (from.has_token() || from.socket()));
-        return {.by = from.has_token() ? Caller::By::token : Caller::By::socket,
-                .token = from.token()};
+    check.that(from.names().empty() == (from.has_token() || from.has_socket()));
+    if (from.has_token()) return {.by = Caller::By::token, .token = from.token()};
+    if (from.has_socket()) {
+        check.that(from.socket());
+        return {.by = Caller::By::socket};
     }
-    Caller caller;
-    check.that(std::cmp_less_equal(from.unlisted_size(), unlisted_names_max));
-    for (auto& name : *from.mutable_unlisted())
-        caller.unlisted.push_back(check.text(&name, label_bytes_max));
-    if (from.has_certificate()) {
-        caller.by = Caller::By::certificate;
-        caller.certificate = check.text(from.mutable_certificate(), label_bytes_max);
-    }
-    check.that(caller != Caller{});
+    check.that(std::cmp_less_equal(from.names_size(), caller_names_max));
+    Caller caller{.by = Caller::By::certificate};
+    for (auto& name : *from.mutable_names())
+        caller.names.push_back(check.text(&name, label_bytes_max));
     return caller;
 }
 

@@ -13,7 +13,7 @@ statemachine::Caller take_access(schema::Caller& from, Check& check);
 
 template <class M>
 void put_caller(const statemachine::Caller& from, M& to) {
-    if (from != statemachine::Caller{}) put_access(from, *to.mutable_caller());
+    if (from.by != statemachine::Caller::By::nothing) put_access(from, *to.mutable_caller());
 }
 
 template <class M>

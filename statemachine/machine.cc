@@ -77,6 +77,8 @@ public:
         if (!globals_.removed.empty()) {
             requests_.forget(step, [this](MemberNumber id) { return members_.is_gone(id); });
         }
+        const bool is_certified = entry.caller.by == Caller::By::certificate;
+        auto certified = is_certified ? registry_.book()->rights_of(entry.caller) : nullptr;
         Answer answer = answer_once(step, entry);
         end_sessions_that_go_with_their_locks(step);
         for (const SettledWait& wait : step.settled) idempotency_.settle(step, wait);
@@ -88,7 +90,8 @@ public:
         Applied applied{.request = entry.request,
                         .revision = answer.revision,
                         .repeated = answer.repeated,
-                        .outcome = std::move(answer.outcome)};
+                        .outcome = std::move(answer.outcome),
+                        .certified = std::move(certified)};
         applied.got = answer.repeated ? got_before(entry, applied.outcome) : std::move(step.got);
         applied.events = history_.add(step);
         applied.changed = rows_.take_changed();

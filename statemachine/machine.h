@@ -20,6 +20,7 @@
 namespace gavel::statemachine {
 
 struct AccessBook;
+class Rights;
 
 // What executing one slot did.
 struct Applied {
@@ -32,6 +33,7 @@ struct Applied {
     // What a transaction's gets found, in order. Null: no such key, or, of a repeat, a value that
     // has been replaced since; the outcome tells which.
     std::vector<Ptr<KeyValue>> got{};
+    Ptr<Rights> certified{};  // Whom the caller's certificate proved. Null: it came without one.
 };
 
 // The replicated state: sessions, locks, keys, and what has been seen of requests. A plain data

@@ -78,10 +78,9 @@ struct Fields {
         digest.text(waiter.idempotency_key);
         digest.number(ordinal(waiter.mode)).number(waiter.limit);
         if (waiter.caller != Caller{}) {
-            static_assert(fields_of<Caller> == 4);
+            static_assert(fields_of<Caller> == 3);
             digest.number(11).number(ordinal(waiter.caller.by)).number(waiter.caller.token);
-            digest.text(waiter.caller.certificate);
-            for (const auto& name : waiter.caller.unlisted) digest.number(14).text(name);
+            for (const auto& name : waiter.caller.names) digest.number(14).text(name);
         }
         add_if_set(digest, 12, waiter.identity);
     }

@@ -99,12 +99,11 @@ void Witness::audit(const Call& call, std::string_view event, unsigned status) c
     const auto& write = call.services.options.access.audit;
     if (!write) return;
     const Pass& pass = call.pass;
-    std::string proof = proof_text(pass.who.caller);
+    std::string proof = proof_text(pass.who);
     if (pass.shown.has_authorization && pass.who.caller.by != statemachine::Caller::By::token) {
         const std::string unknown =
             pass.shown.token ? "unknown token " + hex(pass.shown.token->id) : "malformed token";
-        proof = pass.who.caller.by == statemachine::Caller::By::nothing ? unknown
-                                                                        : proof + ", " + unknown;
+        proof = proof == "none" ? unknown : proof + ", " + unknown;
     }
     const bool is_first_operator = !pass.is_judged && pass.shown.wire.is_operator_at_socket;
     const std::string_view identity = pass.who.rights == nullptr ? std::string_view()

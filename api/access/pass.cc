@@ -23,18 +23,25 @@ statemachine::Caller caller_by_wire(const statemachine::AccessBook& book, const 
     using By = statemachine::Caller::By;
     if (wire.is_operator_at_socket) return {.by = By::socket};
     if (wire.certificate == nullptr) return {};
-    // The state that executes a command may list them.
-    std::vector<std::string> unlisted;
+    // The state that executes a command may list other names, so as many as fit go along.
+    constexpr std::size_t most = statemachine::caller_names_max;
+    const auto is_listed = [&](const std::string& name) {
+        return book.certificates.contains(name);
+    };
+    const auto listed =
+        static_cast<std::size_t>(std::ranges::count_if(*wire.certificate, is_listed));
+    std::size_t room = most - std::min(most, listed);
+    std::vector<std::string> names;
     for (const std::string& name : *wire.certificate) {
-        if (book.certificates.contains(name)) {
-            return {.by = By::certificate, .certificate = name, .unlisted = std::move(unlisted)};
+        if (names.size() == most) break;
+        if (!is_listed(name)) {
+            if (room == 0 || name.size() > statemachine::label_bytes_max) continue;
+            --room;
         }
-        if (unlisted.size() < statemachine::unlisted_names_max &&
-            name.size() <= statemachine::label_bytes_max) {
-            unlisted.push_back(name);
-        }
+        names.push_back(name);
     }
-    return {.unlisted = std::move(unlisted)};
+    if (names.empty()) return {};
+    return {.by = By::certificate, .names = std::move(names)};
 }
 
 WireProofs proofs_for(const Request& request, const WireProofs& wire) {
@@ -101,6 +108,12 @@ Identified identify(const statemachine::AccessBook& book, const Shown& shown) {
 void Pass::count_as_socket() {
     who.caller = {.by = statemachine::Caller::By::socket};
     book.reset();  // The connection's next request is identified anew.
+}
+
+void Pass::count_as(statemachine::Ptr<statemachine::Rights> rights) {
+    if (rights == who.rights) return;
+    who.rights = std::move(rights);
+    book.reset();
 }
 
 bool Pass::is_outsider() const {

@@ -71,6 +71,8 @@ struct Pass {
     }
     // For the command that switches access control on: until then the book knows no callers.
     void count_as_socket();
+    // The state that executed its command may have known its certificate as another identity's.
+    void count_as(statemachine::Ptr<statemachine::Rights> rights);
     // It has proved nothing and may do nothing, so it is not told of revision and leader.
     bool is_outsider() const;
 };

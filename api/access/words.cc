@@ -85,10 +85,15 @@ std::string missing_text(const statemachine::Denied& denied) {
     return verbs + " on " + realm + (denied.name.empty() ? "" : " under '" + denied.name + "'");
 }
 
-std::string proof_text(const statemachine::Caller& caller) {
+std::string proof_text(const Identified& who) {
+    const statemachine::Caller& caller = who.caller;
     using By = statemachine::Caller::By;
     if (caller.by == By::token) return "token " + hex(caller.token);
-    if (caller.by == By::certificate) return "certificate " + caller.certificate;
+    if (caller.by == By::certificate) {
+        const auto name =
+            std::ranges::find_first_of(caller.names, who.rights->identity().certificates);
+        if (name != caller.names.end()) return "certificate " + *name;
+    }
     return caller.by == By::socket ? "socket" : "none";
 }
 

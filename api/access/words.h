@@ -5,6 +5,7 @@
 #include <string_view>
 #include <vector>
 
+#include "api/access/pass.h"
 #include "api/problem.h"
 #include "statemachine/access/records.h"
 #include "statemachine/outcomes.h"
@@ -24,7 +25,7 @@ std::string any_of_words(statemachine::Verbs verbs);
 std::string missing_text(const statemachine::Denied& denied);
 
 // "token 4f…", "certificate cn:alice", "socket" or "none".
-std::string proof_text(const statemachine::Caller& caller);
+std::string proof_text(const Identified& who);
 
 // `identity` may be empty.
 Problem problem_of(const statemachine::Denied& denied, std::string_view identity);

@@ -99,10 +99,11 @@ void get_access(const CallPtr& call) {
     read(
         call, [](const statemachine::Machine& state) { return state.access(); },
         [](const Call& back, const statemachine::Ptr<statemachine::AccessBook>& book) {
-            const auto [caller, rights] = identify(*book, back.pass.shown);
+            const Identified who = identify(*book, back.pass.shown);
+            const auto& rights = who.rights;
             JsonWriter json;
             json.open('{').flag("enabled", book->is_on()).flag("narrowed", book->is_narrowed());
-            json.text("identity", rights->identity().name).text("proof", proof_text(caller));
+            json.text("identity", rights->identity().name).text("proof", proof_text(who));
             json.flag("operator", book->is_on() && rights->is_operator()).key("policies").open('[');
             for (const auto& policy : rights->identity().policies) json.text(policy);
             return json_response(200, json.close(']').close('}').take());

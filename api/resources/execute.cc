@@ -54,10 +54,19 @@ void submit_and_tell(const CallPtr& call, Submission submission, FinishFurther f
                 [call = std::move(call), finish = std::move(finish), result = std::move(result)] {
                     if (const auto* executed = std::get_if<Executed>(&result)) {
                         call->revision = executed->applied;
+                        if (executed->certified) call->pass.count_as(executed->certified);
                     }
                     finish(call, result);
                 });
         });
+}
+
+// It now proves another identity, or none. What anonymous began goes on whoever it becomes.
+bool has_lost_its_certificate(const Call& call) {
+    const Identified& who = call.pass.who;
+    return who.caller.by == statemachine::Caller::By::certificate &&
+           who.rights->id() != statemachine::anonymous_id &&
+           call.services.gateway.access()->rights_of(who.caller)->id() != who.rights->id();
 }
 
 // A wait that lost its right ends like one whose time is up. And the command that finds a repeat
@@ -68,6 +77,9 @@ std::optional<Problem> objection_to(Call& call, const Executed& executed) {
         return problem_of(call, *denied);
     const bool may_have_waited = std::holds_alternative<statemachine::LockHeld>(outcome) ||
                                  std::holds_alternative<statemachine::SessionNotFound>(outcome);
+    if (may_have_waited && has_lost_its_certificate(call)) {
+        return problem_of(call, {.why = statemachine::Denied::Why::unproved});
+    }
     if (executed.repeated || may_have_waited) return objection_now(call);
     if (!call.pass.is_judged || !std::holds_alternative<statemachine::LockGranted>(outcome)) {
         return std::nullopt;

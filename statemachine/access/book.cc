@@ -23,10 +23,6 @@ Ptr<Rights> built_in(std::string_view name, IdentityId id, bool is_operator) {
 Ptr<Rights> AccessBook::rights_of(const Caller& caller) const {
     static const Ptr<Rights> unbounded = built_in(anonymous_name, anonymous_id, true);
     if (!is_on()) return unbounded;
-    for (const std::string& name : caller.unlisted) {
-        const auto found = certificates.find(name);
-        if (found != certificates.end()) return rights_of(found->second);
-    }
     switch (caller.by) {
         case Caller::By::token: {
             const auto found = tokens.find(caller.token);
@@ -34,10 +30,12 @@ Ptr<Rights> AccessBook::rights_of(const Caller& caller) const {
             const AccessToken& shown = *found->second;
             return shown.invites.empty() ? rights_of_name(shown.identity) : rights_of(invited_id);
         }
-        case Caller::By::certificate: {
-            const auto found = certificates.find(caller.certificate);
-            return found == certificates.end() ? nullptr : rights_of(found->second);
-        }
+        case Caller::By::certificate:
+            for (const std::string& name : caller.names) {
+                const auto found = certificates.find(name);
+                if (found != certificates.end()) return rights_of(found->second);
+            }
+            break;
         case Caller::By::socket:
             return rights_of(socket_id);
         case Caller::By::nothing:

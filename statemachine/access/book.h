@@ -35,7 +35,7 @@ struct AccessBook {
     bool is_on() const { return switched != nullptr; }
     bool is_narrowed() const { return is_on() && switched->narrowed != 0; }
 
-    // Null: the proof does not count any more. While access control is off everybody is anonymous,
+    // Null: the token does not count any more. While access control is off everybody is anonymous,
     // with an operator's rights.
     Ptr<Rights> rights_of(const Caller& caller) const;
     // Null: there is no such identity.

@@ -97,10 +97,16 @@ struct Caller {
     enum class By : std::uint8_t { nothing, token, certificate, socket };
     By by{};
     TokenId token{};
-    std::string certificate{};  // As in Identity::certificates.
-    // More telling names of its certificate, which no identity listed as far as that member knew.
-    std::vector<std::string> unlisted{};
+    // Of its certificate, as in Identity::certificates, the most telling first. The first one that
+    // an identity lists counts; without one the caller is anonymous.
+    std::vector<std::string> names{};
     bool operator==(const Caller&) const = default;
+
+    std::size_t bytes() const {
+        std::size_t sum = 0;
+        for (const std::string& name : names) sum += name.size();
+        return sum;
+    }
 };
 
 }  // namespace gavel::statemachine

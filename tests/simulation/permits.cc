@@ -71,10 +71,6 @@ std::optional<Permits::Actor> Permits::Books::actor(const std::string& identity)
 
 std::optional<Permits::Actor> Permits::Books::actor(const Caller& caller) const {
     if (identities.empty()) return Actor{.who = {"anonymous", 0}, .is_operator = true};
-    for (const auto& shown : caller.unlisted) {
-        if (auto listed = actor(Caller{.by = Caller::By::certificate, .certificate = shown}))
-            return listed;
-    }
     if (caller.by == Caller::By::nothing) return actor("anonymous");
     if (caller.by == Caller::By::socket) return actor("socket");
     if (caller.by == Caller::By::token) {
@@ -83,10 +79,12 @@ std::optional<Permits::Actor> Permits::Books::actor(const Caller& caller) const 
         const std::string& identity = token->second.made.identity;
         return identity.empty() ? Actor{} : actor(identity);
     }
-    for (const auto& [name, identity] : identities) {
-        if (std::ranges::count(identity.certificates, caller.certificate) > 0) return actor(name);
+    for (const auto& shown : caller.names) {
+        for (const auto& [name, identity] : identities) {
+            if (std::ranges::count(identity.certificates, shown) > 0) return actor(name);
+        }
     }
-    return std::nullopt;
+    return actor("anonymous");
 }
 
 const Permits::Books& Permits::books_at(Revision at) const {

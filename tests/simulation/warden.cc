@@ -45,9 +45,8 @@ std::string Warden::name(const char* prefix, std::uint64_t count) {
 
 Caller Warden::guest() {
     if (prng_.chance(25)) {
-        Caller caller{.by = Caller::By::certificate, .certificate = name("cn:g", 3)};
-        if (prng_.chance(20)) caller = {};
-        if (prng_.chance(50)) caller.unlisted = {name("cn:g", 3)};
+        Caller caller{.by = Caller::By::certificate, .names = {name("cn:g", 3)}};
+        if (prng_.chance(50)) caller.names.push_back(name("cn:g", 3));
         return caller;
     }
     return prng_.chance(10) ? Caller{} : Caller{.by = Caller::By::token, .token = prng_.below(5)};

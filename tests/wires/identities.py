@@ -47,7 +47,7 @@ def test_a_certificate_proves_its_identity_until_it_is_taken_away(run: Run) -> N
         assert b'event: access' in stream.read()
 
 
-def test_a_member_that_is_behind_writes_nothing_by_a_name_that_no_longer_counts(run: Run) -> None:
+def test_a_member_that_is_behind_writes_and_audits_by_the_name_that_counts_now(run: Run) -> None:
     with Secured(run) as cluster:
         cluster.secure()
         give_socket(cluster.members[0])
@@ -55,12 +55,39 @@ def test_a_member_that_is_behind_writes_nothing_by_a_name_that_no_longer_counts(
         await_that('it is on', lambda: at_home(cluster, 'access enable').returncode == 0)
         laggard = next(each for each in cluster.members[1:] if each is not cluster.leader())
         laggard.context = cluster.context(cluster.client_ca.sign('app', 'DNS:app.example'))
+        assert at_home(cluster, 'identity set ad --policy operators --certificate cn:admin').returncode == 0
         for _ in range(10):
-            assert at_home(cluster, 'identity set none --no-certificates').returncode == 0
             connection = laggard.connect()
             assert ask(connection, 'GET', '/v1/access').json()['identity'] == 'anonymous'
             laggard.send(signal.SIGSTOP)
             assert at_home(cluster, 'identity set none --certificate dns:app.example').returncode == 0
             connection.request('PUT', '/v1/config/a')
             laggard.send(signal.SIGCONT)
-            assert connection.getresponse().status == 403
+            assert (refused := connection.getresponse()).status == 403 and b'none lacks' in refused.read()
+            assert at_home(cluster, 'identity set none --no-certificates').returncode == 0
+            assert ask(connection, 'GET', '/v1/access').json()['identity'] == 'anonymous'
+            laggard.send(signal.SIGSTOP)
+            listed = at_home(cluster, 'identity set boss --policy operators --certificate cn:app')
+            connection.request('PUT', '/v1/config/by-boss')
+            laggard.send(signal.SIGCONT)
+            assert listed.returncode == 0 and connection.getresponse().status < 300
+            assert at_home(cluster, 'identity set boss --no-certificates').returncode == 0
+        await_that('the audit has all', lambda: 10 == sum(
+            'identity=boss' in line and 'by-boss' in line for line in laggard.log().splitlines()))
+
+
+def test_a_wait_ends_with_401_when_its_certificate_becomes_anothers(run: Run) -> None:
+    with Secured(run, 1) as cluster:
+        cluster.secure()
+        member = cluster.members[0]
+        give_socket(member)
+        cluster.start()
+        await_that('it is on', lambda: at_home(cluster, 'access enable').returncode == 0)
+        assert at_home(cluster, 'identity set a --policy everything --certificate cn:app').returncode == 0
+        member.context = cluster.context(cluster.client_ca.sign('app', 'DNS:app.example'))
+        assert member.ask('PUT', '/v1/locks/l?ttl=1m').ok
+        waits = member.connect()
+        waits.request('PUT', '/v1/locks/l?ttl=1m&wait=20s')
+        await_that('it waits', lambda: member.ask('GET', '/v1/locks/l').json()['queue'])
+        moved = at_home(cluster, 'identity set b --policy everything --certificate dns:app.example')
+        assert moved.returncode == 0 and waits.getresponse().status == 401

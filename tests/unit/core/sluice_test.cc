@@ -225,5 +225,16 @@ TEST(Weight, CountsWhatAShortCommandMeetsInTheState) {
     EXPECT_FALSE(is_heavy(RollBack{.target = "many/1", .to = then}));
 }
 
+TEST(Weight, CountsTheNamesOfACertificateThatEachWaitKeeps) {
+    CoreCluster cluster(1);
+    const auto& state = cluster.core(cluster.leader()).machine();
+    const statemachine::AcquireLocks both{.locks = {{"a"}, {"b"}}, .wait = 1'000};
+    const statemachine::Caller caller{.by = statemachine::Caller::By::certificate,
+                                      .names = std::vector(16, std::string(256, 'n'))};
+
+    EXPECT_EQ(weight_of(both, state), 0U);
+    EXPECT_EQ(weight_of(both, state, caller), 2U * 16 * 256);
+}
+
 }  // namespace
 }  // namespace gavel::core

@@ -246,8 +246,7 @@ std::vector<PeerMessage> peer_samples() {
                         .expires_in = 12,
                         .leader_start = 13},
         KeepAlive{10, 11, {.by = Caller::By::token, .token = 12}},
-        KeepAlive{
-            10, 11, {.by = Caller::By::certificate, .certificate = "cn:a", .unlisted = {"dns:b"}}},
+        KeepAlive{10, 11, {.by = Caller::By::certificate, .names = {"dns:b", "cn:a"}}},
         KeepAlive{10, 11, {.by = Caller::By::socket}},
         KeepAliveAnswer{.number = 10, .verdict = KeepAliveAnswer::Verdict::unproved},
         KeepAliveAnswer{.number = 10, .verdict = KeepAliveAnswer::Verdict::no_sessions},

@@ -260,7 +260,7 @@ TEST_F(Access, KeepsAWaitThatWasRepeatedWithTheNextToken) {
 TEST_F(Access, EndsTheSessionsOfACertificateThatIsTakenAwayNow) {
     change(EnableAccess{});
     change(SetIdentity{{"app", {"everything"}, {"cn:app"}}});
-    open({.by = Caller::By::certificate, .certificate = "cn:app"});
+    open({.by = Caller::By::certificate, .names = {"cn:app"}});
 
     EXPECT_EQ(change(SetIdentity{{"app", {"everything"}}}, true),
               Outcome(AccessChanged{.sessions_ended = 1}));
@@ -270,9 +270,8 @@ TEST_F(Access, EndsTheSessionsOfACertificateThatIsTakenAwayNow) {
 TEST_F(Access, JudgesACertificateByTheMostTellingNameThatIsListedNow) {
     change(EnableAccess{});
     change(SetIdentity{{"wide", {"everything"}, {"cn:a"}}});
-    const Caller listed{
-        .by = Caller::By::certificate, .certificate = "cn:a", .unlisted = {"dns:a"}};
-    const Caller unknown{.unlisted = {"uri:a", "dns:a"}};
+    const Caller listed{.by = Caller::By::certificate, .names = {"dns:a", "cn:a"}};
+    const Caller unknown{.by = Caller::By::certificate, .names = {"uri:a", "dns:a"}};
     as(socket, acquire(open(socket)));
     for (const Caller& caller : {listed, unknown}) as(caller, acquire(open(caller)));
     EXPECT_EQ(driver.machine().queue_length("l"), 2U);
@@ -282,6 +281,19 @@ TEST_F(Access, JudgesACertificateByTheMostTellingNameThatIsListedNow) {
     EXPECT_EQ(driver.machine().queue_length("l"), 0U);
     for (const Caller& caller : {listed, unknown})
         EXPECT_TRUE(is_denied(as(caller, PutKey{.key = "a"})));
+}
+
+TEST_F(Access, KeepsTheWaitOfACertificateWhileItsIdentityListsOneOfItsNames) {
+    change(EnableAccess{});
+    change(SetIdentity{{"app", {"everything"}, {"dns:a", "cn:a"}}});
+    const Caller app{.by = Caller::By::certificate, .names = {"dns:a", "cn:a"}};
+    as(socket, acquire(open(socket)));
+    as(app, acquire(open(app)));
+
+    change(SetIdentity{{"app", {"everything"}, {"cn:a"}}});
+    EXPECT_EQ(driver.machine().queue_length("l"), 1U);
+    change(SetIdentity{{"app", {"everything"}}});
+    EXPECT_EQ(driver.machine().queue_length("l"), 0U);
 }
 
 TEST_F(Access, ShutsOutAndLetsGoThoughNoIdempotencyKeyHasRoom) {

@@ -73,12 +73,11 @@ Caller Chance::caller(const Machine& machine, SessionId session) {
         }
     }
     const std::uint64_t dice = prng_.below(100);
-    if (dice < 20) return {};
-    if (dice < 25) return {.unlisted = {name("cn:c", 3), name("cn:c", 3)}};
+    if (dice < 25) return {};
     if (dice < 40) return {.by = Caller::By::socket};
     if (dice < 50) {
-        Caller caller{.by = Caller::By::certificate, .certificate = name("cn:c", 3)};
-        if (dice < 44) caller.unlisted = {name("cn:c", 3)};
+        Caller caller{.by = Caller::By::certificate, .names = {name("cn:c", 3)}};
+        if (dice < 44) caller.names.push_back(name("cn:c", 3));
         return caller;
     }
     if (dice < 54 || book.tokens.empty()) return {.by = Caller::By::token, .token = prng_.below(8)};
