@@ -291,7 +291,8 @@ private:
         end.patience = tidy_patience;
         end.attempt_limit = tidy_attempt_limit;
         const auto ended = client.call(end);
-        const bool is_anothers = !ended && is_not_the_owners(ended.error());
+        const bool is_anothers = (!ended && is_not_the_owners(ended.error())) ||
+                                 (!released && is_not_the_owners(released.error()));
         // An identity that was thrown out is forbidden to end a session that is no more.
         const bool done = ended || released ||
                           (ended.error().code == "forbidden" && !is_anothers) ||
