@@ -29,7 +29,8 @@ std::optional<std::uint64_t> parse_hex(std::string_view text) {
 bool is_lower_hex(std::string_view text) {
     // Secrets pass here, so the time does not depend on the digits.
     unsigned others = 0;
-    for (const unsigned char c : text) {
+    for (const char each : text) {
+        const auto c = static_cast<unsigned char>(each);
         others |= static_cast<unsigned>(c - unsigned{'0'} > 9U) &
                   static_cast<unsigned>(c - unsigned{'a'} > 5U);
     }

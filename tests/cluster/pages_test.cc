@@ -63,6 +63,7 @@ const std::vector<Untyped> untyped{
     {"docs/access.md", "GAVEL_TOKEN_FILE=", "tests/procedures types it"},
     {"docs/access.md", "gavel access status", "tests/procedures types it"},
     {"docs/access.md", "(umask 077; ", "tests/procedures types it"},
+    {"docs/access.md", "[Service]", "tests/procedures writes that file"},
     {"docs/access.md", R"({"rules": )", "tests/procedures writes that file"},
     {"docs/architecture.md", "client ── HTTP", "a picture"},
     {"docs/cli.md", "default = ", "tests/procedures writes that file"},

@@ -51,7 +51,11 @@ TEST(Log, S27_EqualCommandsLeaveEqualStatesOverCrashesAndReplay) {
     std::size_t loaded_rows = 0;
     std::set<std::size_t> commands;
     std::set<std::size_t> outcomes;
-    for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    // Which seed comes to the rarest outcomes changes with whatever is drawn.
+    const auto lacks_some = [&] {
+        return outcomes.size() < std::variant_size_v<statemachine::Outcome>;
+    };
+    for (std::uint64_t seed = 1; seed <= 20 || (seed <= 200 && lacks_some()); ++seed) {
         Executors executors(statemachine::tight, 64);
         statemachine::Chance chance(seed, 1 + seed % statemachine::newest_level);
         Cluster cluster({.seed = seed, .executor = &executors});

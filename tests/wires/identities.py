@@ -32,9 +32,11 @@ def test_a_certificate_proves_its_identity_until_it_is_taken_away(run: Run) -> N
         assert who(tester, {}) == 'by-name'
         assert who(tester, {'Sec-Fetch-Site': 'cross-site'}) == 'anonymous'
         kept, host = member.connect(), f'127.0.0.1:{member.port}'
-        for fields, identity in [({}, 'by-name'), ({'Sec-Fetch-Site': 'cross-site'}, 'anonymous'),
-                                 ({'Origin': f'https://{host}'}, 'by-name'),
-                                 ({'Origin': f'http://{host}'}, 'anonymous'), ({}, 'by-name')]:
+        turns: list[tuple[dict[str, str], str]] = [
+            ({}, 'by-name'), ({'Sec-Fetch-Site': 'cross-site'}, 'anonymous'),
+            ({'Origin': f'https://{host}'}, 'by-name'), ({'Origin': f'http://{host}'}, 'anonymous'),
+            ({}, 'by-name')]
+        for fields, identity in turns:
             assert ask(kept, 'GET', '/v1/access', headers=fields).json()['identity'] == identity, fields
         assert who(tester, {'Authorization': 'Bearer wrong'}) == 401
         token = at_home(cluster, 'token create by-uri -o value').stdout.strip()
