@@ -80,7 +80,9 @@ struct Fields {
         if (waiter.caller != Caller{}) {
             static_assert(fields_of<Caller> == 3);
             digest.number(11).number(ordinal(waiter.caller.by)).number(waiter.caller.token);
-            for (const auto& name : waiter.caller.names) digest.number(14).text(name);
+            // Stored hashes have an empty text where the caller has no name.
+            if (waiter.caller.names.empty()) digest.text({});
+            for (const auto& name : waiter.caller.names) digest.text(name);
         }
         add_if_set(digest, 12, waiter.identity);
     }
