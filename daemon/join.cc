@@ -18,7 +18,7 @@
 #include "core/roster.h"
 #include "daemon/bootstrap.h"
 #include "daemon/complaint.h"
-#include "daemon/http_post.h"
+#include "daemon/http_call.h"
 #include "daemon/stop_request.h"
 #include "daemon/wires/wires.h"
 #include "persistence/folder.h"

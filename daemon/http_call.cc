@@ -1,4 +1,4 @@
-#include "daemon/http_post.h"
+#include "daemon/http_call.h"
 
 #include <array>
 #include <boost/asio/io_context.hpp>
