@@ -108,6 +108,7 @@ struct MemberView {
     statemachine::FormatLevel newest_level{};  // That its program knows; 0: not heard yet.
     statemachine::FormatLevel marked{};        // Its directory, as far as it has told.
     std::optional<std::chrono::milliseconds> last_report{};  // Since; it told its levels then.
+    std::uint64_t compared{};  // The latest slot at which it was found to have this member's state.
 };
 
 // A snapshot of what the member knows of itself and the others.

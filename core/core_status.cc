@@ -242,10 +242,12 @@ api::Status Core::status() const {
             view.client_address = config_.client_address;
             view.applied = globals.applied;
             view.lag = 0;
+            view.compared = globals.applied;
             view.durable = durable_applied_;
             view.last_contact = std::chrono::milliseconds(0);
             view.version = config_.version;
         } else {
+            view.compared = hashes_.equal_with({member.id}).number;
             if (const auto report = reports_.find({member.id}); report != reports_.end()) {
                 view.client_address = report->second.report.client_address;
                 view.applied = report->second.report.applied;

@@ -3302,6 +3302,7 @@ components:
         last_contact: {type: [string, 'null']}
         version: {type: [string, 'null']}
         newest_level: {description: The newest format level that its program knows., type: [integer, 'null']}
+        compared: {description: 'The latest slot at which it was found to have this member''s state; 0: none since this member''s start.', type: integer, format: int64}
     MemberId: {type: integer, minimum: 1, maximum: 65535}
     AddMember:
       type: object
