@@ -33,16 +33,45 @@ Result<std::vector<InitialMember>, ConfigError> initial_members(const Options& o
                                        .peer_address = *address}};
 }
 
-// Which of the members this one is: the one that is named, or the only one.
+std::string_view first_label(std::string_view host) { return host.substr(0, host.find('.')); }
+
+// The member that is called like the host, or else the only one whose address names the host.
+std::optional<InitialMember> member_on_host(const std::vector<InitialMember>& members,
+                                            std::string_view host) {
+    const auto only = [&](const auto& fits) -> std::optional<InitialMember> {
+        if (std::ranges::count_if(members, fits) != 1) return std::nullopt;
+        return *std::ranges::find_if(members, fits);
+    };
+    const auto named =
+        only([&](const InitialMember& each) { return same_host(each.name, first_label(host)); });
+    if (named) return named;
+    return only([&](const InitialMember& each) {
+        const std::string& there = each.peer_address.host;
+        return !is_numeric(each.peer_address) &&
+               (same_host(there, host) || same_host(first_label(there), host) ||
+                same_host(there, first_label(host)));
+    });
+}
+
+// Which of the members this one is. With --join it may be none of them, though there is only one.
 Result<InitialMember, ConfigError> own_entry(const Options& options,
                                              const std::vector<InitialMember>& members) {
-    if (!options.name && members.size() == 1) return members.front();
-    if (!options.name)
-        return ConfigError{
-            "--initial-cluster names several members: say by --name which one this is"};
-    const auto found = std::ranges::find(members, *options.name, &InitialMember::name);
-    if (found != members.end()) return *found;
-    return ConfigError{"--initial-cluster does not name this member, '" + *options.name + "'"};
+    if (options.name) {
+        const auto found = std::ranges::find(members, *options.name, &InitialMember::name);
+        if (found != members.end()) return *found;
+        return ConfigError{"--initial-cluster does not name this member, '" + *options.name + "'"};
+    }
+    if (members.size() == 1 && options.join.empty()) return members.front();
+    if (const auto found = member_on_host(members, options.host_name)) return *found;
+    return ConfigError{"--initial-cluster names several members, and the host's name '" +
+                       options.host_name + "' picks none: say by --name which one this is"};
+}
+
+std::optional<InitialMember> own_entry_in_list(const Options& options) {
+    const auto members = parse_initial_cluster(options.initial_cluster.value_or(""));
+    if (!members) return std::nullopt;
+    const auto own = own_entry(options, *members);
+    return own ? std::optional(*own) : std::nullopt;
 }
 
 // The cluster's id and its first state are made from the list, so all founders need one spelling.
@@ -139,11 +168,46 @@ std::string cluster_id(const std::vector<InitialMember>& members, std::uint64_t 
     return hex(hash64(whole, 1)) + hex(hash64(whole, 2));
 }
 
+bool is_founder(const Options& options) { return own_entry_in_list(options).has_value(); }
+
+bool is_lone_founder(const persistence::Identity& identity) {
+    // A cluster that was recovered begins with a higher number.
+    return identity.member == 1 && identity.contacts.empty() && founders_of(identity).size() == 1;
+}
+
+std::optional<std::string> name_to_join_by(const Options& options) {
+    if (options.name || !options.initial_cluster) return options.name;
+    if (const auto own = own_entry_in_list(options)) return own->name;
+    std::string name(first_label(options.host_name));
+    for (char& c : name) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+    return is_member_name(name) ? std::optional(name) : std::nullopt;
+}
+
+std::string without_wildcard(const std::string& client_url, const Address& peer_address,
+                             const std::string& host_name) {
+    auto url = parse_client_url(client_url);
+    if (!url || !is_wildcard(url->address)) return client_url;
+    const auto is_ipv6 = [](const Address& address) {
+        return address.host.find(':') != std::string::npos;
+    };
+    const bool is_served_there = !is_wildcard(peer_address) && !is_loopback(peer_address) &&
+                                 (is_ipv6(url->address) || !is_ipv6(peer_address));
+    url->address.host = is_served_there ? peer_address.host : host_name;
+    const std::string text = to_string(*url);
+    const bool can_be_told = parse_client_url(text) && text.size() <= statemachine::label_bytes_max;
+    return can_be_told ? text : client_url;
+}
+
 Result<Address, ConfigError> own_peer_address(const Options& options) {
     const auto listed = options.peer_addresses.find(options.name.value_or(""));
     if (!options.peer_advertise && is_wildcard(options.peer_listen) &&
         listed != options.peer_addresses.end())
         return listed->second;
+    // Hosts that share one file can say nothing of themselves in it.
+    if (!options.peer_advertise && is_wildcard(options.peer_listen) && options.initial_cluster) {
+        const auto own = own_entry_in_list(options);
+        return own ? own->peer_address : Address{options.host_name, options.peer_listen.port};
+    }
     const bool advertised = options.peer_advertise.has_value();
     const Address& address = advertised ? *options.peer_advertise : options.peer_listen;
     const auto error =
@@ -199,7 +263,9 @@ std::optional<std::string> contradiction(const Options& options,
     if (options.alpha && *options.alpha != kept.alpha) {
         return made_with("alpha", std::to_string(kept.alpha), std::to_string(*options.alpha));
     }
-    if (options.initial_cluster) {
+    // Whoever has joined never used the list, and its cluster may have been recovered since.
+    const bool has_joined = !options.join.empty() && !kept.contacts.empty();
+    if (options.initial_cluster && !has_joined) {
         const auto given = initial_members(options);
         if (!given) return given.error().what;
         for (const InitialMember& member : *given) {
@@ -220,7 +286,7 @@ std::optional<std::string> contradiction(const Options& options,
         if (auto error = check_peer_address(*options.peer_advertise, "--peer-advertise"))
             return error->what;
     }
-    if (options.cluster_token) {
+    if (options.cluster_token && !has_joined) {
         const auto members = parse_initial_cluster(kept.initial_cluster);
         if (cluster_id(*members, kept.alpha, *options.cluster_token) != kept.cluster_id) {
             return "made with another --cluster-token";

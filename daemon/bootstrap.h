@@ -40,7 +40,18 @@ std::string cluster_id(const std::vector<InitialMember>& members, std::uint64_t 
 // What is wrong with the address that `option` gives a member: the others could not be told of it.
 std::optional<ConfigError> check_peer_address(const Address& address, std::string_view option);
 
-// Where the others reach a member of which no list tells that.
+// --initial-cluster has this member, by --name or by the host's name.
+bool is_founder(const Options& options);
+// The directory was made as a cluster of one, whoever has joined since.
+bool is_lone_founder(const persistence::Identity& identity);
+// None: a name is to be drawn.
+std::optional<std::string> name_to_join_by(const Options& options);
+
+// Nobody can dial a wildcard, so clients are told the host at which members reach this one.
+std::string without_wildcard(const std::string& client_url, const Address& peer_address,
+                             const std::string& host_name);
+
+// Where the others reach a member that is alone or joins.
 Result<Address, ConfigError> own_peer_address(const Options& options);
 
 GivenAddresses given_addresses(const Options& options);

@@ -25,11 +25,11 @@ constexpr std::uint64_t answer_bytes_max = 1 << 20;
 // here: its streams and its writer would be a fifth of this room's time to compile.
 class Exchange {
 public:
-    Exchange(asio::io_context& io, const Address& to, const std::string& target,
+    Exchange(asio::io_context& io, const Address& to, const std::string& method_and_target,
              const std::string& fields, const std::string& body)
         : to_(to),
           stream_(asio::ip::tcp::socket(io)),
-          request_("POST " + target + " HTTP/1.1\r\nHost: " + to_string(to) + "\r\n" + fields +
+          request_(method_and_target + " HTTP/1.1\r\nHost: " + to_string(to) + "\r\n" + fields +
                    "Content-Type: application/json\r\nConnection: close\r\nContent-Length: " +
                    std::to_string(body.size()) + "\r\n\r\n" + body) {
         parser_.body_limit(answer_bytes_max);
@@ -101,12 +101,12 @@ private:
 
 }  // namespace
 
-Result<HttpAnswer, HttpSilence> http_post(const Address& to, const std::string& target,
+Result<HttpAnswer, HttpSilence> http_call(const Address& to, const std::string& method_and_target,
                                           const std::string& fields, const std::string& body,
                                           std::chrono::milliseconds within, net::Turns& turns,
                                           const std::shared_ptr<const tls::Keyring>& keyring) {
     asio::io_context io(1);
-    Exchange exchange(io, to, target, fields, body);
+    Exchange exchange(io, to, method_and_target, fields, body);
     exchange.start(io, turns, keyring);
     const auto deadline = std::chrono::steady_clock::now() + within;
     while (!exchange.ended() && std::chrono::steady_clock::now() < deadline &&

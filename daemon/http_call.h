@@ -20,11 +20,11 @@ struct HttpSilence {
     std::string reason{};
 };
 
-// One request of this member to another one's HTTP door, with a JSON body. Blocks its caller for at
-// most `within`, or until the process is asked to stop. The address that was used goes last in
-// `turns`. `fields` are further lines of the head, each with its end. Without a keyring it speaks
-// plain.
-Result<HttpAnswer, HttpSilence> http_post(const Address& to, const std::string& target,
+// One request of this member to another one's HTTP door, with a JSON body or none. Blocks its
+// caller for at most `within`, or until the process is asked to stop. The address that was used
+// goes last in `turns`. `fields` are further lines of the head, each with its end. Without a
+// keyring it speaks plain.
+Result<HttpAnswer, HttpSilence> http_call(const Address& to, const std::string& method_and_target,
                                           const std::string& fields, const std::string& body,
                                           std::chrono::milliseconds within, net::Turns& turns,
                                           const std::shared_ptr<const tls::Keyring>& keyring);

@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <csignal>
 #include <ctime>
@@ -162,7 +163,7 @@ Result<Newcomer, ConfigError> join_cluster(const Options& options) {
     if (!incarnation) return incarnation.error();
 
     persistence::Identity identity{
-        .name = options.name.value_or("m-" + hex(*incarnation).substr(0, 8)),
+        .name = name_to_join_by(options).value_or("m-" + hex(*incarnation).substr(0, 8)),
         .incarnation = *incarnation,
         .peer_address = to_string(*peer_address)};
     const RecordedNames own{identity.name, {peer_address->host}};
@@ -177,7 +178,7 @@ Result<Newcomer, ConfigError> join_cluster(const Options& options) {
     net::Turns turns;
     for (std::size_t at = 0;; at = (at + 1) % said.size()) {
         if (*keyring) (*keyring)->renew(tls::Keyring::When::at_once);
-        const auto response = http_post(options.join[at], "/v1/members", fields, wish.dump(),
+        const auto response = http_call(options.join[at], "POST /v1/members", fields, wish.dump(),
                                         answer_within, turns, *keyring);
         if (response && response->status / 100 == 2) return newcomer_from(response->body, identity);
         const std::string url = to_string(ClientUrl{options.join[at], options.joins_by_tls});
@@ -196,6 +197,28 @@ Result<Newcomer, ConfigError> join_cluster(const Options& options) {
         if (is_asked_to_stop(join_pause / said.size()))
             return ConfigError{"--join: ended before the cluster answered"};
     }
+}
+
+bool cluster_runs(const Options& options) {
+    constexpr std::chrono::milliseconds probe_within{2'000};
+    Result<std::shared_ptr<tls::Keyring>, ConfigError> keyring;
+    if (options.joins_by_tls) keyring = keyring_to_join(options.tls);
+    net::Turns turns;
+    return keyring && std::ranges::any_of(options.join, [&](const Address& member) {
+               const auto answer =
+                   http_call(member, "GET /readyz", "", "", probe_within, turns, *keyring);
+               return answer && answer->status == 200;
+           });
+}
+
+bool LateFounder::has_missed_the_founding() {
+    using namespace std::chrono_literals;
+    // The last founder begins a moment after the others are ready.
+    constexpr int sightings_needed = 3;
+    if (std::chrono::steady_clock::now() < next_look_) return false;
+    sightings_ = cluster_runs(options_) ? sightings_ + 1 : 0;
+    next_look_ = std::chrono::steady_clock::now() + 4s;
+    return sightings_ >= sightings_needed;
 }
 
 bool is_joining(const fs::path& folder) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <filesystem>
 #include <map>
@@ -29,6 +30,24 @@ struct Newcomer {
 // `.joining` in the data directory before the cluster hears of it: a start that is cut short finds
 // its number again.
 Result<Newcomer, ConfigError> join_cluster(const Options& options);
+
+// A member at one of the addresses of --join is ready. No cluster is before all founders have met,
+// so a founder with an empty directory has lost an earlier one, and must join.
+bool cluster_runs(const Options& options);
+
+// Looks out for that while a founder waits for the others: the network may have come too late for
+// the look at its start.
+class LateFounder {
+public:
+    explicit LateFounder(const Options& options) : options_(options) {}
+    // To be asked again and again.
+    bool has_missed_the_founding();
+
+private:
+    const Options& options_;
+    std::chrono::steady_clock::time_point next_look_{};
+    int sightings_ = 0;
+};
 
 // A start that was to join and was cut short left its mark: this directory must found no cluster.
 bool is_joining(const std::filesystem::path& folder);

@@ -1,3 +1,5 @@
+#include <sys/prctl.h>
+
 #include <cstdio>
 #include <exception>
 #include <span>
@@ -6,11 +8,13 @@
 
 #include "base/standard_descriptors.h"
 #include "daemon/complaint.h"
+#include "daemon/config_template.h"
 #include "daemon/log.h"
 #include "daemon/manual.h"
 #include "daemon/options.h"
 #include "daemon/recover/recover.h"
 #include "daemon/service.h"
+#include "daemon/unused.h"
 
 // Without a thread of its own, jemalloc keeps what the state's writer freed until the next commit.
 // Huge pages spare page faults. Each arena takes some of them, so the arenas are few.
@@ -35,12 +39,19 @@ int run(const std::vector<std::string>& arguments) {
         return run_recover(std::span(arguments).subspan(1));
     }
     if (arguments.size() == 1 && arguments.front() == manual_call) return print(manual());
+    if (arguments.size() == 1 && arguments.front() == config_template_call) {
+        return print(config_template());
+    }
+    if (arguments.size() == 2 && arguments.front() == dispensable_call) {
+        return is_dispensable(arguments.back()) ? 0 : 1;
+    }
     const auto invocation = parse_options(arguments, environment_of_process());
     if (!invocation) {
         complain(invocation.error().what);
         return exit_usage;
     }
     if (invocation->print) return print(*invocation->print);
+    if (invocation->only_checks) return check_service(invocation->options);
     return run_service(invocation->options,
                        [&] { return parse_options(arguments, environment_of_process()); });
 }
@@ -49,6 +60,8 @@ int run(const std::vector<std::string>& arguments) {
 
 int main(int argc, char** argv) {
     gavel::take_standard_descriptors();
+    // The service starts it through a link, whose name `ps` and the journal would show.
+    ::prctl(PR_SET_NAME, "gaveld");
     try {
         return run({argv + 1, argv + argc});
     } catch (const std::exception& error) {

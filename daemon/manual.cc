@@ -29,6 +29,9 @@ void write_options(ManualPage& page) {
     }
     page.item("--config FILE", "A TOML file with any of these options.");
     page.item("--print-config", "Show each value and where it came from, then end.");
+    page.item("--check-config",
+              "Check the options, their files and the data directory, then end. The member may run "
+              "meanwhile.");
     page.item("--version", "Print the version and the newest format level, then end.");
     page.item("--help", "Print the options, then end.");
 }
@@ -41,6 +44,10 @@ constexpr std::array exit_codes{
     std::pair("70",
               "The storage failed, the state is not that of the others, or the data directory was "
               "set back in time."),
+    std::pair(
+        "78",
+        "In place of 1, with GAVEL_EXIT_CODES=distinct: the data directory must not serve, or "
+        "not with these options or this program."),
 };
 
 constexpr std::array signals{
@@ -88,11 +95,14 @@ std::string manual() {
     page.item("STATE_DIRECTORY, XDG_STATE_HOME, HOME",
               "Where the data directory is unless --data-dir says: $STATE_DIRECTORY, else "
               "$XDG_STATE_HOME/gavel, else $HOME/.local/state/gavel.");
+    page.item("CONFIGURATION_DIRECTORY",
+              "If that folder is called gavel, its gaveld.toml is the default of --config.");
     page.section("FILES");
-    page.item("/etc/default/gaveld", "Options of the service, as GAVELD_... variables.");
+    page.item("/etc/gavel/gaveld.toml", "The options of the service.");
+    page.item("/etc/default/gaveld", "GAVELD_... variables of the service, which take precedence.");
     page.item("/var/lib/gavel", "The data of the service.");
     page.section("SEE ALSO");
-    page.paragraph("gavel(1)");
+    page.paragraph("gavel(1), gaveld-restart(8)");
     return page.text();
 }
 

@@ -5,6 +5,8 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <array>
+#include <cerrno>
 #include <iomanip>
 #include <sstream>
 
@@ -45,6 +47,7 @@ struct CommandLine {
     GivenTexts given{};
     std::string config{};
     bool print_config = false;
+    bool check_config = false;
     std::optional<std::string> print{};
 };
 
@@ -69,6 +72,8 @@ Result<CommandLine, ConfigError> parse_arguments(std::span<const std::string> ar
         ->type_name("FILE");
     app.add_flag("--print-config", line.print_config,
                  "show each value and where it came from, then end");
+    app.add_flag("--check-config", line.check_config,
+                 "check the options, their files and the data directory, then end");
     app.set_version_flag("--version", "gaveld " + std::string(version()) + " (format level " +
                                           std::to_string(statemachine::newest_level) + ")");
     try {
@@ -140,6 +145,9 @@ Result<GivenTexts, ConfigError> read_file(const std::string& path) {
     if (std::filesystem::is_fifo(path, unknown)) {
         return ConfigError{path + ": is a pipe; a file is needed, for SIGHUP reads it again"};
     }
+    if (::access(path.c_str(), R_OK) != 0 && errno == EACCES) {
+        return ConfigError{path + ": the user of gaveld may not read it"};
+    }
     try {
         table = toml::parse_file(path);
     } catch (const toml::parse_error& error) {
@@ -162,11 +170,13 @@ Result<GivenTexts, ConfigError> read_file(const std::string& path) {
     return given;
 }
 
+std::string value_in(const Environment& environment, const char* name) {
+    const auto found = environment.find(name);
+    return found == environment.end() ? std::string() : found->second;
+}
+
 std::filesystem::path standard_data_dir(const Environment& environment) {
-    const auto value = [&](const char* name) {
-        const auto found = environment.find(name);
-        return found == environment.end() ? std::string() : found->second;
-    };
+    const auto value = [&](const char* name) { return value_in(environment, name); };
     if (const auto folders = value("STATE_DIRECTORY"); !folders.empty()) {
         return folders.substr(0, folders.find(':'));
     }
@@ -180,11 +190,25 @@ std::filesystem::path standard_data_dir(const Environment& environment) {
 
 // The unit gives a folder and no option, so that an older program starts under it, too. A folder
 // with another name is that of a service which happens to start gaveld.
-std::string standard_socket(const Environment& environment) {
-    const auto found = environment.find("RUNTIME_DIRECTORY");
-    if (found == environment.end()) return {};
-    const std::string folder = found->second.substr(0, found->second.find(':'));
-    return folder.starts_with('/') && folder.ends_with("/gavel") ? folder + "/gaveld.sock" : "";
+std::string in_folder_of_unit(const Environment& environment, const char* variable,
+                              const char* name) {
+    const std::string folders = value_in(environment, variable);
+    const std::string folder = folders.substr(0, folders.find(':'));
+    return folder.starts_with('/') && folder.ends_with("/gavel") ? folder + '/' + name : "";
+}
+
+// Only a file that is missing for certain is left out: one that cannot be read is an error.
+Given standard_config(const Environment& environment) {
+    constexpr const char* variable = "CONFIGURATION_DIRECTORY";
+    const std::string path = in_folder_of_unit(environment, variable, "gaveld.toml");
+    std::error_code unknown;
+    const auto type = std::filesystem::symlink_status(path, unknown).type();
+    return type == std::filesystem::file_type::not_found ? Given{} : Given{path, variable};
+}
+
+std::string name_of_host() {
+    std::array<char, host_bytes_max + 2> name{};
+    return ::gethostname(name.data(), name.size() - 1) == 0 ? name.data() : "";
 }
 
 Result<void, ConfigError> check_together(const Options& options) {
@@ -195,11 +219,11 @@ Result<void, ConfigError> check_together(const Options& options) {
     if (options.protocol.election_timeout_ms < 2 * options.protocol.heartbeat_ms) {
         return ConfigError{"--election-timeout: at least twice --heartbeat, or no leader lasts"};
     }
-    if (!options.join.empty() &&
-        (options.initial_cluster || options.alpha || options.cluster_token)) {
+    if (!options.join.empty() && !options.initial_cluster &&
+        (options.alpha || options.cluster_token)) {
         return ConfigError{
-            "--join goes without --initial-cluster, --alpha and --cluster-token: a cluster that "
-            "runs has them already"};
+            "--join goes without --alpha and --cluster-token, unless there is --initial-cluster: a "
+            "cluster that runs has them already"};
     }
     if (options.listen == options.peer_listen) {
         return ConfigError{"--listen and --peer-listen are the same: " + to_string(options.listen)};
@@ -291,6 +315,7 @@ Result<Invocation, ConfigError> parse_options(std::span<const std::string> argum
         config.text.empty() && named != from_environment->end()) {
         config = named->second;
     }
+    if (config.text.empty()) config = standard_config(environment);
     GivenTexts given = line->given;  // What is there already stays: insert() replaces nothing.
     // What is given elsewhere, too, and so does not count, is checked all the same.
     const auto add = [&given](const GivenTexts& weaker) {
@@ -305,9 +330,12 @@ Result<Invocation, ConfigError> parse_options(std::span<const std::string> argum
         if (const auto added = add(*from_file); added.has_error()) return added.error();
     }
 
-    Invocation invocation;
+    Invocation invocation{.only_checks = line->check_config};
+    invocation.options.host_name = name_of_host();
+    invocation.options.has_distinct_exit_codes =
+        value_in(environment, "GAVEL_EXIT_CODES") == "distinct";
     invocation.options.data_dir = standard_data_dir(environment);
-    invocation.options.socket = standard_socket(environment);
+    invocation.options.socket = in_folder_of_unit(environment, "RUNTIME_DIRECTORY", "gaveld.sock");
     if (const auto applied = set_all(given, invocation.options); applied.has_error()) {
         return applied.error();
     }

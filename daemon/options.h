@@ -34,6 +34,10 @@ struct Options {
     std::string join_as = "voter";
     bool begins_by_clock = true;  // A cluster that this member founds; false: at revision 1.
 
+    std::string host_name{};  // Of this machine; no option.
+    // A start that can never succeed exits with 78. Released scripts expect 1, so the unit asks.
+    bool has_distinct_exit_codes = false;
+
     std::filesystem::path data_dir{};
     Address listen{"127.0.0.1", 7400};
     Address peer_listen{"127.0.0.1", 7500};
@@ -78,6 +82,7 @@ Environment environment_of_process();
 struct Invocation {
     Options options{};
     std::optional<std::string> print{};
+    bool only_checks = false;
 };
 
 // `arguments` without the program's name. A flag wins over GAVELD_… in the environment, and that

@@ -16,16 +16,19 @@
 #include "daemon/access/audit.h"
 #include "daemon/bootstrap.h"
 #include "daemon/complaint.h"
+#include "daemon/directory.h"
+#include "daemon/first_process.h"
 #include "daemon/join.h"
 #include "daemon/listening.h"
 #include "daemon/log.h"
 #include "daemon/manager_patience.h"
 #include "daemon/node/node.h"
 #include "daemon/notify.h"
+#include "daemon/stop_request.h"
+#include "daemon/unused.h"
 #include "daemon/version.h"
 #include "daemon/wires/wires.h"
 #include "persistence/failure.h"
-#include "persistence/log_store.h"
 #include "tls/token.h"
 
 namespace gavel::daemon {
@@ -34,6 +37,7 @@ namespace {
 using std::chrono::milliseconds;
 
 constexpr int removed_signal = SIGUSR1;  // From this process to itself: it is no member any more.
+constexpr int exit_for_good = 78;        // EX_CONFIG of sysexits.h.
 constexpr milliseconds hand_over_patience{2'000};
 constexpr milliseconds drain_bound{5'000};
 constexpr std::size_t own_descriptors = 128;  // Peers, the two environments, the log.
@@ -65,6 +69,11 @@ int refuse(const std::string& what) {
     return exit_failure;
 }
 
+int refuse(const Options& options, const persistence::StorageError& error) {
+    complain(error.what);
+    return error.is_final && options.has_distinct_exit_codes ? exit_for_good : exit_failure;
+}
+
 // The stores are mapped files, so a page that the disk does not give, or that a damaged one takes
 // to lie behind the end of its file, shows itself as SIGBUS, in the middle of anything.
 extern "C" void end_for_want_of_a_page(int) {
@@ -81,29 +90,6 @@ public:
     ~DamageWatch() { std::signal(SIGSEGV, SIG_DFL); }
     DamageWatch(const DamageWatch&) = delete;
     DamageWatch& operator=(const DamageWatch&) = delete;
-};
-
-extern "C" void end_as_asked(int) { ::_exit(0); }
-
-// While it lives, SIGTERM and SIGINT end the process at once. Reading a large state takes minutes,
-// nobody is served yet, and a directory is sound whenever its process ends.
-class StopAtOnce {
-public:
-    StopAtOnce() { heed(true); }
-    ~StopAtOnce() { heed(false); }
-    StopAtOnce(const StopAtOnce&) = delete;
-    StopAtOnce& operator=(const StopAtOnce&) = delete;
-
-private:
-    static void heed(bool heeded) {
-        sigset_t ends;
-        sigemptyset(&ends);
-        for (const int signal : {SIGTERM, SIGINT}) sigaddset(&ends, signal);
-        pthread_sigmask(SIG_BLOCK, &ends, nullptr);
-        for (const int signal : {SIGTERM, SIGINT})
-            std::signal(signal, heeded ? end_as_asked : SIG_DFL);
-        if (heeded) pthread_sigmask(SIG_UNBLOCK, &ends, nullptr);
-    }
 };
 
 // As many descriptors as the system allows; fewer clients when that is too little for all.
@@ -155,52 +141,11 @@ private:
     std::string said_{};
 };
 
-using StorageResult = Result<persistence::LogStore, persistence::StorageError>;
-
-Result<Newcomer, ConfigError> newcomer_for(const Options& options) {
-    if (!options.join.empty()) return join_cluster(options);
-    if (is_joining(options.data_dir)) {
-        return ConfigError{
-            options.data_dir.string() +
-            ": a start of this member that was to join a cluster was cut short or refused; "
-            "give it --join again, or use an empty directory"};
-    }
-    const auto identity = new_identity(options, random_number());
-    if (!identity) return identity.error();
-    return Newcomer{*identity};
-}
-
-// A directory remembers who it is, and what the options say must agree with it.
-StorageResult open_log(const Options& options, bool& joins_with_access) {
-    persistence::LogStore::Options place{
-        .folder = options.data_dir,
-        .map_bytes = options.log_map_bytes,
-        .refuse = [&](const auto& kept) { return contradiction(options, kept); },
-        .beyond_bytes = bytes_beyond_a_map(options)};
-    // A member that waits to join heeds the signals itself.
-    const auto open = [&](const std::optional<persistence::Identity>& fresh) {
-        const StopAtOnce stop;
-        return persistence::LogStore::open(place, fresh);
-    };
-    auto log = open(std::nullopt);
-    if (!log && log.error().nothing_there) {
-        const auto fresh = newcomer_for(options);
-        if (!fresh) return persistence::StorageError{fresh.error().what};
-        place.incarnations = fresh->incarnations;
-        joins_with_access = joins_with_access || fresh->has_access_control;
-        log = open(fresh->identity);
-    }
-    if (log) {
-        const auto forgotten = forget_registration(options.data_dir);
-        if (!forgotten) return persistence::StorageError{forgotten.error().what};
-    }
-    return log;
-}
-
 Node::Options node_options(const Options& options, const persistence::Identity& identity) {
     return {.initial_members = founders_of(identity),
             .given = given_addresses(options),
             .client_address = options.advertise,
+            .host_name = options.host_name,
             .version = std::string(version()),
             .protocol = options.protocol,
             .log_retain = options.log_retention,
@@ -249,11 +194,10 @@ NodeResult open_node(const Options& options, const std::vector<Address>& peer_li
     const DamageWatch watch;
     const auto first_operator = first_operator_of(options);
     if (!first_operator) return persistence::StorageError{first_operator.error().what};
-    bool joins_with_access = !options.access.join_token_file.empty();
-    auto log = open_log(options, joins_with_access);
+    auto log = open_member_log(options, bytes_beyond_a_map(options));
     if (!log) return log.error();
     std::optional<StopAtOnce> stop(std::in_place);
-    const persistence::Identity identity = log->identity();
+    const persistence::Identity identity = log->store.identity();
     auto state = persistence::StateStore::open({.folder = options.data_dir,
                                                 .owner = identity,
                                                 .map_bytes = options.state_map_bytes,
@@ -261,7 +205,8 @@ NodeResult open_node(const Options& options, const std::vector<Address>& peer_li
     if (!state) return state.error();
     auto of_node = node_options(options, identity);
     of_node.requires_access = options.access.is_required;
-    of_node.joins_with_access = joins_with_access;
+    of_node.joins_with_access =
+        log->has_joined_with_access || !options.access.join_token_file.empty();
     of_node.first_operator = *first_operator;
     of_node.peer_listen = peer_listen;
     of_node.peer_tls = {.keyring = wires.for_peers(),
@@ -269,7 +214,7 @@ NodeResult open_node(const Options& options, const std::vector<Address>& peer_li
     of_node.on_wires = std::bind_front(&Wires::on_news_of_members, &wires);
     // Its threads would inherit that they take the signals.
     of_node.on_recovered = [&stop] { stop.reset(); };
-    return Node::open(std::move(of_node), std::move(*log), std::move(*state));
+    return Node::open(std::move(of_node), std::move(log->store), std::move(*state));
 }
 
 // SIGHUP: what may change while it runs is read again.
@@ -293,15 +238,24 @@ sigset_t handled_signals() {
     return set;
 }
 
-// Returns when the process is asked to end.
-void wait_for_the_end(const ReadOptionsAgain& read_again, Wires& wires, Audit& audit) {
+enum class End { asked, missed_the_founding };
+
+End wait_for_the_end(const Options& options, const Node& node, const ReadOptionsAgain& read_again,
+                     Wires& wires, Audit& audit) {
     const sigset_t set = handled_signals();
     constexpr timespec pause{.tv_sec = 0,
                              .tv_nsec = std::chrono::nanoseconds(Wires::tend_interval).count()};
+    LateFounder founder(options);
+    const auto may_be_late = [&] {
+        return !options.join.empty() && options.initial_cluster && node.waits_for_founders();
+    };
     for (;;) {
-        const int signal = sigtimedwait(&set, nullptr, wires.has_tls() ? &pause : nullptr);
+        const bool has_chores = wires.has_tls() || may_be_late();
+        const int signal = sigtimedwait(&set, nullptr, has_chores ? &pause : nullptr);
         if (signal < 0) {
-            wires.tend();
+            if (wires.has_tls()) wires.tend();
+            if (may_be_late() && founder.has_missed_the_founding() && may_be_late())
+                return End::missed_the_founding;
             continue;
         }
         if (signal == SIGHUP) {
@@ -313,15 +267,36 @@ void wait_for_the_end(const ReadOptionsAgain& read_again, Wires& wires, Audit& a
         // Whoever asks twice does not want to wait; that the member was removed is no second time.
         sigset_t impatient;
         sigemptyset(&impatient);
-        for (const int ends : {SIGTERM, SIGINT}) sigaddset(&impatient, ends);
+        for (const int ends : {SIGTERM, SIGINT}) {
+            sigaddset(&impatient, ends);
+            die_by(ends);
+        }
         pthread_sigmask(SIG_UNBLOCK, &impatient, nullptr);
-        return;
+        return End::asked;
     }
+}
+
+// The next start finds an empty directory, and joins.
+int give_up_founding(const Options& options) {
+    const auto discarded = discard_if_unused(options.data_dir);
+    if (!discarded) return refuse(options, discarded.error());
+    return refuse(std::string("a cluster runs at --join, and this founder cannot take part: ") +
+                  (*discarded ? "its next start joins" : "look at the logs of the others"));
 }
 
 }  // namespace
 
+int check_service(const Options& options) {
+    const auto wires = Wires::open(options.tls);
+    if (!wires) return refuse(wires.error().what);
+    const auto first_operator = first_operator_of(options);
+    if (!first_operator) return refuse(first_operator.error().what);
+    const auto error = check_directory(options);
+    return error ? refuse(options, *error) : 0;
+}
+
 int run_service(Options options, const ReadOptionsAgain& read_again) {
+    reap_orphans();
     // Before any thread starts, so that all of them leave signals to the main thread.
     const sigset_t set = handled_signals();
     pthread_sigmask(SIG_BLOCK, &set, nullptr);
@@ -350,12 +325,12 @@ int run_service(Options options, const ReadOptionsAgain& read_again) {
         }
     }
     auto node = open_node(options, for_peers, **wires);
-    if (!node) return refuse(node.error().what);
-    api::Server server(**node, options.http);
-    const auto port = server.listen(for_clients);
+    if (!node) return refuse(options, node.error());
+    auto server = std::make_unique<api::Server>(**node, options.http);
+    const auto port = server->listen(for_clients);
     if (!port) return refuse(port.error().what);
     const auto socket =
-        options.socket.empty() ? Result<void, ConfigError>() : server.listen_at(options.socket);
+        options.socket.empty() ? Result<void, ConfigError>() : server->listen_at(options.socket);
     if (!socket && options.is_socket_given) return refuse(socket.error().what);
 
     // Only now: a start that fails says one line, and nothing else.
@@ -364,7 +339,7 @@ int run_service(Options options, const ReadOptionsAgain& read_again) {
         const ManagerPatience patience;  // The log behind the state is executed again.
         (*node)->start();
     }
-    server.start();
+    server->start();
     log::info("serving", {{"version", version()},
                           {"listen", to_string(options.listen)},
                           {"peer_listen", to_string(options.peer_listen)},
@@ -378,17 +353,23 @@ int run_service(Options options, const ReadOptionsAgain& read_again) {
     warn_of_listener("--peer-listen", options.peer_listen, for_peers);
     notify::ready();
 
-    wait_for_the_end(read_again, **wires, **audit);
+    const End end = wait_for_the_end(options, **node, read_again, **wires, **audit);
     notify::stopping();
     const ManagerPatience patience;
     (*node)->hand_over(hand_over_patience);
-    server.stop(drain_bound);
+    server->stop(drain_bound);
     (*node)->stop();
     log::info("stopped");
-    persistence::end_soon(0);  // Though the line may find no reader.
+    int code = 0;
+    if (end == End::missed_the_founding) {
+        server.reset();
+        node->reset();
+        code = give_up_founding(options);
+    }
+    persistence::end_soon(code);  // Though the line may find no reader.
     (*audit)->stop();
     log::stop();
-    return 0;
+    return code;
 }
 
 }  // namespace gavel::daemon

@@ -14,4 +14,8 @@ using ReadOptionsAgain = std::function<Result<Invocation, ConfigError>()>;
 // over what may change while it runs: the level of the log.
 int run_service(Options options, const ReadOptionsAgain& read_again);
 
+// Gives the exit code of a start that would be refused for its options, their files or its
+// directory, and else 0. The member may run meanwhile.
+int check_service(const Options& options);
+
 }  // namespace gavel::daemon

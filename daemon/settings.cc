@@ -343,7 +343,8 @@ Error set_insecure_listen(Options& options, const std::string& text) {
 
 std::vector<Setting> identity_settings() {
     return {
-        {"name", "NAME", "this member's name, in the initial cluster", set_name,
+        {"name", "NAME",
+         "this member's name; without it the host's name picks one in --initial-cluster", set_name,
          [](const Options& o) { return o.name.value_or(std::string(name_default)); }},
         {"initial-cluster", "NAME=HOST:PORT,…",
          "every member's name and peer address; without it this is a cluster of one",

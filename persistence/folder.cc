@@ -7,6 +7,7 @@
 
 #include <array>
 #include <cerrno>
+#include <cstdio>
 #include <fstream>
 #include <string_view>
 #include <system_error>
@@ -89,6 +90,18 @@ std::optional<std::string> foreign_namesake(const fs::path& folder) {
         return "log/journal";
     }
     return std::nullopt;
+}
+
+constexpr const char* discarded_log = ".discarded-log";
+
+// An older program may have made a new member beside these remains, and that state is its own.
+std::optional<StorageError> remove_remains(const fs::path& folder) {
+    std::error_code error;
+    if (lacks_environment(folder, "log")) fs::remove_all(folder / "state", error);
+    if (auto unsynced = sync_folder(folder)) return unsynced;
+    if (!error) fs::remove_all(folder / discarded_log, error);
+    if (error) return StorageError{folder.string() + ": cannot be emptied: " + error.message()};
+    return sync_folder(folder);
 }
 
 }  // namespace
@@ -182,6 +195,22 @@ std::optional<StorageError> unfit_for_new_member(const fs::path& folder, bool ha
                             "' is another program's; use an empty directory"};
     }
     return std::nullopt;
+}
+
+// The renaming decides: no program starts a member from a state without its log.
+std::optional<StorageError> discard_member(const fs::path& folder) {
+    if (::rename((folder / "log").c_str(), (folder / discarded_log).c_str()) != 0) {
+        return system_error(folder / "log", "cannot be put aside");
+    }
+    if (auto error = sync_folder(folder)) return error;
+    return remove_remains(folder);
+}
+
+std::optional<StorageError> finish_discarding(const fs::path& folder) {
+    std::error_code ignored;
+    if (!fs::exists(folder / discarded_log, ignored)) return std::nullopt;
+    const auto lock = FolderLock::take(folder);
+    return lock ? remove_remains(folder) : lock.error();
 }
 
 std::optional<StorageError> make_folder(const fs::path& folder) {

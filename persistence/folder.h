@@ -42,6 +42,11 @@ bool lacks_environment(const std::filesystem::path& folder, const char* name);
 std::optional<StorageError> unfit_for_new_member(const std::filesystem::path& folder,
                                                  bool has_state = false);
 
+// Deletes log and state. The caller keeps members out of the directory meanwhile.
+std::optional<StorageError> discard_member(const std::filesystem::path& folder);
+// Completes a discard_member() that was cut short.
+std::optional<StorageError> finish_discarding(const std::filesystem::path& folder);
+
 // Makes a folder that only its owner may enter, unless it is there; its name is on the disk.
 std::optional<StorageError> make_folder(const std::filesystem::path& folder);
 // Makes the names of the files in it durable: LMDB syncs their bytes only.

@@ -56,8 +56,11 @@ public:
         check(mdb_reader_check(env, &dead), "forget dead readers");
     }
 
-    // As it is on the disk, which does not change by it. No process may write to it meanwhile.
-    static Environment read_only(const std::string& folder, MDB_dbi tables_max) {
+    // With `none` not a byte changes on the disk, and no process may write there meanwhile. With
+    // `may_run` readers take their places in LMDB's lock file.
+    enum class Writer { none, may_run };
+    static Environment read_only(const std::string& folder, MDB_dbi tables_max,
+                                 Writer writer = Writer::none) {
         Environment environment;
         // A size of 0 maps as much as the writer did, which a limit on addresses may forbid here.
         // LMDB raises a size of 1 to the pages that the file has reached.
@@ -68,7 +71,8 @@ public:
             check(mdb_env_set_mapsize(env, map_bytes), "set the largest size");
             check(mdb_env_set_maxdbs(env, tables_max), "set the number of tables");
             environment.watch_for_damage();
-            constexpr unsigned flags = MDB_NOTLS | MDB_RDONLY | MDB_NOLOCK;
+            const unsigned flags =
+                MDB_NOTLS | MDB_RDONLY | (writer == Writer::none ? MDB_NOLOCK : 0);
             const int code = mdb_env_open(env, folder.c_str(), flags, 0);
             if (code == ENOMEM && map_bytes == 0) continue;
             check(code, "open");

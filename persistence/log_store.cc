@@ -108,9 +108,12 @@ Result<Found, StorageError> look(const fs::path& folder, const lmdb::Environment
     const MarkTable table = tables.marks(*identity);
     const auto marks = table.read(transaction);
     if (!marks) return in(folder, marks.error());
-    if (marks->diverged) return in(folder, {explain_diverged(*marks->diverged)});
-    if (marks->retired) return in(folder, {explain_retired(*identity, *marks->retired)});
-    if (marks->set_back) return in(folder, {explain_set_back(*identity)});
+    const auto for_good = [&](std::string why) {
+        return in(folder, {.what = std::move(why), .is_final = true});
+    };
+    if (marks->diverged) return for_good(explain_diverged(*marks->diverged));
+    if (marks->retired) return for_good(explain_retired(*identity, *marks->retired));
+    if (marks->set_back) return for_good(explain_set_back(*identity));
     const auto known = table.acquaintances(transaction);
     if (!known) return in(folder, known.error());
     if (auto error = tables.doubt_of_keys(environment, transaction, *identity, marks->cut)) {

@@ -25,9 +25,11 @@ constexpr std::string_view addresses_key = "addresses";
 constexpr std::string_view peer_prefix = "peer/";
 
 StorageError unreadable(std::string_view what) {
-    return {"the log's record of the " + std::string(what) +
-            " is damaged: this member can no longer keep its word; remove it and let it join "
-            "anew, empty"};
+    return {
+        .what = "the log's record of the " + std::string(what) +
+                " is damaged: this member can no longer keep its word; remove it and let it join "
+                "anew, empty",
+        .is_final = true};
 }
 
 }  // namespace

@@ -46,7 +46,8 @@ Result<Identity, StorageError> read_owner(lmdb::Transaction& transaction) {
                                     ", but this gaveld knows level " +
                                     std::to_string(statemachine::newest_level) +
                                     ": use a version that knows it",
-                            .is_too_new = true};
+                            .is_too_new = true,
+                            .is_final = true};
     }
     const auto payload = read(transaction, meta, identity_key);
     auto identity = payload ? unpacked_identity(*payload) : std::nullopt;
@@ -65,7 +66,8 @@ void raise_level(lmdb::Transaction& transaction, MDB_dbi meta, statemachine::For
 }
 
 StorageError in(const std::filesystem::path& folder, const StorageError& error) {
-    return {folder.string() + ": " + error.what, error.nothing_there, error.is_too_new};
+    return {folder.string() + ": " + error.what, error.nothing_there, error.is_too_new,
+            error.is_final};
 }
 
 }  // namespace gavel::persistence

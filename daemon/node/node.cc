@@ -406,6 +406,7 @@ Node::~Node() { stop(); }
 
 void Node::start() { impl_->start(impl_->peer_port); }
 std::uint16_t Node::peer_port() const { return impl_->peer_port; }
+bool Node::waits_for_founders() const { return impl_->waits_for_founders(); }
 void Node::hand_over(std::chrono::milliseconds patience) { impl_->hand_over(patience); }
 void Node::stop() { impl_->stop(); }
 

@@ -36,6 +36,7 @@ public:
         GivenAddresses given{};
         PeerTls peer_tls{};
         std::string client_address{};  // As told to the other members and to clients.
+        std::string host_name{};
         std::string version{};
         paxos::Options protocol{};
         std::uint64_t log_retain = 100'000;         // Entries kept for members that are behind.
@@ -66,6 +67,8 @@ public:
 
     void start();
     std::uint16_t peer_port() const;
+    // It is a founder, and has not taken part in anything yet. From any thread.
+    bool waits_for_founders() const;
     // Takes no new commands; hands leadership over if it can within the time. From any thread.
     void hand_over(std::chrono::milliseconds patience);
     // Makes the state durable, then stops all threads. Callbacks still waiting get shutting_down.

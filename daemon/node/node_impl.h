@@ -69,6 +69,7 @@ public:
     api::Gateway::Schemas schemas() const;
     statemachine::Ptr<statemachine::AccessBook> access() const;
     std::uint64_t applied() const { return applied_.load(std::memory_order_relaxed); }
+    bool waits_for_founders() const { return identity_.contacts.empty() && applied() == 0; }
     statemachine::FormatLevel level() const { return level_.load(std::memory_order_relaxed); }
     statemachine::TimeMs time() const;
     std::uint16_t leader() const { return leader_.load(std::memory_order_relaxed); }

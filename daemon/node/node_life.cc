@@ -23,15 +23,18 @@ Result<std::unique_ptr<Node>, persistence::StorageError> Node::open(Options opti
     const auto globals = state.load([&](statemachine::Row row) { machine.load(std::move(row)); });
     if (!globals) return globals.error();
     if (*globals && !machine.finish_load(**globals)) {
-        return persistence::StorageError{
-            "the state on disk is not the one that was written (its hash or its epochs are wrong)"};
+        return persistence::StorageError{.what =
+                                             "the state on disk is not the one that was written "
+                                             "(its hash or its epochs are wrong)",
+                                         .is_final = true};
     }
     // A state is written only behind the entries that led to it.
     if (machine.applied() > std::max(log.last().number, state.replaced())) {
-        return persistence::StorageError{"the state stands at slot " +
-                                         std::to_string(machine.applied()) +
-                                         ", but the log ends before it: the log was set back; "
-                                         "remove this member and let it join anew, empty"};
+        return persistence::StorageError{
+            .what = "the state stands at slot " + std::to_string(machine.applied()) +
+                    ", but the log ends before it: the log was set back; "
+                    "remove this member and let it join anew, empty",
+            .is_final = true};
     }
     auto durable = log.recover({machine.applied()}, {state.replaced()});
     if (!durable) return durable.error();
@@ -84,6 +87,8 @@ Node::Impl::Impl(Options options, persistence::LogStore log, persistence::StateS
               }),
       timer_(io_) {
     disk_.released = [this](std::vector<core::Outgoing> messages) { release(std::move(messages)); };
+    options_.client_address =
+        without_wildcard(options_.client_address, book_.own(), options_.host_name);
     applied_ = machine_->applied();
     level_ = globals().level;
     note_history();

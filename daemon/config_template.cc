@@ -1,0 +1,35 @@
+#include "daemon/config_template.h"
+
+#include "daemon/options.h"
+#include "daemon/settings.h"
+
+namespace gavel::daemon {
+
+std::string config_template() {
+    std::string text =
+        R"(## The options of gaveld.service. As it is, the member serves this machine alone.
+## After a change run: systemctl restart gaveld
+##
+## A cluster of three has these lines on each host, and either certificates or insecure-listen:
+##
+##     initial-cluster = "h1=h1.lan:7500,h2=h2.lan:7500,h3=h3.lan:7500"
+##     listen = "0.0.0.0:7400"
+##     peer-listen = "0.0.0.0:7500"
+##
+## Each option below shows its default, or else the form of its value.
+## GAVELD_... variables in /etc/default/gaveld take precedence. gaveld(8) tells more.
+)";
+    Options defaults;
+    defaults.data_dir = "/var/lib/gavel";
+    defaults.socket = "/run/gavel/gaveld.sock";
+    for (const Setting& setting : settings()) {
+        // A member of a cluster does not have the default name.
+        const std::string standard = setting.name == "name" ? "" : setting.show(defaults);
+        const std::string value = standard.empty() ? setting.type : standard;
+        text += "\n## " + setting.help + "\n#" + setting.name + " = " +
+                (setting.is_switch() ? value : '"' + value + '"') + '\n';
+    }
+    return text;
+}
+
+}  // namespace gavel::daemon

@@ -1,0 +1,143 @@
+#include "daemon/directory.h"
+
+#include <string>
+#include <utility>
+
+#include "daemon/bootstrap.h"
+#include "daemon/complaint.h"
+#include "daemon/join.h"
+#include "daemon/stop_request.h"
+#include "daemon/unused.h"
+#include "persistence/folder.h"
+#include "persistence/glance.h"
+
+namespace gavel::daemon {
+namespace {
+
+using persistence::Identity;
+using persistence::StorageError;
+
+Result<Newcomer, StorageError> newcomer_for(const Options& options) {
+    const bool was_joining = is_joining(options.data_dir);
+    if (!options.join.empty() && (was_joining || !is_founder(options) || cluster_runs(options))) {
+        auto joined = join_cluster(options);
+        if (!joined) return StorageError{joined.error().what};
+        return *std::move(joined);
+    }
+    if (was_joining) {
+        return StorageError{
+            .what = options.data_dir.string() +
+                    ": a start of this member that was to join a cluster was cut short or refused; "
+                    "give it --join again, or use an empty directory",
+            .is_final = true};
+    }
+    const auto identity = new_identity(options, random_number());
+    if (!identity) return StorageError{.what = identity.error().what, .is_final = true};
+    return Newcomer{*identity};
+}
+
+// It would serve as a cluster of its own, while its operator takes it for a part of another.
+bool is_alone_despite_join(const Options& options, const Identity& kept, bool has_met_others) {
+    return !options.join.empty() && !options.initial_cluster && is_lone_founder(kept) &&
+           !has_met_others;
+}
+
+StorageError refusal_of_options(const Options& options, const Identity& kept,
+                                const std::string& reason) {
+    std::string what = options.data_dir.string() + ": " + reason;
+    if (is_lone_founder(kept) && (options.initial_cluster || !options.join.empty())) {
+        what +=
+            ". To keep its data, start this member without --initial-cluster and --join, give it "
+            "--peer-advertise, and let the others --join it. To give the data up, empty the "
+            "directory";
+    }
+    return {.what = std::move(what), .is_final = true};
+}
+
+constexpr const char* alone_despite_join =
+    "holds a cluster of its own, so it cannot --join another";
+
+// A forgotten list must not turn a founder of several into a cluster of one.
+bool may_give_way(const Options& options, const Identity& kept) {
+    if (!is_lone_founder(kept) && !options.initial_cluster) return false;
+    return (!options.join.empty() && !is_founder(options)) || new_identity(options, 0);
+}
+
+// The cluster's id is made from the addresses, so a mistyped one would keep founders apart for
+// ever.
+bool has_corrected_list(const Options& options, const Identity& kept) {
+    const auto wanted = new_identity(options, 0);
+    return options.initial_cluster && !is_lone_founder(kept) && kept.contacts.empty() && wanted &&
+           wanted->initial_cluster != kept.initial_cluster;
+}
+
+}  // namespace
+
+Result<OpenedLog, StorageError> open_member_log(const Options& options,
+                                                std::uint64_t beyond_bytes) {
+    if (auto error = persistence::finish_discarding(options.data_dir)) return *std::move(error);
+    Identity kept;
+    std::optional<std::string> objection;
+    persistence::LogStore::Options place{.folder = options.data_dir,
+                                         .map_bytes = options.log_map_bytes,
+                                         .refuse =
+                                             [&](const Identity& there) {
+                                                 kept = there;
+                                                 return objection = contradiction(options, there);
+                                             },
+                                         .beyond_bytes = beyond_bytes};
+    // A member that waits to join heeds the signals itself.
+    const auto open = [&](const std::optional<Identity>& fresh) {
+        const StopAtOnce stop;
+        return persistence::LogStore::open(place, fresh);
+    };
+    auto log = open(std::nullopt);
+    const bool has_met_others = log && !log->acquaintances().empty();
+    if (log && is_alone_despite_join(options, kept, has_met_others)) objection = alone_despite_join;
+    if (objection || (log && !has_met_others && has_corrected_list(options, kept))) {
+        log = StorageError{};  // Lets go of the directory.
+        const auto discarded = may_give_way(options, kept) ? discard_if_unused(options.data_dir)
+                                                           : Result<bool, StorageError>(false);
+        if (!discarded) return discarded.error();
+        if (*discarded) {
+            complain(options.data_dir.string() +
+                     ": was made with other options, and nobody has used it: beginning anew");
+        } else if (objection) {
+            return refusal_of_options(options, kept, *objection);
+        }
+        log = open(std::nullopt);
+    }
+    bool has_joined_with_access = false;
+    if (!log && log.error().nothing_there) {
+        const auto fresh = newcomer_for(options);
+        if (!fresh) return fresh.error();
+        place.incarnations = fresh->incarnations;
+        has_joined_with_access = fresh->has_access_control;
+        log = open(fresh->identity);
+    }
+    if (!log) return log.error();
+    const auto forgotten = forget_registration(options.data_dir);
+    if (!forgotten) return StorageError{forgotten.error().what};
+    return OpenedLog{std::move(*log), has_joined_with_access};
+}
+
+std::optional<StorageError> check_directory(const Options& options) {
+    const auto seen = persistence::glance_at(options.data_dir);
+    if (!seen && !seen.error().nothing_there) return seen.error();
+    if (!seen) {
+        if (!options.join.empty() && !is_founder(options)) return std::nullopt;
+        const auto identity = new_identity(options, 0);
+        if (!identity) return StorageError{.what = identity.error().what, .is_final = true};
+        return persistence::unfit_for_new_member(options.data_dir);
+    }
+    auto objection = contradiction(options, seen->identity);
+    if (!objection && is_alone_despite_join(options, seen->identity, seen->has_met_others))
+        objection = alone_despite_join;
+    if (!objection) return std::nullopt;
+    StorageError refusal = refusal_of_options(options, seen->identity, *objection);
+    if (!seen->has_met_others && may_give_way(options, seen->identity))
+        refusal.what += ". A start begins anew by itself only if nobody has used the directory";
+    return refusal;
+}
+
+}  // namespace gavel::daemon

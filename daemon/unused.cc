@@ -1,0 +1,61 @@
+#include "daemon/unused.h"
+
+#include <algorithm>
+#include <variant>
+
+#include "daemon/bootstrap.h"
+#include "persistence/folder.h"
+#include "persistence/survivor.h"
+#include "proto/codec.h"
+
+namespace gavel::daemon {
+namespace {
+
+bool is_members_own(const paxos::Value& value) {
+    if (value.is_noop()) return true;
+    const auto entry = proto::decode_entry(value.command.view());
+    return entry && (std::holds_alternative<statemachine::LeaderStart>(entry->command) ||
+                     std::holds_alternative<statemachine::PinMembers>(entry->command) ||
+                     std::holds_alternative<statemachine::RaiseLevel>(entry->command));
+}
+
+bool is_unused(const persistence::Survivor& survivor) {
+    if (!survivor.identity().contacts.empty()) return false;
+    bool has_rows = false;
+    const auto state = survivor.load_state([&](const statemachine::Row& row) {
+        has_rows = has_rows || row.key.table != statemachine::Table::requests;
+    });
+    if (!state || has_rows) return false;
+    const auto log = survivor.read_log(*state);
+    if (!log || log->ends_before_state || !log->durable.faulty.empty()) return false;
+    if (log->marks.retired || log->marks.diverged || log->marks.set_back) return false;
+    const paxos::Durable& durable = log->durable;
+    if (!is_lone_founder(survivor.identity())) {
+        return !state->globals && !durable.promised && !durable.attempted && durable.log.empty();
+    }
+    // A lone member has voted, and only by itself.
+    const bool has_added_members = state->globals && state->globals->next_member > 2;
+    return log->others.empty() && !has_added_members &&
+           std::ranges::all_of(durable.log, [](const auto& slot) {
+               return is_members_own(slot.second.proposal.value);
+           });
+}
+
+}  // namespace
+
+Result<bool, persistence::StorageError> discard_if_unused(const std::filesystem::path& folder) {
+    // It keeps members out until the files are gone.
+    const auto survivor = persistence::Survivor::open(folder);
+    if (!survivor || !is_unused(*survivor)) return false;
+    if (const auto error = persistence::discard_member(folder)) return *error;
+    return true;
+}
+
+bool is_dispensable(const std::filesystem::path& folder) {
+    const auto survivor = persistence::Survivor::open(folder);
+    if (!survivor) return false;
+    const auto log = survivor->read_log(std::nullopt);
+    return (log && log->marks.retired) || is_unused(*survivor);
+}
+
+}  // namespace gavel::daemon

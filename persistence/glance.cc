@@ -1,0 +1,32 @@
+#include "persistence/glance.h"
+
+#include <utility>
+
+#include "persistence/failure.h"
+#include "persistence/folder.h"
+#include "persistence/log_tables.h"
+#include "persistence/owner.h"
+
+namespace gavel::persistence {
+
+Result<Glance, StorageError> glance_at(const std::filesystem::path& folder) {
+    constexpr MDB_dbi tables_of_log_max = 8;
+    const StorageError no_member{.what = "no Gavel data is here", .nothing_there = true};
+    if (lacks_environment(folder, "log")) return in(folder, no_member);
+    try {
+        const auto environment = lmdb::Environment::read_only(
+            (folder / "log").string(), tables_of_log_max, lmdb::Environment::Writer::may_run);
+        lmdb::Transaction transaction(environment, lmdb::Transaction::Kind::read);
+        if (is_blank(transaction)) return in(folder, no_member);
+        auto identity = read_owner(transaction);
+        if (!identity) return in(folder, identity.error());
+        const auto others =
+            LogTables::Handles::open(transaction, 0).marks(*identity).acquaintances(transaction);
+        if (!others) return in(folder, others.error());
+        return Glance{std::move(*identity), !others->empty()};
+    } catch (const DiskError& error) {
+        return in(folder, {explain("log", error)});
+    }
+}
+
+}  // namespace gavel::persistence

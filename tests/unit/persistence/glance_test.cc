@@ -1,0 +1,25 @@
+#include "persistence/glance.h"
+
+#include <gmock/gmock.h>
+
+#include "tests/unit/persistence/scratch.h"
+
+namespace gavel::persistence {
+namespace {
+
+TEST(Glance, RefusesADirectoryOnceItIsMarkedWithANewerLevel) {
+    const ScratchFolder folder;
+    const LogStore::Options place{.folder = folder.path(), .map_bytes = small_map};
+    EXPECT_TRUE(glance_at(folder.path()).error().nothing_there);
+    ASSERT_TRUE(LogStore::open(place, sample_identity()));
+    EXPECT_EQ(glance_at(folder.path()).value().identity, sample_identity());
+
+    ASSERT_TRUE(LogStore::open(place, {}).value().try_to_mark(statemachine::newest_level + 1));
+
+    const auto refused = glance_at(folder.path());
+    ASSERT_FALSE(refused);
+    EXPECT_TRUE(refused.error().is_too_new && refused.error().is_final);
+}
+
+}  // namespace
+}  // namespace gavel::persistence
