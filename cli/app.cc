@@ -92,6 +92,8 @@ void build(CLI::App& app, GlobalOptions& options, Action& action) {
     add_member_commands(app, action);
     add_cluster_commands(app, action);
     add_upgrade_command(app, action);
+    add_restart_command(app, action);
+    add_ready_command(app, action);
     add_playground_command(app, action);
     add_edit_command(app, action);
     add_backup_command(app, action);
@@ -185,7 +187,9 @@ CommandNode describe_gavel() {
 SplitArguments split_arguments(const std::vector<std::string>& arguments) {
     const std::size_t word = find_word(arguments, 0);
     const std::string name = word < arguments.size() ? arguments[word] : "";
-    const std::string mark = name == "lock" ? "--" : name == "watch" ? "--exec" : "";
+    const std::string mark = name == "lock" || name == "restart" ? "--"
+                             : name == "watch"                   ? "--exec"
+                                                                 : "";
     const auto found =
         mark.empty() ? arguments.end() : std::find(arguments.begin(), arguments.end(), mark);
 

@@ -67,7 +67,7 @@ const CommandNode* CommandNode::find(std::string_view word) const {
 }
 
 std::string_view CommandNode::command_mark() const {
-    return path == "lock" ? "--" : path == "watch" ? "--exec" : "";
+    return path == "lock" || path == "restart" ? "--" : path == "watch" ? "--exec" : "";
 }
 
 CommandNode describe_commands(const CLI::App& app) { return describe_under(app, ""); }

@@ -7,6 +7,7 @@
 #include "base/invariant.h"
 #include "cli/duration.h"
 #include "cli/endpoint.h"
+#include "cli/restart/restart_diagnosis.h"
 #include "cli/text.h"
 #include "cli/wire_diagnosis.h"
 
@@ -17,10 +18,6 @@ namespace {
 using std::chrono::milliseconds;
 using Level = Finding::Level;
 
-// Each member is heard from once a second at least.
-constexpr milliseconds contact_limit{2'400};
-// The same limit by which the members judge a change of the set.
-constexpr std::uint64_t lag_limit = 4'096;
 // People read logs of several machines side by side.
 constexpr milliseconds clock_limit{1'000};
 constexpr std::uint64_t key_bytes_limit = 4ULL << 30;
@@ -40,10 +37,6 @@ std::string count(std::size_t number, const std::string& one) {
 bool is_loopback(const Endpoint& endpoint) {
     return endpoint.host == "localhost" || endpoint.host == "::1" ||
            endpoint.host.starts_with("127.");
-}
-
-bool is_heard(const KnownMember& member) {
-    return member.last_contact && *member.last_contact <= contact_limit;
 }
 
 class Doctor {
@@ -67,6 +60,7 @@ public:
         versions();
         levels();
         for (Finding& each : diagnose_wires(survey_)) found_.push_back(std::move(each));
+        for (Finding& each : diagnose_restarts(survey_)) found_.push_back(std::move(each));
         clocks();
         endpoints();
         changes();
@@ -212,7 +206,9 @@ private:
 
     void lag() {
         for (const auto& member : best_->members) {
-            if (member.id == best_->status.id || !member.lag || *member.lag <= lag_limit) continue;
+            if (member.id == best_->status.id || !member.lag ||
+                *member.lag <= KnownMember::lag_limit)
+                continue;
             if (survey_.find(member.id) == nullptr) continue;  // It is said that it is away.
             add(Level::warning, "lagging", called(member),
                 std::to_string(*member.lag) + " slots behind " + called(*best_),
@@ -287,7 +283,7 @@ private:
         for (const auto& member : best_->members) {
             const Asked* asked = survey_.find(member.id);
             if (asked == nullptr) {
-                std::string& list = is_heard(member) ? unasked : away;
+                std::string& list = member.is_heard() ? unasked : away;
                 list += (list.empty() ? "" : ", ") + called(member);
                 continue;
             }
@@ -450,7 +446,7 @@ Margin margin_of(const Survey& survey) {
         if (!member.voter) continue;
         ++margin.voters;
         const bool answers = survey.find(member.id) != nullptr || survey.cannot_ask(member);
-        if (answers || is_heard(member) || member.id == best->status.id) ++margin.alive;
+        if (answers || member.is_heard() || member.id == best->status.id) ++margin.alive;
     }
     margin.quorum = margin.voters / 2 + 1;
     return margin;
@@ -469,7 +465,7 @@ bool may_have_ended(const Survey& survey) {
     return best != nullptr && std::ranges::any_of(best->members, [&](const KnownMember& member) {
                const bool is_asked =
                    member.id == best->status.id || survey.find(member.id) != nullptr;
-               return !is_asked && is_heard(member);
+               return !is_asked && member.is_heard();
            });
 }
 

@@ -99,6 +99,20 @@ void print(const Context& context, const Survey& survey, const std::vector<Findi
     }
 }
 
+// A caller without the right to read them gets the other findings all the same.
+void complete_survey(const Context& context, Survey& survey) {
+    survey.cluster = context.cluster;
+    auto endpoint = parse_endpoint(survey.best()->url);
+    if (!endpoint) return;
+    const auto given = std::ranges::find(context.endpoints, survey.best()->url, &Endpoint::url);
+    endpoint->credentials = context.endpoints.front().credentials;
+    endpoint->is_hearsay = !std::ranges::all_of(context.endpoints, &Endpoint::is_on_this_machine);
+    Client client({given != context.endpoints.end() ? *given : *endpoint});
+    const auto turns =
+        read_turns(client, {.attempt_limit = doctor_patience, .patience = milliseconds{0}}, true);
+    if (turns) survey.turns = *turns;
+}
+
 int doctor(const Context& context) {
     Survey survey = take_survey(context.endpoints, doctor_patience);
     if (survey.best() == nullptr) {
@@ -113,14 +127,14 @@ int doctor(const Context& context) {
             return context.fail("gavel doctor needs an identity that may read the members");
         return context.fail("no member answers; is one running there? (gaveld, gavel playground)");
     }
-    survey.cluster = context.cluster;
+    complete_survey(context, survey);
     auto findings = diagnose(survey);
     if (is_passing(findings) || may_have_ended(survey)) {
         Client(context.endpoints).pause(passing);
         Survey later = take_survey(context.endpoints, doctor_patience);
         if (later.best() != nullptr) {
             survey = std::move(later);
-            survey.cluster = context.cluster;
+            complete_survey(context, survey);
             findings = diagnose(survey);
         }
     }

@@ -19,11 +19,14 @@ struct Entry {
 constexpr std::array exit_codes{
     Entry{"0", "Done."},
     Entry{"1",
-          "Of txn: a condition did not hold, so else was done. Of doctor: it found a problem."},
+          "Of txn: a condition did not hold, so else was done. Of doctor: it found a problem. Of "
+          "restart: nothing was restarted. Of ready and member can-stop: no."},
     Entry{"2", "Usage: an unknown command, a bad option."},
     Entry{"122", "The lock was lost while the command ran, or before it was started."},
     Entry{"123", "The lock is held by another (--no-wait)."},
-    Entry{"124", "The time to wait passed before the lock was had."},
+    Entry{
+        "124",
+        "The time to wait passed before the lock was had, or before a restarted member was back."},
     Entry{
         "125",
         "Any other error, of a server or in reaching one; a --dry-run of what would not be done."},
@@ -70,6 +73,11 @@ constexpr std::array notes{
         "confirmed for three quarters of it the command gets TERM, at nine tenths KILL, so "
         "that it is gone before another can be granted the lock. What must never happen twice has "
         "to check the token where it happens."},
+    Entry{"restart",
+          "Takes the lock gavel/restart through the one endpoint, waits until all other voters are "
+          "in touch and have this member's state, runs the command, and keeps the lock until the "
+          "member is back. A lone member restarts at once. If a member is not back in time, those "
+          "that wait give up. gaveld-restart(8) uses it."},
     Entry{
         "watch",
         "A stream that breaks is resumed at the next endpoint; nothing is shown twice and nothing "

@@ -467,6 +467,7 @@ void add_member_commands(CLI::App& app, Action& action) {
     add_change(*group, action, "rm", "Remove a member", {.method = "DELETE"}, "removed");
     add_replace(*group, action);
     add_update(*group, action);
+    add_can_stop_command(*group, action);
 
     auto* leader = app.add_subcommand("leader", "Choose who leads the cluster");
     leader->require_subcommand(1);

@@ -94,6 +94,7 @@ MemberStatus status_from(const json& document) {
     status.newest_level = std::max(status.newest_level, number(document, "newest_level"));
     status.marked_level = std::max(status.marked_level, number(document, "marked_level"));
     status.compared = number(document, "compared");
+    status.boot = number(document, "boot");
     status.alarms = texts(document, "alarms");
     if (const auto access = document.find("access");
         access != document.end() && access->is_object()) {
@@ -117,6 +118,8 @@ KnownMember member_from(const json& object) {
     if (lag != object.end() && lag->is_number_unsigned()) member.lag = number(object, "lag");
     const auto contact = parse_duration(text(object, "last_contact"));
     if (contact) member.last_contact = *contact;
+    member.newest_level = number(object, "newest_level");
+    if (object.contains("compared")) member.compared = number(object, "compared");
     return member;
 }
 

@@ -8,6 +8,7 @@
 
 #include "cli/endpoint.h"
 #include "cli/failure.h"
+#include "cli/restart/turns.h"
 
 namespace gavel::cli {
 
@@ -66,6 +67,7 @@ struct MemberStatus {
     std::uint64_t newest_level = 1;
     std::uint64_t marked_level = 1;
     std::uint64_t compared = 0;
+    std::uint64_t boot = 0;
     PortStatus clients{};
     PortStatus peers{};
     AccessStatus access{};
@@ -73,6 +75,9 @@ struct MemberStatus {
 
 // What a member says of another one, or of itself (GET /v1/members).
 struct KnownMember {
+    // The same limit by which the members judge a change of the set.
+    static constexpr std::uint64_t lag_limit = 4'096;
+
     std::uint64_t id = 0;
     std::string name{};
     bool voter = false;
@@ -80,6 +85,13 @@ struct KnownMember {
     std::string client_address{};  // Empty: it does not know.
     std::optional<std::uint64_t> lag{};
     std::optional<std::chrono::milliseconds> last_contact{};  // None: it never heard from it.
+    std::uint64_t newest_level = 0;
+    std::optional<std::uint64_t> compared{};  // None: the member that was asked does not tell.
+
+    // Each member is heard from once a second at least.
+    bool is_heard() const {
+        return last_contact && *last_contact <= std::chrono::milliseconds(2'400);
+    }
 };
 
 // One address that was asked, and what came of it.
@@ -105,6 +117,7 @@ struct Survey {
     std::vector<Asked> asked{};
     bool is_by_socket_alone = false;  // No other endpoint was given, and no file of TLS.
     std::string cluster{};            // Its name in config.toml, if any.
+    Turns turns{};                    // Only the doctor asks for them.
 
     // It may be well: whoever comes by the socket has no certificate or token for the members'
     // ports.

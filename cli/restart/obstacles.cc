@@ -1,0 +1,59 @@
+#include "cli/restart/obstacles.h"
+
+#include <algorithm>
+
+namespace gavel::cli {
+namespace {
+
+// Empty: nothing.
+std::string trouble_of(const KnownMember& voter, const MemberStatus& view, std::uint64_t since) {
+    const auto is_alarm = [&](const std::string& beginning) {
+        return std::ranges::any_of(
+            view.alarms, [&](const std::string& alarm) { return alarm.starts_with(beginning); });
+    };
+    const std::string number = std::to_string(voter.id);
+    if (is_alarm("the state differs from that of member " + number + " ")) {
+        return "has another state";
+    }
+    if (!voter.is_heard()) return "is not heard from";
+    if (is_alarm("member " + number + " cannot write")) return "cannot write to its disk";
+    if (!voter.lag || *voter.lag > KnownMember::lag_limit) return "has not caught up";
+    // A program of level 1 tells its hash only at every 1,024th slot, which may be hours away.
+    if (voter.newest_level > 1 && voter.compared.value_or(since) < since) {
+        return "has not yet been found to have the same state";
+    }
+    return {};
+}
+
+}  // namespace
+
+std::vector<std::string> obstacles_to_stop(const Asked& view, std::uint64_t stopping,
+                                           std::uint64_t since) {
+    std::vector<std::string> found;
+    for (const KnownMember& member : view.members) {
+        if (!member.voter || member.id == stopping || member.id == view.status.id) continue;
+        const std::string trouble = trouble_of(member, view.status, since);
+        if (!trouble.empty()) found.push_back(member.name + ' ' + trouble);
+    }
+    if (!view.status.ready) found.push_back(view.status.name + " is not ready");
+    if (view.has_pending) found.emplace_back("the members are changing");
+    return found;
+}
+
+std::vector<std::string> obstacles_to_stay_away(const Asked& own, std::uint64_t since) {
+    auto found = obstacles_to_stop(own, own.status.id, since);
+    const auto voters = std::ranges::count(own.members, true, &KnownMember::voter);
+    const auto others = std::ranges::count_if(own.members, [&](const KnownMember& member) {
+        return member.voter && member.id != own.status.id;
+    });
+    if (2 * others <= voters) found.push_back("there is no majority without " + own.status.name);
+    return found;
+}
+
+std::string in_one_line(const std::vector<std::string>& clauses) {
+    std::string line;
+    for (const auto& clause : clauses) line += (line.empty() ? "" : ", ") + clause;
+    return line;
+}
+
+}  // namespace gavel::cli

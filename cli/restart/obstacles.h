@@ -1,0 +1,22 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "cli/survey.h"
+
+namespace gavel::cli {
+
+// What speaks against stopping the member `stopping` now, as the member that was asked sees it.
+// Each is a clause, such as "n2 is not heard from". The other voters must have been found to have
+// its state at the slot `since` or later. Pure.
+std::vector<std::string> obstacles_to_stop(const Asked& view, std::uint64_t stopping,
+                                           std::uint64_t since);
+
+// The same, and the others must be a majority without it.
+std::vector<std::string> obstacles_to_stay_away(const Asked& own, std::uint64_t since);
+
+std::string in_one_line(const std::vector<std::string>& clauses);
+
+}  // namespace gavel::cli

@@ -1,0 +1,57 @@
+#include "cli/restart/restart_diagnosis.h"
+
+#include <algorithm>
+
+#include "cli/restart/obstacles.h"
+#include "cli/text.h"
+
+namespace gavel::cli {
+namespace {
+
+constexpr const char* advice_on_restart =
+    "Look at journalctl -u gaveld -u gaveld-restart there. gaveld-restart --previous goes back, "
+    "and gaveld-restart --installed tries again.";
+
+Finding of_turn_holder(const Survey& survey, const KnownMember& member) {
+    const Turns& turns = survey.turns;
+    if (const auto why = turns.overdue()) {
+        return {Finding::Level::warning, "restart-ended", "",
+                *why + ": the others keep their programs", advice_on_restart};
+    }
+    if (turns.restart)
+        return {Finding::Level::note, "restarting", member.name, "it restarts", "Wait."};
+    // Only the member itself knows with whom its state was compared.
+    const Asked* own = survey.find(member.id);
+    const auto obstacles = own != nullptr ? obstacles_to_stop(*own, member.id, turns.token)
+                                          : obstacles_to_stop(*survey.best(), member.id, 0);
+    return {Finding::Level::note, "restart-waits", member.name,
+            obstacles.empty() ? "it is its turn to restart"
+                              : "its restart waits, because " + in_one_line(obstacles),
+            "It goes on when all other voters are well. If its host has died: gavel session end " +
+                turns.holder->session};
+}
+
+}  // namespace
+
+std::vector<Finding> diagnose_restarts(const Survey& survey) {
+    constexpr std::size_t why_columns_max = 300;
+    const Turns& turns = survey.turns;
+    std::vector<Finding> found;
+    for (const KnownMember& member : survey.best()->members) {
+        if (const auto note = turns.notes.find(member.name); note != turns.notes.end()) {
+            found.push_back({Finding::Level::warning, "restart-ended", member.name,
+                             shorten(note->second.why, why_columns_max), advice_on_restart});
+        }
+        if (!turns.holder || member.name.empty()) continue;
+        if (turns.holder->member() == member.name) {
+            found.push_back(of_turn_holder(survey, member));
+        } else if (std::ranges::count(turns.queue, member.name, &Turns::Place::member) > 0) {
+            found.push_back({Finding::Level::note, "restart-waits", member.name,
+                             "its restart waits for " + turns.holder->called(),
+                             std::string("Wait: gavel locks show ") + turn_lock});
+        }
+    }
+    return found;
+}
+
+}  // namespace gavel::cli

@@ -1,0 +1,318 @@
+#include "cli/restart/restart_in_turn.h"
+
+#include <algorithm>
+#include <csignal>
+#include <cstring>
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <utility>
+
+#include "cli/api_call.h"
+#include "cli/child.h"
+#include "cli/duration.h"
+#include "cli/exit_code.h"
+#include "cli/render.h"
+#include "cli/restart/obstacles.h"
+#include "cli/signals.h"
+#include "cli/survey.h"
+
+namespace gavel::cli {
+namespace {
+
+// One run of `gavel restart`. Its member is away for a part of it, so every step is a poll that may
+// fail, and no connection or thread has to outlive the restart.
+class RestartInTurn {
+public:
+    RestartInTurn(const Context& context, const RestartOptions& options)
+        : context_(context), options_(options), client_(context.endpoints, signals_.fd()) {}
+
+    int run() {
+        try {
+            const int code = restart_member();
+            if (!keeps_turn_) end_session(session_);
+            return code;
+        } catch (const Ended& ended) {
+            if (!keeps_turn_) end_session(session_);
+            return ended.code;
+        }
+    }
+
+private:
+    using Steady = std::chrono::steady_clock;
+    using Seconds = std::chrono::seconds;
+    static constexpr std::chrono::milliseconds poll_pause{250};
+    static constexpr Seconds patience{3};  // An election takes less.
+    static constexpr int exit_not_restarted = 1;
+
+    // A signal, or a failure that no waiting mends.
+    struct Ended {
+        int code;
+    };
+
+    int restart_member() {
+        const bool is_rescue = (options_.rescues || options_.goes_back) && !comes_to_serve();
+        if (!is_rescue) await_answer();
+        if (!passes_check()) return keep_program("it has not restarted: its check failed");
+        if (is_rescue) return rescue();
+        if (is_alone()) return restart();
+
+        if (options_.goes_back) tell_of_going_back();
+        enter();
+        if (const auto why = await_turn()) return keep_program("it has not restarted: " + *why);
+        const int code = restart();
+        if (code == exit_success && has_note_ && !options_.goes_back) {
+            static_cast<void>(client_.call(delete_note_call(own_.status.name)));
+        }
+        return code;
+    }
+
+    // The lock is not to be had through a member that is down. Its last run may still hold it.
+    int rescue() {
+        context_.say("the member does not serve, so it needs no turn");
+        const int code = restart();
+        if (code != exit_success || is_alone()) return code;
+        if (options_.goes_back) {
+            tell_of_going_back();
+        } else {
+            static_cast<void>(client_.call(delete_note_call(own_.status.name)));
+        }
+        end_earlier_runs(await_turns());
+        return code;
+    }
+
+    bool is_alone() const { return own_.members.size() == 1; }
+
+    void pause(std::chrono::milliseconds time = poll_pause) {
+        if (!client_.pause(time)) throw Ended{exit_by_signal(signals_.take().value_or(SIGTERM))};
+    }
+
+    void say_once(const std::string& why) {
+        if (std::exchange(said_, why) != why) context_.say("waiting: " + why);
+    }
+
+    // False: the member does not answer, and `own_` stays as it was.
+    bool look() {
+        Asked asked = take_survey_of(context_.endpoints, patience).asked.front();
+        if (asked.refuses_caller) throw Ended{context_.fail(asked.error)};
+        if (asked.answered()) own_ = asked;
+        return asked.answered();
+    }
+
+    bool comes_to_serve() {
+        for (const auto end = Steady::now() + patience; Steady::now() < end; pause()) {
+            if (look() && own_.status.ready) return true;
+        }
+        return false;
+    }
+
+    void await_answer() {
+        for (; !look(); pause()) say_once("no member answers at " + client_.present().url());
+    }
+
+    // Waits for a pause after a failure that may pass, and ends the run after another.
+    void bear(const Failure& failure) {
+        pause(std::chrono::milliseconds(0));
+        if (failure.status >= 400 && failure.status < 500 && failure.status != 429) {
+            throw Ended{context_.fail(failure)};
+        }
+        say_once(failure.status == 0 && !look() ? "the member does not answer"
+                 : failure.status == 429 || failure.status == 507
+                     ? failure.code
+                     : "the member reaches no majority");
+        pause();
+    }
+
+    Turns await_turns() {
+        for (;;) {
+            auto turns =
+                read_turns(client_, {.attempt_limit = patience, .patience = patience}, false);
+            if (turns) return *std::move(turns);
+            bear(turns.error());
+        }
+    }
+
+    void end_session(const std::string& session) const {
+        if (session.empty()) return;
+        Call end = end_session_call(session);
+        end.patience = patience;
+        static_cast<void>(Client(context_.endpoints).call(end));  // No signal interrupts it.
+    }
+
+    void end_earlier_runs(Turns turns) const {
+        if (turns.holder) turns.queue.push_back(*turns.holder);
+        for (const Turns::Place& place : turns.queue) {
+            if (place.member() == own_.status.name) end_session(place.session);
+        }
+    }
+
+    void enter() {
+        const Turns turns = await_turns();
+        entered_at_ = turns.revision;
+        has_note_ = turns.notes.contains(own_.status.name);
+        end_earlier_runs(turns);
+        // The session outlives the restart, though nobody keeps it alive meanwhile.
+        const auto ttl = std::max<std::chrono::milliseconds>(std::chrono::minutes(30),
+                                                             2 * options_.ready_within);
+        const nlohmann::json body{{"name", session_name_of_restart(own_.status.name)},
+                                  {"ttl", format_duration(ttl)}};
+        while (session_.empty()) {
+            const auto opened = call_json(client_, create_session_call(body));
+            if (opened) {
+                session_ = text_of(*opened, "id");
+            } else {
+                bear(opened.error());
+            }
+        }
+    }
+
+    // Keeps the session alive, and in the queue. A wait ends after ten minutes unless it is
+    // renewed.
+    void keep_place(const Turns& turns) {
+        const bool holds = turns.holder && turns.holder->session == session_;
+        const bool waits = std::ranges::count(turns.queue, session_, &Turns::Place::session) > 0;
+        if ((holds || waits) && Steady::now() < renew_at_) return;
+        const auto kept = client_.attempt(
+            {.method = "POST", .target = "/v1/sessions/" + session_ + "/keepalive"});
+        if (!kept) return bear(kept.error());
+        renew_at_ = Steady::now() + std::chrono::minutes(1);
+        if (holds) return;
+        const auto queued = client_.attempt(queue_for_turn_call(session_));
+        if (!queued && queued.error().status != 0 && queued.error().code != "lock-held")
+            bear(queued.error());
+    }
+
+    // Another member's restart went wrong while this one waited.
+    std::optional<std::string> end_of_turn(const Turns& turns) const {
+        if (options_.goes_back) return std::nullopt;
+        for (const auto& [member, note] : turns.notes) {
+            if (note.ends_turn && note.revision > entered_at_) return member + ": " + note.why;
+        }
+        return turns.holder && turns.holder->session != session_ ? turns.overdue() : std::nullopt;
+    }
+
+    // Returns when the member may stop at once, or with the reason why it is not to restart.
+    std::optional<std::string> await_turn() {
+        // Files may change during a long wait.
+        constexpr Seconds check_lasts{30};
+        for (;; pause()) {
+            const Turns turns = await_turns();
+            if (auto why = end_of_turn(turns)) return why;
+            keep_place(turns);
+            if (!turns.holder) continue;
+            if (turns.holder->session != session_) {
+                say_once("it is the turn of " + turns.holder->called());
+                continue;
+            }
+            if (!look()) continue;
+            // The token is later than the last one's restart, and than the death of a holder.
+            const auto obstacles = obstacles_to_stop(own_, own_.status.id, turns.token);
+            if (!obstacles.empty()) {
+                say_once(in_one_line(obstacles));
+            } else if (Steady::now() - checked_at_ > check_lasts) {
+                if (!passes_check()) return "its check failed";
+            } else if (announce_restart()) {
+                return std::nullopt;
+            }
+        }
+    }
+
+    // One attempt only: what was seen of the others gets old.
+    bool announce_restart() {
+        Call begin = begin_restart_call(own_.status.name, session_, options_.ready_within);
+        begin.attempt_limit = patience;
+        const auto begun = client_.attempt(begin);
+        if (!begun) bear(begun.error());
+        return begun.has_value();
+    }
+
+    // None: it has not ended in time.
+    std::optional<int> run_until(const std::vector<std::string>& command, Steady::time_point end) {
+        auto child = Child::start({.command = command,
+                                   .environment = context_.for_command({}),
+                                   .signal_mask = signals_.mask_before(),
+                                   .signal_when_parent_dies = SIGTERM});
+        if (!child) {
+            keeps_turn_ = false;
+            context_.fail("cannot run " + command.front() + ": " +
+                          std::strerror(child.error().error));
+            throw Ended{child.error().exit_code()};
+        }
+        for (; Steady::now() < end; pause(std::chrono::milliseconds(10))) {
+            if (const auto code = child->poll()) return code;
+        }
+        child->signal(SIGTERM);
+        return std::nullopt;
+    }
+
+    bool passes_check() {
+        const bool passes =
+            options_.check.empty() ||
+            run_until({"sh", "-c", options_.check}, Steady::now() + options_.ready_within) == 0;
+        checked_at_ = Steady::now();
+        return passes;
+    }
+
+    int restart() {
+        const std::uint64_t boot = own_.status.boot;
+        const auto end = Steady::now() + options_.ready_within;
+        context_.say("restarting " + (own_.status.name.empty() ? "the member" : own_.status.name));
+        keeps_turn_ = true;
+        const auto code = run_until(context_.command, end);
+        if (code != 0 && look() && own_.status.boot == boot) {
+            keeps_turn_ = false;
+            return keep_program("it has not restarted: its command failed");
+        }
+        // A start that failed may be tried again by whoever supervises the member.
+        for (; Steady::now() < end; pause()) {
+            const MemberStatus& status = own_.status;
+            if (!look() || status.boot == boot || !status.ready || status.compared == 0) continue;
+            keeps_turn_ = false;
+            context_.say(status.name + " is ready, with version " + status.version);
+            return exit_success;
+        }
+        const std::string why = "it was not ready, with the state of the others, within " +
+                                format_duration(options_.ready_within) + " of its restart";
+        context_.say(why, Tone::bad);
+        // Without the note, only the lock that stays tells the others.
+        keeps_turn_ = !leave_note({.why = why, .ends_turn = true});
+        return exit_timed_out;
+    }
+
+    int keep_program(const std::string& why) {
+        context_.say(why, Tone::bad);
+        leave_note({.why = why});
+        return exit_not_restarted;
+    }
+
+    void tell_of_going_back() {
+        if (!leave_note({.why = "it was sent back to its previous program", .ends_turn = true})) {
+            context_.say("the other members cannot be told, so their restarts go on", Tone::bad);
+        }
+    }
+
+    // A lone member gets none: it would count as used, and could not begin anew.
+    bool leave_note(const Turns::Note& note) {
+        return own_.members.size() > 1 && client_.call(put_note_call(own_.status.name, note));
+    }
+
+    const Context& context_;
+    const RestartOptions& options_;
+    SignalQueue signals_{SIGINT, SIGTERM, SIGHUP, SIGQUIT};
+    Client client_;
+    Asked own_{};  // Its latest answer.
+    std::string session_{};
+    std::uint64_t entered_at_ = 0;  // A revision.
+    bool has_note_ = false;
+    bool keeps_turn_ = false;  // The member may be down, so the lock stays when this run ends.
+    Steady::time_point renew_at_{};
+    Steady::time_point checked_at_{};
+    std::string said_{};
+};
+
+}  // namespace
+
+int restart_in_turn(const Context& context, const RestartOptions& options) {
+    return RestartInTurn(context, options).run();
+}
+
+}  // namespace gavel::cli

@@ -1,0 +1,122 @@
+#include "cli/restart/turns.h"
+
+#include <nlohmann/json.hpp>
+
+#include "base/hex.h"
+#include "cli/api_call.h"
+#include "cli/duration.h"
+#include "cli/render.h"
+
+namespace gavel::cli {
+namespace {
+
+constexpr std::string_view restart_session = "restart of ";
+
+std::string name_for(const std::string& member) { return std::string(turn_lock) + '/' + member; }
+
+// Any client may have written there, so no form is taken for granted.
+nlohmann::json field_of(const nlohmann::json& object, const char* name) {
+    return object.is_object() ? object.value(name, nlohmann::json()) : nlohmann::json();
+}
+
+std::uint64_t count_in(const nlohmann::json& object, const char* name) {
+    const auto field = field_of(object, name);
+    return field.is_number_unsigned() ? field.get<std::uint64_t>() : 0;
+}
+
+Turns::Place place_from(const nlohmann::json& place) {
+    return {text_of(place, "session"), text_of(place, "session_name")};
+}
+
+std::optional<Turns::Restart> restart_in(const nlohmann::json& lock, const std::string& session) {
+    for (const auto& holder : field_of(lock, "holders")) {
+        const auto lasts = parse_duration(text_of(holder, "held_for"));
+        if (text_of(holder, "session") != session || !lasts) continue;
+        const auto limit = parse_duration(text_of(field_of(holder, "metadata"), "ready_within"));
+        return Turns::Restart{*lasts, limit ? *limit : ready_within_default};
+    }
+    return std::nullopt;
+}
+
+}  // namespace
+
+std::string Turns::Place::member() const {
+    return session_name.starts_with(restart_session) ? session_name.substr(restart_session.size())
+                                                     : "";
+}
+
+std::string Turns::Place::called() const {
+    if (!member().empty()) return member();
+    return "session " + session + (session_name.empty() ? "" : " (" + session_name + ")");
+}
+
+std::optional<std::string> Turns::overdue() const {
+    if (!holder || !restart || restart->lasts <= restart->ready_within) return std::nullopt;
+    return holder->called() + " was not ready within " + format_duration(restart->ready_within) +
+           " of its restart";
+}
+
+Result<Turns, Failure> read_turns(Client& client, Call how, bool stale) {
+    const auto get = [&](const std::string& target) {
+        how.target = target + "consistency=" + (stale ? "stale" : "linearizable");
+        return call_json(client, how);
+    };
+    const auto lock = get("/v1/locks/" + std::string(turn_lock) + '?');
+    if (!lock) return lock.error();
+    Turns turns{.revision = count_in(*lock, "revision")};
+    for (const auto& place : field_of(*lock, "queue")) turns.queue.push_back(place_from(place));
+    for (const auto& holder : field_of(*lock, "holders")) {
+        turns.holder = place_from(holder);
+        turns.token = count_in(holder, "token");
+    }
+    if (turns.holder && !turns.holder->member().empty()) {
+        const auto own = get("/v1/locks/" + percent_encode(name_for(turns.holder->member())) + '?');
+        if (own) turns.restart = restart_in(*own, turns.holder->session);
+    }
+    // Read after the lock: a note is written before the lock is given up.
+    const std::string prefix = name_for("");
+    const auto keys = get("/v1/config?prefix=" + prefix + '&');
+    if (!keys) return keys.error();
+    for (const auto& key : field_of(*keys, "items")) {
+        const std::string name = text_of(key, "key");
+        const auto value = field_of(key, "value");
+        if (!name.starts_with(prefix) || !field_of(value, "why").is_string()) continue;
+        turns.notes[name.substr(prefix.size())] = {
+            .why = text_of(value, "why"),
+            .ends_turn = field_of(value, "ends_turn") == true,
+            .revision = count_in(key, "revision")};
+    }
+    return turns;
+}
+
+std::string session_name_of_restart(const std::string& member) {
+    return std::string(restart_session) + member;
+}
+
+// The place in the queue is the session's, so nobody has to wait for the answer.
+Call queue_for_turn_call(const std::string& session) {
+    return {.method = "PUT",
+            .target = "/v1/locks/" + std::string(turn_lock) + "?wait=10m",
+            .body = nlohmann::json{{"session", session}}.dump(),
+            .attempt_limit = std::chrono::seconds(1)};
+}
+
+Call begin_restart_call(const std::string& member, const std::string& session,
+                        std::chrono::milliseconds ready_within) {
+    const nlohmann::json body{{"session", session},
+                              {"metadata", {{"ready_within", format_duration(ready_within)}}}};
+    return {.method = "PUT", .target = "/v1/locks/" + name_for(member), .body = body.dump()};
+}
+
+Call put_note_call(const std::string& member, const Turns::Note& note) {
+    return {.method = "PUT",
+            .target = "/v1/config/" + name_for(member),
+            .body = nlohmann::json{{"why", note.why}, {"ends_turn", note.ends_turn}}.dump(),
+            .needs_key = true};
+}
+
+Call delete_note_call(const std::string& member) {
+    return {.method = "DELETE", .target = "/v1/config/" + name_for(member)};
+}
+
+}  // namespace gavel::cli

@@ -1,0 +1,83 @@
+#include <gmock/gmock.h>
+
+#include "cli/restart/obstacles.h"
+#include "cli/restart/restart_diagnosis.h"
+#include "tests/unit/cli/surveyed.h"
+
+namespace gavel::cli {
+namespace {
+
+using testing::ElementsAre;
+using testing::Field;
+using testing::IsEmpty;
+
+// What n1 sees of a cluster whose states were all found equal at slot 100.
+Asked compared_view(std::size_t members = 3) {
+    Asked view = test::healthy(members).asked.front();
+    for (KnownMember& member : view.members) {
+        member.newest_level = 3;
+        member.compared = 100;
+    }
+    return view;
+}
+
+TEST(ObstaclesToStop, AreNoneWhenAllOtherVotersWereComparedSince) {
+    Asked view = compared_view();
+    view.members.push_back({.id = 4, .name = "a-learner-that-is-away"});
+
+    EXPECT_THAT(obstacles_to_stop(view, 1, 100), IsEmpty());
+}
+
+TEST(ObstaclesToStop, CountNoComparisonFromBeforeTheTurn) {
+    Asked view = compared_view();
+    view.members[2].compared = 99;
+
+    EXPECT_THAT(obstacles_to_stop(view, 1, 100),
+                ElementsAre("n3 has not yet been found to have the same state"));
+}
+
+TEST(ObstaclesToStop, AwaitNoComparisonWithAProgramOfLevel1) {
+    Asked view = compared_view();
+    view.members[2].compared = 0;
+    view.members[2].newest_level = 1;
+
+    EXPECT_THAT(obstacles_to_stop(view, 1, 100), IsEmpty());
+}
+
+TEST(ObstaclesToStop, NameEachVoterThatIsNotWell) {
+    Asked view = compared_view(5);
+    view.members[1].last_contact = std::chrono::seconds(3);
+    view.members[2].lag = KnownMember::lag_limit + 1;
+    view.status.alarms = {"member 4 cannot write to its disk",
+                          "the state differs from that of member 5 at slot 7"};
+    view.status.ready = false;
+    view.has_pending = true;
+
+    EXPECT_THAT(
+        obstacles_to_stop(view, 1, 100),
+        ElementsAre("n2 is not heard from", "n3 has not caught up", "n4 cannot write to its disk",
+                    "n5 has another state", "n1 is not ready", "the members are changing"));
+}
+
+TEST(ObstaclesToStayAway, IncludeTheLackOfAMajorityWithoutTheMember) {
+    const auto lack = ElementsAre("there is no majority without n1");
+
+    EXPECT_THAT(obstacles_to_stay_away(compared_view(1), 100), lack);
+    EXPECT_THAT(obstacles_to_stay_away(compared_view(2), 100), lack);
+    EXPECT_THAT(obstacles_to_stay_away(compared_view(3), 100), IsEmpty());
+}
+
+TEST(RestartDiagnosis, WarnsOfARestartOnlyOnceItIsOverdue) {
+    using namespace std::chrono_literals;
+    Survey survey = test::healthy();
+    survey.turns = {.holder = Turns::Place{"s7", "restart of n2"},
+                    .restart = Turns::Restart{.lasts = 6min, .ready_within = 20min}};
+    EXPECT_THAT(diagnose_restarts(survey), ElementsAre(Field(&Finding::code, "restarting")));
+
+    survey.turns.restart->lasts = 21min;
+
+    EXPECT_THAT(diagnose_restarts(survey), ElementsAre(Field(&Finding::code, "restart-ended")));
+}
+
+}  // namespace
+}  // namespace gavel::cli
