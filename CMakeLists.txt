@@ -6,6 +6,7 @@ project(gavel VERSION 0.2.0 LANGUAGES CXX)
 option(BUILD_TESTING "Build the tests" OFF)
 option(GAVEL_FUZZ "Build the fuzzers; see the preset of that name" OFF)
 option(GAVEL_UNITS "Compile the sources of each target as one unit" ON)
+option(GAVEL_STRIP "Install the programs stripped; a packager strips them later" ON)
 
 set(GAVEL_DATE 2026-12-28)  # Of the version, for the manual.
 

@@ -17,14 +17,14 @@ grow_until_refused() {
 
 boot 1 2 3
 for number in 1 2 3; do
-    on $number 'install -dm 700 /var/lib/private /var/lib/private/gavel
-        mount -t tmpfs -o size=200m,mode=700 none /var/lib/private/gavel'
+    on $number 'install -dm 700 /var/lib/gavel
+        mount -t tmpfs -o size=200m,mode=700 none /var/lib/gavel'
 done
 start_services
 
 grow_until_refused first
 eventually on 1 'gavel status -o json | grep "the volume"' >/dev/null
-for number in 1 2 3; do on $number 'mount -o remount,size=260m /var/lib/private/gavel'; done
+for number in 1 2 3; do on $number 'mount -o remount,size=260m /var/lib/gavel'; done
 eventually is_taken enlarged
 
 grow_until_refused second

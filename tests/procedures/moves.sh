@@ -15,8 +15,8 @@ expect hello "$(on 2 'gavel get app/motd')"
 expect 3 "$(on 1 'gavel member ls' | grep -c ' gavel[123].example:7500 ')"
 
 on 3 'systemctl disable --quiet --now gaveld'
-on 3 'tar -cC / etc/default/gaveld var/lib/private/gavel; rm -r /var/lib/private/gavel' |
-    on 4 'install -dm 700 /var/lib/private; tar -xC /'
+on 3 'tar -cC / etc/default/gaveld var/lib/gavel; rm -r /var/lib/gavel' |
+    on 4 'tar -xC /'
 on 4 'sed -i s/10.8.0.3/10.8.0.4/ /etc/default/gaveld
     echo GAVELD_PEER_ADVERTISE=gavel4.example:7500 >>/etc/default/gaveld
     systemctl daemon-reload; systemctl start gaveld'

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# operating.md: Install, One member.
+# install.md: From source. operating.md: One member.
 boot 1
 on 1 'man -w gaveld gavel >/dev/null; gaveld 2>gaveld.log &'
 eventually on 1 'env -u GAVEL_ENDPOINTS gavel put app/motd hello' >/dev/null
@@ -9,3 +9,12 @@ eventually on 1 'grep -q stopped gaveld.log'
 # The service has a directory of its own.
 on 1 'systemctl daemon-reload; systemctl start gaveld; test -s /var/lib/gavel/log/data.mdb'
 expect '' "$(on 1 'env -u GAVEL_ENDPOINTS gavel ls -o value')"
+
+# The released unit had DynamicUser=, and so its directory elsewhere.
+on 1 'env -u GAVEL_ENDPOINTS gavel put app/motd kept; systemctl stop gaveld
+    mkdir -p /run/systemd/system/gaveld.service.d
+    printf "[Service]\\nUser=\\nDynamicUser=yes\\n" >/run/systemd/system/gaveld.service.d/released.conf
+    systemctl daemon-reload; systemctl start gaveld; test -s /var/lib/private/gavel/log/data.mdb
+    rm -r /run/systemd/system/gaveld.service.d; systemctl daemon-reload; systemctl restart gaveld
+    test ! -L /var/lib/gavel' >/dev/null
+expect kept "$(on 1 'env -u GAVEL_ENDPOINTS gavel get app/motd')"

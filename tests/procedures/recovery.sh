@@ -3,14 +3,14 @@
 
 stop_everything() {
     for number in 1 2 3; do on $number "$(from_page recovery.md 'systemctl disable') --quiet"; done
-    for number in 2 3; do on $number 'rm -r /var/lib/private/gavel'; done
+    for number in 2 3; do on $number 'rm -r /var/lib/gavel'; done
 }
 
 # usage: found_anew OPTION     Steps 3 to 6, on the first machine and from what the option names.
 found_anew() {
     local cluster
     cluster=$(on 1 "gaveld recover $1" | sed -n 's/.*--accept-loss //p')
-    on 1 "gaveld recover $1 --make-cluster /var/lib/private/gavel --peer-address 10.0.0.1:7500 \
+    on 1 "gaveld recover $1 --make-cluster /var/lib/gavel --peer-address 10.0.0.1:7500 \
         --accept-loss $cluster" >/dev/null
     on 1 'sed -i /INITIAL_CLUSTER/d /etc/default/gaveld; systemctl enable --quiet --now gaveld'
     join_service 2
@@ -24,10 +24,10 @@ on 1 'gavel backup gavel.backup; gavel put app/motd "last words"' >/dev/null 2>&
 
 stop_everything
 on 1 "$(from_page recovery.md 'mv /var/lib')"
-found_anew '--data-dir /var/lib/private/gavel-old'
+found_anew '--data-dir /var/lib/gavel-old'
 expect 'last words' "$(on 3 'gavel get app/motd')"
 
 stop_everything
-on 1 'rm -r /var/lib/private/gavel /var/lib/private/gavel-old'
+on 1 'rm -r /var/lib/gavel /var/lib/gavel-old'
 found_anew '--backup gavel.backup'
 expect hello "$(on 3 'gavel get app/motd')"

@@ -14,8 +14,8 @@ for number in 1 2; do
         sed "s|/n1\.|/n$number.|g; s|//gavel1|//gavel$number|") 2>gaveld.log &"
 done
 
-on 3 'mkdir -p /etc/gavel /etc/systemd/system/gaveld.service.d; cp certs/*-ca.crt certs/members/n3.* /etc/gavel'
-from_page security.md '[Service]' | sed 's|/n1\.|/n3.|' | on 3 'cat >/etc/systemd/system/gaveld.service.d/override.conf'
+on 3 "mkdir -p /etc/gavel; $(from_page security.md 'sudo install' | sed 's|sudo ||; s|/n1\.|/n3.|')"
+from_page security.md 'tls-cert = ' | on 3 'cat >/etc/gavel/gaveld.toml'
 from_page operating.md GAVELD_NAME= | as_for 3 | grep -v INSECURE | on 3 'cat >/etc/default/gaveld
     echo GAVELD_ADVERTISE=https://gavel3.example:7400 >>/etc/default/gaveld'
 on 3 'systemctl daemon-reload; systemctl start gaveld'
@@ -47,6 +47,10 @@ expect 1 "$(as_root 'gavel put other 1 --token-file ci.token 2>&1 || true' | gre
 expect admin "$(as_admin 2 'gavel access status -o value')"
 as_admin 2 'gavel doctor' >/dev/null
 
+# install.md: Restart in turn needs no certificate and no token.
+as_root 'gavel identity set anonymous --no-policies; gaveld-restart' >/dev/null 2>&1
+expect 2 "$(as_root 'gavel status -o json | jq ".[0].boot"')"
+
 # access.md: A cluster that begins closed.
 on 2 "$(from_page access.md '(umask 077')
     gaveld --data-dir closed --listen 127.0.0.1:7410 --peer-listen 127.0.0.1:7510 --require-access \
@@ -59,4 +63,5 @@ on 4 "$(from_page access.md '(umask 077')
 from_page access.md '[Service]' | on 4 'cat >/etc/systemd/system/gaveld.service.d/override.conf'
 on 4 'systemctl daemon-reload; systemctl start gaveld'
 eventually on 4 'gavel --endpoint 127.0.0.1 --token-file admin.token policy ls' >/dev/null
+on 4 'systemctl reload gaveld'
 expect 1 "$(on 4 'gavel --endpoint 127.0.0.1 put a 1 2>&1 || true' | grep -c 'no token')"

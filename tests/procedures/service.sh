@@ -1,9 +1,6 @@
 # shellcheck shell=bash
 # operating.md: Under systemd, Logs. recovery.md: the slots to skip, under systemd.
 
-# usage: property N NAME
-property() { on "$1" "systemctl show --value -p $2 gaveld"; }
-
 boot 1 2 3
 start_services
 first=$(leader 1)

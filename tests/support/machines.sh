@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Machines for scenarios in the shell: containers with a real systemd and its journal, in which Gavel
-# is installed. Machine N is gavelN.example at 10.0.0.N. It sees a copy of this system's files.
-# Whatever it writes is in memory, and goes with the scenario.
+# is installed. Machine N is gavelN.example at 10.0.0.N. It sees a copy of this system's files,
+# or of the root in MACHINES_BASE. Whatever it writes is in memory, and goes with the scenario.
 
 # usage: within_namespaces COMMAND...      Returns 77 where the system allows too little.
 within_namespaces() {
@@ -17,11 +17,15 @@ within_namespaces() {
     return $code
 }
 
-# usage: make_site BUILD       The switch, and what is installed on each machine.
-make_site() {
+make_switch() {
     [ $$ = 1 ] || fail "it would change the mounts and the network of this system"
     mount -t tmpfs none /run
     ip link add name switch up type bridge
+}
+
+# usage: make_site BUILD       The switch, and what is installed on each machine.
+make_site() {
+    make_switch
     DESTDIR=/run/installed cmake --install "$1" --prefix /usr >/dev/null
 }
 
@@ -31,9 +35,10 @@ boot() {
     for number; do
         root=/run/machine$number/root
         mkdir -p "/run/machine$number"/{root,upper,work} "$MACHINES_CGROUP/$number"
-        mount -t overlay -o "lowerdir=/run/installed:/,upperdir=${root%/*}/upper,workdir=${root%/*}/work" \
-            none "$root"
-        make_bare "$root"
+        mount -t overlay none "$root" \
+            -o "lowerdir=/run/installed:${MACHINES_BASE:-/},upperdir=${root%/*}/upper,workdir=${root%/*}/work"
+        [ -n "${MACHINES_BASE:-}" ] || make_bare "$root"
+        give_names "$number" "$root"
         (
             echo 0 >"$MACHINES_CGROUP/$number/cgroup.procs"
             exec unshare --cgroup --pid --kill-child --mount-proc \
@@ -52,15 +57,25 @@ boot() {
 
 # No service of this system starts there, and nothing of a Gavel that it may have.
 make_bare() {
-    local units=$1/etc/systemd/system number
-    rm -rf "$1"/{etc,lib}/systemd/system/*.wants "$1"/lib/systemd/system-generators "$units"/gaveld.* \
-        "$1"/etc/{default/gaveld,gavel,fstab,hosts,machine-id,resolv.conf} "$1"/var/lib/{,private/}gavel
-    mkdir -p "$1/home/operator" "$units/sysinit.target.wants"
-    touch "$1/etc/machine-id" "$1/etc/resolv.conf"
+    local units=$1/etc/systemd/system
+    rm -rf "$1"/{etc,lib}/systemd/system/*.wants "$1"/lib/systemd/system-generators "$units"/gaveld*.* \
+        "$1"/etc/{default/gaveld,gavel,fstab} "$1"/var/lib/{,private/}gavel
+    mkdir -p "$units/sysinit.target.wants"
     ln -s /lib/systemd/system/systemd-journald.service "$units/sysinit.target.wants"
     ln -sf /lib/systemd/system/multi-user.target "$units/default.target"
-    echo '127.0.0.1 localhost' >"$1/etc/hosts"
-    for number in {1..9}; do echo "10.0.0.$number gavel$number.example" >>"$1/etc/hosts"; done
+    # An install with DESTDIR makes no user.
+    systemd-sysusers --root="$1" gavel.conf 2>/dev/null
+}
+
+# usage: give_names N ROOT
+give_names() {
+    local number
+    mkdir -p "$2/home/operator"
+    rm -f "$2"/etc/{hostname,hosts,machine-id,resolv.conf}
+    touch "$2/etc/machine-id" "$2/etc/resolv.conf"
+    echo "gavel$1" >"$2/etc/hostname"
+    echo '127.0.0.1 localhost' >"$2/etc/hosts"
+    for number in {1..9}; do echo "10.0.0.$number gavel$number.example" >>"$2/etc/hosts"; done
 }
 
 # usage: give_address N ADDRESS        In place of the one that it has. `gavel` there asks its member.

@@ -1,0 +1,120 @@
+"""docs/cli.md: gavel restart, gavel member can-stop, gavel ready. The test plays the service manager."""
+import signal
+import subprocess
+from typing import Any
+
+from asking import await_that
+from parts import Run
+from rig import Cluster, Member
+
+
+def gavel(member: Member, *words: str) -> list[str]:
+    return [str(member.gaveld.with_name('gavel')), f'--endpoint=127.0.0.1:{member.port}', *words]
+
+
+def said(member: Member, *words: str) -> tuple[int, str]:
+    ran = subprocess.run(gavel(member, *words), capture_output=True, text=True, timeout=60)
+    return ran.returncode, ran.stdout + ran.stderr
+
+
+def turn_lock(member: Member) -> Any:
+    return member.ask('GET', '/v1/locks/gavel/restart').json()
+
+
+class Restart:
+    """A `gavel restart` whose command only says that it ran."""
+
+    def __init__(self, member: Member, *options: str) -> None:
+        self.member, self.sign = member, member.volume / 'restart'
+        self.sign.unlink(missing_ok=True)
+        self.log = member.volume / 'restart.log'
+        with open(self.log, 'wb') as log:
+            self.process = subprocess.Popen(gavel(member, 'restart', *options, '--', 'touch', str(self.sign)),
+                                            stderr=log)
+
+    def __enter__(self) -> 'Restart':
+        return self
+
+    def __exit__(self, failure: object, *_: object) -> None:
+        self.process.kill()
+        self.process.wait()
+        if failure:
+            print(self.log.read_text())
+
+    def await_words(self, words: str) -> None:
+        await_that(f'it says {words}', lambda: words in self.log.read_text())
+
+    def stop_member(self) -> None:
+        await_that('the command runs', self.sign.exists)
+        self.member.stop()
+
+    def code(self) -> int:
+        return self.process.wait(60)
+
+
+def test_a_held_lock_holds_restarts_up_and_a_signal_ends_the_wait(run: Run) -> None:
+    with Cluster(run) as cluster:
+        cluster.start()
+        first, second, _ = cluster.members
+        token = first.ask('PUT', '/v1/locks/gavel/restart?ttl=10m').json()['token']
+        with Restart(first) as cancelled, Restart(second) as patient:
+            await_that('both wait', lambda: turn_lock(first)['queue_length'] == 2)
+            assert 'n2: its restart waits for session s' in said(first, 'doctor')[1]
+            cancelled.process.terminate()
+            assert cancelled.code() == 128 + signal.SIGTERM and turn_lock(first)['queue_length'] == 1
+            assert not patient.sign.exists()
+
+            first.ask('DELETE', f'/v1/locks/gavel/restart?token={token}')
+            patient.stop_member()
+            assert 'n2: it restarts' in said(first, 'doctor')[1]
+            second.start()
+            assert patient.code() == 0 and not cancelled.sign.exists()
+        assert said(first, 'session', 'ls', '-o', 'value') == said(first, 'ls', '-o', 'value') == (0, '')
+
+
+def test_going_back_ends_the_turn_of_those_who_wait(run: Run) -> None:
+    with Cluster(run) as cluster:
+        cluster.start()
+        first, second, _ = cluster.members
+        with Restart(first) as failed:
+            failed.stop_member()
+            failed.process.terminate()
+            failed.code()
+        with Restart(second) as waiting:
+            waiting.await_words('it is the turn of n1')
+            with Restart(first, '--going-back') as back:
+                back.stop_member()
+                first.start()
+                assert back.code() == 0
+            assert waiting.code() == 1 and not waiting.sign.exists()
+        assert 'n2: it has not restarted: n1: it was sent back' in said(first, 'doctor')[1]
+        assert not turn_lock(first)['held']
+
+
+def test_a_command_that_restarts_nothing_gives_the_turn_back(run: Run) -> None:
+    with Cluster(run) as cluster:
+        cluster.start()
+        member = cluster.members[0]
+        for words, code in ((['--', 'false'], 1), (['--', str(member.volume / 'none')], 127),
+                            (['--check', 'exit 3', '--', 'true'], 1),
+                            (['--ready-within=1s', '--', 'true'], 124)):
+            assert said(member, 'restart', *words)[0] == code, words
+            assert said(member, 'session', 'ls', '-o', 'value') == (0, ''), words
+        assert said(member, 'restart', '--endpoint=127.0.0.1:9', '--', 'true')[0] == 2
+
+
+def test_a_member_can_stop_only_beside_a_whole_majority(run: Run) -> None:
+    with Cluster(run) as cluster:
+        cluster.start()
+        first, second, third = cluster.members
+        cluster.write('key')
+        await_that('it can stop', lambda: said(first, 'member', 'can-stop')[0] == 0)
+        assert said(first, 'ready') == (0, 'ready\n')
+
+        third.kill()
+        cluster.write('key')
+        assert said(first, 'member', 'can-stop') == (1, 'no: n3 is not heard from\n')
+        assert said(third, 'ready', '--live')[0] == 1
+        second.kill()
+        await_that('it is not ready', lambda: said(first, 'ready')[0] == 1)
+        assert said(first, 'ready', '--live') == (0, 'live\n')

@@ -1,0 +1,46 @@
+# shellcheck shell=bash
+# install.md: Three members (the file comes later), A member that holds data, Removal and purge.
+boot 1 2 3
+install_on first 1 2 3
+await_ready_at 1 2 3
+
+await_three_voters() { eventually at "$1" "[ \$(gavel member ls | grep -c ' voter') = 3 ]"; }
+
+write_cluster_file 1 2 3
+for number in 1 2 3; do at $number 'systemctl restart gaveld'; done
+await_ready_at 1 2 3
+eventually at 2 'gavel member ls | grep -c " http://gavel[123].example:7400 " | grep -qx 3'
+at 1 'gavel put app/motd hello' >/dev/null
+
+# Hosts that purge together must not each count on the others.
+for number in 1 2 3; do apt_at $number purge gavel >/run/purged$number & done
+for _ in 1 2 3; do wait -n; done
+expect 3 "$(cat /run/purged? | grep -c 'still counts as a voter there until: gavel member rm')"
+expect 2 "$(cat /run/purged? | grep -c 'the data stays in /var/lib/gavel')"
+expect 2 "$(for number in 1 2 3; do at $number 'ls -d /var/lib/gavel/log 2>/dev/null || true'; done | wc -l)"
+
+for number in 1 2 3; do at $number 'rm -rf /var/lib/gavel'; done
+install_on first 1 2 3
+await_ready_at 1 2 3
+at 1 'gavel put app/motd mine' >/dev/null
+write_cluster_file 1
+at 1 '! systemctl restart gaveld 2>/dev/null'
+expect 'failed 78' "$(property 1 ActiveState) $(property 1 ExecMainStatus)"
+eventually on 1 'journalctl -u gaveld | grep -q "To keep its data"'
+
+from_page install.md '# on the host that has the data' | at 1 'cat >/etc/gavel/gaveld.toml; systemctl restart gaveld'
+for number in 2 3; do
+    from_page install.md '# on each other host' | sed "s/gavel2/gavel$number/g" |
+        at $number 'cat >/etc/gavel/gaveld.toml; systemctl restart gaveld'
+done
+await_three_voters 1
+await_ready_at 3
+expect mine "$(at 3 'gavel get app/motd')"
+
+# A member that was removed is not started again and again, and its data may go.
+at 1 'gavel member rm gavel3' >/dev/null
+eventually has 3 ActiveState inactive
+at 3 '! systemctl start gaveld 2>/dev/null'
+expect 'failed 78' "$(property 3 ActiveState) $(property 3 ExecMainStatus)"
+expect 0 "$(apt_at 3 purge gavel | grep -c '^gavel: ' || true)"
+at 3 'test ! -e /var/lib/gavel'

@@ -1,0 +1,81 @@
+# shellcheck shell=bash
+# install.md: One member, Files, What apt does.
+make_version second 1
+make_version third 2
+boot 1 2
+
+at 1 "cp /packages/first.deb gavel_0.2.0_amd64.deb
+    $(from_page install.md 'sudo apt install ./gavel_' | sed 's/sudo apt/apt --yes/')" >/dev/null 2>&1
+await_ready_at 1
+at 1 'gavel ready --endpoint 127.0.0.1:7400' >/dev/null
+expect '127.0.0.1:7400 127.0.0.1:7500' "$(at 1 "ss -Hltn | awk '{ print \$4 }' | sort | xargs")"
+expect 'root:_gavel:640 _gavel:_gavel:700' "$(at 1 'stat -c %U:%G:%a /etc/gavel/gaveld.toml /var/lib/gavel | xargs')"
+expect '_gavel gaveld' "$(at 1 "ps -o user=,comm= $(property 1 MainPID) | xargs")"
+expect '1min 30s 2min on-failure 5s 0 30s -500 65536' "$(for name in TimeoutStartUSec TimeoutStopUSec Restart \
+    RestartUSec StartLimitIntervalUSec WatchdogUSec OOMScoreAdjust LimitNOFILE; do property 1 $name; done | xargs)"
+expect '' "$(at 1 "grep -v '^#' /etc/gavel/gaveld.toml | xargs")"
+
+# An upgrade replaces a file that nobody changed, and a lone member restarts at once.
+install_on second 1
+eventually runs_version 1 second
+expect '# second' "$(at 1 'tail -n 1 /etc/gavel/gaveld.toml')"
+expect first "$(version_in 1 /usr/lib/gavel/gaveld.previous)"
+eventually has 1 ActiveState inactive gaveld-restart
+install_on second 1
+expect first "$(version_in 1 /usr/lib/gavel/gaveld.previous)"
+eventually has 1 ActiveState inactive gaveld-restart
+
+# Nobody wrote, so the purge leaves nothing.
+apt_at 1 purge gavel >/dev/null
+expect '' "$(at 1 'ls -d /var/lib/gavel* /etc/gavel /usr/lib/gavel 2>/dev/null || true')"
+
+# A changed file stays, and so does a stopped member.
+install_on first 1
+await_ready_at 1
+at 1 'gavel put app/motd hello; echo "log-level = \"warning\"" >>/etc/gavel/gaveld.toml; systemctl stop gaveld' >/dev/null
+install_on second 1
+expect 'log-level = "warning"' "$(at 1 'tail -n 1 /etc/gavel/gaveld.toml')"
+expect 'inactive inactive' "$(property 1 ActiveState) $(property 1 ActiveState gaveld-restart)"
+at 1 'systemctl start gaveld'
+
+# A downgrade is an upgrade like any other.
+install_on first 1
+eventually runs_version 1 first
+
+# The member comes back after a removal, and its only copy outlives a purge.
+apt_at 1 remove gavel >/dev/null
+expect '' "$(at 1 'pgrep gaveld || true')"
+install_on first 1
+await_ready_at 1
+expect 'hello 1' "$(at 1 'gavel get app/motd') $(at 1 'grep -c ^log-level /etc/gavel/gaveld.toml')"
+expect 1 "$(apt_at 1 purge gavel | grep -c 'the data stays in /var/lib/gavel')"
+at 1 'test ! -e /etc/gavel'
+
+# A volume from another machine is a mount point with other owners.
+at 1 'tar -cC /var/lib/gavel .' | at 2 'mkdir /var/lib/gavel; mount -t tmpfs none /var/lib/gavel
+    tar -xC /var/lib/gavel; mkdir /var/lib/gavel/lost+found; chown -R 4711:4711 /var/lib/gavel'
+# A wrong option fails no apt, and is not tried again.
+at 2 'mkdir /etc/gavel; (umask 077; echo "no-such-option = 1" >/etc/gavel/gaveld.toml)'
+install_on first 2
+eventually has 2 ActiveState failed
+expect '2 0' "$(property 2 ExecMainStatus) $(property 2 NRestarts)"
+install_on second 2
+at 2 ': >/etc/gavel/gaveld.toml; systemctl restart gaveld'
+await_ready_at 2
+expect hello "$(at 2 'gavel get app/motd')"
+
+# What may pass is tried again.
+at 2 'systemctl kill --signal=KILL gaveld'
+eventually has 2 NRestarts 1
+await_ready_at 2
+
+# A newcomer that waits for its cluster holds up no apt either.
+at 1 'rm -r /var/lib/gavel; mkdir /etc/gavel; echo "join = \"http://10.0.0.9:7400\"" >/etc/gavel/gaveld.toml'
+install_on first 1
+eventually on 1 'journalctl -u gaveld | grep -q "waiting to join"'
+install_on third 1
+expect activating "$(property 1 ActiveState)"
+
+# The command line alone takes the member's place.
+install_on client 1
+expect '/usr/bin/gavel inactive' "$(at 1 'ls /usr/bin/gavel*') $(property 1 ActiveState)"

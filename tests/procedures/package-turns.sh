@@ -1,0 +1,83 @@
+# shellcheck shell=bash
+# install.md: Restart in turn, The way back. Each way in which a turn waits or ends.
+make_version second 1
+make_version picky 2 'echo "gaveld: no such option any more" >&2; exit 2'
+make_version broken 3 '[ "$*" = --check-config ]'
+boot 1 2 3
+install_cluster
+
+await_turn_over() { eventually on "$1" '! systemctl is-active --quiet gaveld-restart'; }
+turn_says() { on "$1" "journalctl -o cat _SYSTEMD_INVOCATION_ID=$(property "$1" InvocationID gaveld-restart) | grep -q '$2'"; }
+
+# Without a majority nobody restarts by itself.
+for number in 2 3; do at $number 'systemctl stop gaveld'; done
+install_on second 1
+eventually turn_says 1 'reaches no majority'
+
+# With one voter away it has the lock, and waits. So does the next one.
+at 2 'systemctl start gaveld'
+eventually doctor_says 2 'gavel1: its restart waits, because gavel3 is not heard from'
+install_on second 2
+eventually doctor_says 1 'gavel2: its restart waits for gavel1'
+
+# The holder's host dies. The end of its session stands for the lapse after half an hour.
+at 1 'systemctl kill --signal=KILL gaveld-restart; systemctl stop gaveld'
+at 3 'systemctl start gaveld'
+await_ready_at 2 3
+at 2 "gavel session end $(at 2 'gavel session ls' | awk '/restart of gavel1/ { print $1 }')" >/dev/null
+eventually doctor_says 3 'gavel2: its restart waits, because gavel1 is not heard from'
+expect first "$(version_on 2)"
+at 1 'systemctl start gaveld'
+eventually runs_version 2 second
+install_on second 3
+eventually runs_version 3 second
+await_turn_over 3
+
+# The new program refuses the configuration: the old one goes on, also after a reboot.
+member=$(property 1 MainPID)
+install_on picky 1
+eventually has 1 ActiveState failed gaveld-restart
+expect "$member" "$(property 1 MainPID)"
+doctor_says 2 'gavel1: it has not restarted: its check failed'
+at 1 'systemctl restart gaveld'
+eventually runs_version 1 second
+
+# The new program never gets ready. The first host tries it, and the others keep theirs.
+for number in 1 2 3; do
+    at $number 'mkdir /etc/systemd/system/gaveld-restart.service.d'
+    from_page install.md '[Service]' | sed 's/20m/8s/' |
+        at $number 'cat >/etc/systemd/system/gaveld-restart.service.d/override.conf'
+done
+install_on broken 1 2 3
+for number in 1 2 3; do eventually has $number ActiveState failed gaveld-restart; done
+whole=()
+for number in 1 2 3; do
+    if at $number 'gavel ready' >/dev/null; then whole+=("$number"); else first=$number; fi
+done
+expect 2 ${#whole[@]}
+for number in "${whole[@]}"; do
+    expect 'second second' "$(version_on "$number") $(version_in "$number" /usr/lib/gavel/current)"
+done
+doctor_says "${whole[0]}" "warning: gavel$first was not ready within 8s of its restart: the others keep"
+
+at "$first" "$(from_page install.md 'sudo gaveld-restart --previous' | sed 's/sudo //')" 2>/dev/null
+runs_version "$first" second
+doctor_says "$first" "gavel$first: it was sent back"
+expect '' "$(at "$first" 'gavel session ls -o value')"
+
+# A program that refuses the directory is no way back, and nothing is restarted for it.
+install_on first 1 2 3
+for number in 1 2 3; do eventually runs_version $number first; done
+for number in 1 2 3; do await_turn_over $number; done
+expect 0 "$(at 1 'gavel doctor' | grep -c restart || true)"
+member=$(property 2 MainPID)
+at 2 'cp /usr/lib/gavel/gaveld.previous kept; cp /bin/false /usr/lib/gavel/gaveld.previous
+    ! gaveld-restart --previous 2>/dev/null'
+expect "$member first" "$(property 2 MainPID) $(version_in 2 /usr/lib/gavel/current)"
+
+# A member that serves goes back and forth in turn.
+at 2 'cp kept /usr/lib/gavel/gaveld.previous; gaveld-restart --previous' 2>/dev/null
+runs_version 2 second
+at 2 'gaveld-restart --installed' 2>/dev/null
+runs_version 2 first
+expect hello "$(at 2 'gavel get app/motd')"
