@@ -53,7 +53,7 @@ std::optional<InitialMember> member_on_host(const std::vector<InitialMember>& me
     });
 }
 
-// Which of the members this one is. With --join it may be none of them, though there is only one.
+// Which of the members this one is.
 Result<InitialMember, ConfigError> own_entry(const Options& options,
                                              const std::vector<InitialMember>& members) {
     if (options.name) {
@@ -61,7 +61,7 @@ Result<InitialMember, ConfigError> own_entry(const Options& options,
         if (found != members.end()) return *found;
         return ConfigError{"--initial-cluster does not name this member, '" + *options.name + "'"};
     }
-    if (members.size() == 1 && options.join.empty()) return members.front();
+    if (members.size() == 1) return members.front();
     if (const auto found = member_on_host(members, options.host_name)) return *found;
     return ConfigError{"--initial-cluster names several members, and the host's name '" +
                        options.host_name + "' picks none: say by --name which one this is"};

@@ -1,5 +1,6 @@
 #include "daemon/directory.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -8,6 +9,7 @@
 #include "daemon/join.h"
 #include "daemon/stop_request.h"
 #include "daemon/unused.h"
+#include "net/listen.h"
 #include "persistence/folder.h"
 #include "persistence/glance.h"
 
@@ -17,6 +19,13 @@ namespace {
 using persistence::Identity;
 using persistence::StorageError;
 
+StorageError refusal_of_half_joined(const Options& options) {
+    return {.what = options.data_dir.string() +
+                    ": a start of this member that was to join a cluster was cut short or refused; "
+                    "give it --join again, or use an empty directory",
+            .is_final = true};
+}
+
 Result<Newcomer, StorageError> newcomer_for(const Options& options) {
     const bool was_joining = is_joining(options.data_dir);
     if (!options.join.empty() && (was_joining || !is_founder(options) || cluster_runs(options))) {
@@ -24,22 +33,31 @@ Result<Newcomer, StorageError> newcomer_for(const Options& options) {
         if (!joined) return StorageError{joined.error().what};
         return *std::move(joined);
     }
-    if (was_joining) {
-        return StorageError{
-            .what = options.data_dir.string() +
-                    ": a start of this member that was to join a cluster was cut short or refused; "
-                    "give it --join again, or use an empty directory",
-            .is_final = true};
-    }
+    if (was_joining) return refusal_of_half_joined(options);
     const auto identity = new_identity(options, random_number());
     if (!identity) return StorageError{.what = identity.error().what, .is_final = true};
     return Newcomer{*identity};
 }
 
+// Hosts may share one --join that also names their founder.
+bool joins_itself(const Options& options) {
+    const auto peer = own_peer_address(options);
+    const std::string own_label = options.host_name.substr(0, options.host_name.find('.'));
+    return std::ranges::any_of(options.join, [&](const Address& member) {
+        const std::string& host = member.host;
+        const bool is_here =
+            same_host(host, options.listen.host) || (peer && same_host(host, peer->host)) ||
+            same_host(host.substr(0, host.find('.')), own_label) ||
+            (is_loopback(member) && !is_numeric(member)) ||
+            (is_wildcard(options.listen) && is_numeric(member) && net::is_here(member));
+        return member.port == options.listen.port && is_here;
+    });
+}
+
 // It would serve as a cluster of its own, while its operator takes it for a part of another.
 bool is_alone_despite_join(const Options& options, const Identity& kept, bool has_met_others) {
     return !options.join.empty() && !options.initial_cluster && is_lone_founder(kept) &&
-           !has_met_others;
+           !has_met_others && !joins_itself(options);
 }
 
 StorageError refusal_of_options(const Options& options, const Identity& kept,
@@ -57,18 +75,21 @@ StorageError refusal_of_options(const Options& options, const Identity& kept,
 constexpr const char* alone_despite_join =
     "holds a cluster of its own, so it cannot --join another";
 
-// A forgotten list must not turn a founder of several into a cluster of one.
-bool may_give_way(const Options& options, const Identity& kept) {
-    if (!is_lone_founder(kept) && !options.initial_cluster) return false;
-    return (!options.join.empty() && !is_founder(options)) || new_identity(options, 0);
-}
-
-// The cluster's id is made from the addresses, so a mistyped one would keep founders apart for
-// ever.
+// The cluster's id is made from the list, so a mistyped address would keep founders apart for ever.
 bool has_corrected_list(const Options& options, const Identity& kept) {
     const auto wanted = new_identity(options, 0);
     return options.initial_cluster && !is_lone_founder(kept) && kept.contacts.empty() && wanted &&
            wanted->initial_cluster != kept.initial_cluster;
+}
+
+// Founders that have met accept no other directories of each other, so only a new list, which all
+// get, may replace theirs. A forgotten list must not turn a founder into a cluster of one.
+bool may_give_way(const Options& options, const Identity& kept) {
+    if (has_corrected_list(options, kept)) return true;
+    if (!is_lone_founder(kept) && !options.initial_cluster) return false;
+    const auto seen = persistence::glance_at(options.data_dir);
+    if (!seen || seen->has_met_others) return false;
+    return (!options.join.empty() && !is_founder(options)) || new_identity(options, 0);
 }
 
 }  // namespace
@@ -94,7 +115,7 @@ Result<OpenedLog, StorageError> open_member_log(const Options& options,
     auto log = open(std::nullopt);
     const bool has_met_others = log && !log->acquaintances().empty();
     if (log && is_alone_despite_join(options, kept, has_met_others)) objection = alone_despite_join;
-    if (objection || (log && !has_met_others && has_corrected_list(options, kept))) {
+    if (objection || (log && log->last().number == 0 && has_corrected_list(options, kept))) {
         log = StorageError{};  // Lets go of the directory.
         const auto discarded = may_give_way(options, kept) ? discard_if_unused(options.data_dir)
                                                            : Result<bool, StorageError>(false);
@@ -126,6 +147,8 @@ std::optional<StorageError> check_directory(const Options& options) {
     if (!seen && !seen.error().nothing_there) return seen.error();
     if (!seen) {
         if (!options.join.empty() && !is_founder(options)) return std::nullopt;
+        if (options.join.empty() && is_joining(options.data_dir))
+            return refusal_of_half_joined(options);
         const auto identity = new_identity(options, 0);
         if (!identity) return StorageError{.what = identity.error().what, .is_final = true};
         return persistence::unfit_for_new_member(options.data_dir);
@@ -135,7 +158,7 @@ std::optional<StorageError> check_directory(const Options& options) {
         objection = alone_despite_join;
     if (!objection) return std::nullopt;
     StorageError refusal = refusal_of_options(options, seen->identity, *objection);
-    if (!seen->has_met_others && may_give_way(options, seen->identity))
+    if (may_give_way(options, seen->identity))
         refusal.what += ". A start begins anew by itself only if nobody has used the directory";
     return refusal;
 }

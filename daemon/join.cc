@@ -140,6 +140,16 @@ Result<Newcomer, ConfigError> newcomer_from(const std::string& body,
     return Newcomer{std::move(identity), std::move(incarnations), has_access_control};
 }
 
+// Another host that has not yet got the list of founders. A cluster of several that has shrunk
+// remembers whom it removed.
+bool is_list_of_lone_founder(const std::string& body) {
+    const json told = json::parse(body, nullptr, false);
+    if (!told.is_object() || !told.value("removed", json()).empty()) return false;
+    const json members = told.value("members", json());
+    return members.is_array() && members.size() == 1 && members[0].is_object() &&
+           members[0].value("member_id", json()) == 1;
+}
+
 // A 4xx is the cluster's word, but for "too many requests". A proxy before a dead member says 502.
 bool is_worth_another_try(unsigned status) {
     return status == 502 || status == 503 || status == 504 || status == 429;
@@ -184,6 +194,10 @@ Result<Newcomer, ConfigError> join_cluster(const Options& options) {
         const std::string url = to_string(ClientUrl{options.join[at], options.joins_by_tls});
         const std::string reason = response ? reason_in(*response) : response.error().reason;
         if (response && !is_worth_another_try(response->status)) {
+            // It is not registered, so it may still found if the rest of that cluster goes, too.
+            if (is_founder(options) &&
+                response->body.find("\"members-refused\"") != std::string::npos)
+                static_cast<void>(forget_registration(options.data_dir));
             const bool lacks_invitation = response->status == 401 ||
                                           response->body.find("\"forbidden\"") != std::string::npos;
             return ConfigError{"--join: " + url + " says no: " + reason +
@@ -205,9 +219,13 @@ bool cluster_runs(const Options& options) {
     if (options.joins_by_tls) keyring = keyring_to_join(options.tls);
     net::Turns turns;
     return keyring && std::ranges::any_of(options.join, [&](const Address& member) {
-               const auto answer =
-                   http_call(member, "GET /readyz", "", "", probe_within, turns, *keyring);
-               return answer && answer->status == 200;
+               const auto get = [&](const std::string& target) {
+                   return http_call(member, "GET " + target, "", "", probe_within, turns, *keyring);
+               };
+               const auto ready = get("/readyz");
+               if (!ready || ready->status != 200) return false;
+               const auto members = get("/v1/members");
+               return members && !is_list_of_lone_founder(members->body);
            });
 }
 

@@ -225,6 +225,12 @@ Result<void, ConfigError> check_together(const Options& options) {
             "--join goes without --alpha and --cluster-token, unless there is --initial-cluster: a "
             "cluster that runs has them already"};
     }
+    if (!options.join.empty() && options.initial_cluster &&
+        entries_of(*options.initial_cluster).size() == 1) {
+        return ConfigError{
+            "--join goes without an --initial-cluster of one: that member would found a second "
+            "cluster when it has lost its directory"};
+    }
     if (options.listen == options.peer_listen) {
         return ConfigError{"--listen and --peer-listen are the same: " + to_string(options.listen)};
     }

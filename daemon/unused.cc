@@ -46,7 +46,12 @@ bool is_unused(const persistence::Survivor& survivor) {
 Result<bool, persistence::StorageError> discard_if_unused(const std::filesystem::path& folder) {
     // It keeps members out until the files are gone.
     const auto survivor = persistence::Survivor::open(folder);
-    if (!survivor || !is_unused(*survivor)) return false;
+    if (!survivor) return survivor.error();
+    // New files would not stand on the disk that a link leads to.
+    std::error_code ignored;
+    const bool has_links =
+        is_symlink(folder / "log", ignored) || is_symlink(folder / "state", ignored);
+    if (has_links || !is_unused(*survivor)) return false;
     if (const auto error = persistence::discard_member(folder)) return *error;
     return true;
 }
@@ -55,7 +60,8 @@ bool is_dispensable(const std::filesystem::path& folder) {
     const auto survivor = persistence::Survivor::open(folder);
     if (!survivor) return false;
     const auto log = survivor->read_log(std::nullopt);
-    return (log && log->marks.retired) || is_unused(*survivor);
+    // Founders that have met it would accept no other directory in its place.
+    return log && (log->marks.retired || (log->others.empty() && is_unused(*survivor)));
 }
 
 }  // namespace gavel::daemon

@@ -13,9 +13,13 @@ Result<Glance, StorageError> glance_at(const std::filesystem::path& folder) {
     constexpr MDB_dbi tables_of_log_max = 8;
     const StorageError no_member{.what = "no Gavel data is here", .nothing_there = true};
     if (lacks_environment(folder, "log")) return in(folder, no_member);
+    // Without that file no member runs, and LMDB would make one that the next member cannot open.
+    using Writer = lmdb::Environment::Writer;
+    std::error_code ignored;
+    const Writer writer = exists(folder / "log/lock.mdb", ignored) ? Writer::may_run : Writer::none;
     try {
-        const auto environment = lmdb::Environment::read_only(
-            (folder / "log").string(), tables_of_log_max, lmdb::Environment::Writer::may_run);
+        const auto environment =
+            lmdb::Environment::read_only((folder / "log").string(), tables_of_log_max, writer);
         lmdb::Transaction transaction(environment, lmdb::Transaction::Kind::read);
         if (is_blank(transaction)) return in(folder, no_member);
         auto identity = read_owner(transaction);

@@ -98,6 +98,50 @@ def test_a_founder_that_has_met_nobody_takes_a_corrected_list(run: Run) -> None:
         cluster.start()
 
 
+def test_founders_that_have_met_give_way_only_to_a_new_list(run: Run) -> None:
+    with Cluster(run) as cluster:
+        first, second, third = cluster.members
+        [right] = first.options
+        for member in (first, second):
+            member.options = [right.replace(f':{third.peer_port}', ':9')]
+            member.start()
+        await_that('two have met', lambda: all('connected to member' in m.log() for m in (first, second)))
+        cluster.stop()
+        assert not is_dispensable(first)
+
+        first.options.append('--alpha=8')
+        first.start()
+        assert first.wait() == 1
+        first.options, second.options = [right], [right]
+        cluster.start()
+
+
+def test_a_founder_joins_no_host_that_is_still_alone(run: Run) -> None:
+    with Cluster(run) as cluster:
+        join_each_other(cluster)
+        first, second, _ = cluster.members
+
+        def start_first(_: Member) -> None:
+            first.start()
+            assert first.comes_to('/livez')
+
+        run_alone(second, start_first)
+        cluster.start()
+        assert [member.status()['member_id'] for member in cluster.members] == [1, 2, 3]
+
+
+def test_a_lone_member_may_name_itself_in_join(run: Run) -> None:
+    with Cluster(run, 1) as cluster:
+        [member] = cluster.members
+        member.options = []
+        cluster.start()
+        cluster.write('kept')
+        member.stop()
+        member.options = [f'--join=http://127.0.0.1:9,http://127.0.0.1:{member.port}']
+        cluster.start()
+        cluster.expect_whole()
+
+
 def test_with_one_list_founders_found_and_a_lost_one_joins(run: Run) -> None:
     with Cluster(run) as cluster:
         join_each_other(cluster)
@@ -108,7 +152,7 @@ def test_with_one_list_founders_found_and_a_lost_one_joins(run: Run) -> None:
         shutil.rmtree(lost.directory)
 
         lost.start()
-        assert lost.wait() == 1 and 'says no' in lost.log()
+        assert lost.wait() == 1 and 'says no' in lost.log() and not os.listdir(lost.directory)
         remove(cluster, lost)
         cluster.start()
         await_that('it votes', lambda: lost.status()['role'] != 'learner')
@@ -154,3 +198,7 @@ def test_the_check_judges_options_beside_the_member_that_runs(run: Run) -> None:
         assert code == 78 and "made with --name 'n1'" in said, said
         assert member.status()['boot'] == boot
         cluster.expect_whole()
+
+        member.stop()
+        (member.directory / 'log/lock.mdb').unlink()
+        assert check(member) == (0, '') and not (member.directory / 'log/lock.mdb').exists()

@@ -36,7 +36,7 @@ TEST(HostName, PicksElseTheOnlyFounderWhoseAddressNamesIt) {
 }
 
 TEST(HostName, GivesNameAndAddressToAHostThatJoinsWithTheFoundersFile) {
-    Options options = on_host("H4.lan", "h1=h1.lan:7500");
+    Options options = on_host("H4.lan", "h1=h1.lan:7500,h2=h2.lan:7500");
     options.join = {{"h1.lan", 7400}};
 
     EXPECT_FALSE(is_founder(options));

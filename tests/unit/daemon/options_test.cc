@@ -233,6 +233,7 @@ TEST(Options, RefuseInOneLineWhatIsNotRight) {
         {{"--config", "/nonexistent/file.toml"}, "/nonexistent/file.toml"},
         {{"--join", "127.0.0.1:7400"}, "--join"},
         {{"--join", "http://127.0.0.1:7400", "--alpha", "8"}, "--join goes without"},
+        {{"--join", "http://127.0.0.1:7400", "--initial-cluster", "a=h:1"}, "--join goes without"},
         {{"--join-as", "leader"}, "--join-as"},
     };
     for (const auto& [arguments, expected] : cases) {
