@@ -109,6 +109,7 @@ struct MemberView {
     statemachine::FormatLevel marked{};        // Its directory, as far as it has told.
     std::optional<std::chrono::milliseconds> last_report{};  // Since; it told its levels then.
     std::uint64_t compared{};  // The latest slot at which it was found to have this member's state.
+    bool is_connected{};       // This member's connection to it is open, or it is this member.
 };
 
 // A snapshot of what the member knows of itself and the others.

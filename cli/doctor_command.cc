@@ -1,4 +1,5 @@
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <nlohmann/json.hpp>
 #include <ostream>
 
@@ -102,14 +103,17 @@ void print(const Context& context, const Survey& survey, const std::vector<Findi
 // A caller without the right to read them gets the other findings all the same.
 void complete_survey(const Context& context, Survey& survey) {
     survey.cluster = context.cluster;
-    auto endpoint = parse_endpoint(survey.best()->url);
-    if (!endpoint) return;
-    const auto given = std::ranges::find(context.endpoints, survey.best()->url, &Endpoint::url);
-    endpoint->credentials = context.endpoints.front().credentials;
-    endpoint->is_hearsay = !std::ranges::all_of(context.endpoints, &Endpoint::is_on_this_machine);
-    Client client({given != context.endpoints.end() ? *given : *endpoint});
+    // Only at a given endpoint is the caller who it meant to be: a socket needs no token.
+    const auto given = std::ranges::find_if(context.endpoints, [&](const Endpoint& endpoint) {
+        const auto asked = std::ranges::find(survey.asked, endpoint.url(), &Asked::url);
+        return asked != survey.asked.end() && asked->answered() && !asked->lacks_state &&
+               asked->status.cluster == survey.best()->status.cluster;
+    });
+    if (given == context.endpoints.end()) return;
+    Client client({*given});
     const auto turns =
-        read_turns(client, {.attempt_limit = doctor_patience, .patience = milliseconds{0}}, true);
+        read_turns(client, {.attempt_limit = doctor_patience, .patience = milliseconds{0}}, true,
+                   survey.best()->members);
     if (turns) survey.turns = *turns;
 }
 

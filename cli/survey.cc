@@ -120,6 +120,7 @@ KnownMember member_from(const json& object) {
     if (contact) member.last_contact = *contact;
     member.newest_level = number(object, "newest_level");
     if (object.contains("compared")) member.compared = number(object, "compared");
+    member.is_connected = flag(object, "connected", true);
     return member;
 }
 

@@ -87,6 +87,7 @@ struct KnownMember {
     std::optional<std::chrono::milliseconds> last_contact{};  // None: it never heard from it.
     std::uint64_t newest_level = 0;
     std::optional<std::uint64_t> compared{};  // None: the member that was asked does not tell.
+    bool is_connected = true;
 
     // Each member is heard from once a second at least.
     bool is_heard() const {

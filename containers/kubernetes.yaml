@@ -55,11 +55,13 @@ spec:
         fsGroup: 7400
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
-      # One node works for trying. With three, no two members share one.
+      # One node works for trying. With three, the members spread over all of them.
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
           whenUnsatisfiable: DoNotSchedule
+          # A tainted control plane would count as a node without members, and keep pods pending.
+          nodeTaintsPolicy: Honor
           labelSelector: {matchLabels: {app: gavel}}
       containers:
         - name: gaveld

@@ -3303,6 +3303,7 @@ components:
         version: {type: [string, 'null']}
         newest_level: {description: The newest format level that its program knows., type: [integer, 'null']}
         compared: {description: 'The latest slot at which it was found to have this member''s state; 0: none since this member''s start.', type: integer, format: int64}
+        connected: {description: 'This member''s connection to it is open, or it is this member.', type: boolean}
     MemberId: {type: integer, minimum: 1, maximum: 65535}
     AddMember:
       type: object

@@ -61,7 +61,7 @@ void write_member_view(JsonWriter& json, const MemberView& view, const Status& s
     } else {
         json.null();
     }
-    json.number("compared", view.compared).close('}');
+    json.number("compared", view.compared).flag("connected", view.is_connected).close('}');
 }
 
 void write_ids(JsonWriter& json, std::string_view name, const Epoch& epoch, Role role) {

@@ -15,7 +15,7 @@ std::string trouble_of(const KnownMember& voter, const MemberStatus& view, std::
     if (is_alarm("the state differs from that of member " + number + " ")) {
         return "has another state";
     }
-    if (!voter.is_heard()) return "is not heard from";
+    if (!voter.is_heard() || !voter.is_connected) return "is not heard from";
     if (is_alarm("member " + number + " cannot write")) return "cannot write to its disk";
     if (!voter.lag || *voter.lag > KnownMember::lag_limit) return "has not caught up";
     // A program of level 1 tells its hash only at every 1,024th slot, which may be hours away.
@@ -48,6 +48,15 @@ std::vector<std::string> obstacles_to_stay_away(const Asked& own, std::uint64_t 
     });
     if (2 * others <= voters) found.push_back("there is no majority without " + own.status.name);
     return found;
+}
+
+bool has_left_its_turn(const Asked& view, const Turns& turns) {
+    if (!turns.holder || turns.holder->member().empty()) return false;
+    const auto member = std::ranges::find(view.members, turns.holder->member(), &KnownMember::name);
+    if (member == view.members.end()) return true;
+    if (!turns.overdue()) return false;
+    return member->id == view.status.id ? view.status.ready
+                                        : trouble_of(*member, view.status, turns.token).empty();
 }
 
 std::string in_one_line(const std::vector<std::string>& clauses) {

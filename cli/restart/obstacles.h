@@ -17,6 +17,10 @@ std::vector<std::string> obstacles_to_stop(const Asked& view, std::uint64_t stop
 // The same, and the others must be a majority without it.
 std::vector<std::string> obstacles_to_stay_away(const Asked& own, std::uint64_t since);
 
+// The lock is held for a member that was removed, or that is well again after its time has passed.
+// Nobody is left to release it.
+bool has_left_its_turn(const Asked& view, const Turns& turns);
+
 std::string in_one_line(const std::vector<std::string>& clauses);
 
 }  // namespace gavel::cli

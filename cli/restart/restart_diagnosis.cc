@@ -37,12 +37,14 @@ std::vector<Finding> diagnose_restarts(const Survey& survey) {
     constexpr std::size_t why_columns_max = 300;
     const Turns& turns = survey.turns;
     std::vector<Finding> found;
+    // The next restart frees such a lock by itself.
+    const bool is_taken = turns.holder && !has_left_its_turn(*survey.best(), turns);
     for (const KnownMember& member : survey.best()->members) {
         if (const auto note = turns.notes.find(member.name); note != turns.notes.end()) {
             found.push_back({Finding::Level::warning, "restart-ended", member.name,
                              shorten(note->second.why, why_columns_max), advice_on_restart});
         }
-        if (!turns.holder || member.name.empty()) continue;
+        if (!is_taken || member.name.empty()) continue;
         if (turns.holder->member() == member.name) {
             found.push_back(of_turn_holder(survey, member));
         } else if (std::ranges::count(turns.queue, member.name, &Turns::Place::member) > 0) {

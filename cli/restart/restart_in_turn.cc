@@ -42,6 +42,8 @@ private:
     using Seconds = std::chrono::seconds;
     static constexpr std::chrono::milliseconds poll_pause{250};
     static constexpr Seconds patience{3};  // An election takes less.
+    // A program that dies right after its start must not reach the next host.
+    static constexpr Seconds settling{5};
     static constexpr int exit_not_restarted = 1;
 
     // A signal, or a failure that no waiting mends.
@@ -71,11 +73,8 @@ private:
         context_.say("the member does not serve, so it needs no turn");
         const int code = restart();
         if (code != exit_success || is_alone()) return code;
-        if (options_.goes_back) {
-            tell_of_going_back();
-        } else {
+        if (!options_.goes_back)
             static_cast<void>(client_.call(delete_note_call(own_.status.name)));
-        }
         end_earlier_runs(await_turns());
         return code;
     }
@@ -124,8 +123,8 @@ private:
 
     Turns await_turns() {
         for (;;) {
-            auto turns =
-                read_turns(client_, {.attempt_limit = patience, .patience = patience}, false);
+            auto turns = read_turns(client_, {.attempt_limit = patience, .patience = patience},
+                                    false, own_.members);
             if (turns) return *std::move(turns);
             bear(turns.error());
         }
@@ -145,9 +144,21 @@ private:
         }
     }
 
+    bool is_about_to_restart(const Turns& turns) {
+        return turns.restart && turns.holder->member() == own_.status.name && !turns.overdue() &&
+               (!look() || own_.status.boot == turns.restart->boot);
+    }
+
     void enter() {
-        const Turns turns = await_turns();
+        Turns turns = await_turns();
+        // The command of an earlier run may still stop the member, so that run keeps the others
+        // out.
+        for (; is_about_to_restart(turns); turns = await_turns()) {
+            say_once("an earlier run is about to restart this member");
+            pause();
+        }
         entered_at_ = turns.revision;
+        if (turns.overdue()) earlier_failure_ = turns.token;
         has_note_ = turns.notes.contains(own_.status.name);
         end_earlier_runs(turns);
         // The session outlives the restart, though nobody keeps it alive meanwhile.
@@ -187,30 +198,42 @@ private:
         for (const auto& [member, note] : turns.notes) {
             if (note.ends_turn && note.revision > entered_at_) return member + ": " + note.why;
         }
-        return turns.holder && turns.holder->session != session_ ? turns.overdue() : std::nullopt;
+        const bool is_news =
+            turns.holder && turns.holder->session != session_ && turns.token != earlier_failure_;
+        return is_news ? turns.overdue() : std::nullopt;
     }
 
     // Returns when the member may stop at once, or with the reason why it is not to restart.
     std::optional<std::string> await_turn() {
         // Files may change during a long wait.
         constexpr Seconds check_lasts{30};
+        // A voter that was away may have gone back to its old program. It says so within that time.
+        Steady::time_point calm_from{};
         for (;; pause()) {
+            const bool is_calm = Steady::now() >= calm_from;
             const Turns turns = await_turns();
+            const bool is_anothers = turns.holder && turns.holder->session != session_;
+            if (!look()) continue;
+            const bool is_troubled = !obstacles_to_stop(own_, own_.status.id, 0).empty();
+            if (is_troubled) calm_from = Steady::now() + patience;
+            if (is_anothers && has_left_its_turn(own_, turns)) {
+                end_session(turns.holder->session);
+                continue;
+            }
             if (auto why = end_of_turn(turns)) return why;
             keep_place(turns);
             if (!turns.holder) continue;
-            if (turns.holder->session != session_) {
+            if (is_anothers) {
                 say_once("it is the turn of " + turns.holder->called());
                 continue;
             }
-            if (!look()) continue;
             // The token is later than the last one's restart, and than the death of a holder.
             const auto obstacles = obstacles_to_stop(own_, own_.status.id, turns.token);
             if (!obstacles.empty()) {
                 say_once(in_one_line(obstacles));
             } else if (Steady::now() - checked_at_ > check_lasts) {
                 if (!passes_check()) return "its check failed";
-            } else if (announce_restart()) {
+            } else if (is_calm && announce_restart()) {
                 return std::nullopt;
             }
         }
@@ -218,7 +241,9 @@ private:
 
     // One attempt only: what was seen of the others gets old.
     bool announce_restart() {
-        Call begin = begin_restart_call(own_.status.name, session_, options_.ready_within);
+        Call begin =
+            begin_restart_call(own_.status.name, session_,
+                               {.ready_within = options_.ready_within, .boot = own_.status.boot});
         begin.attempt_limit = patience;
         const auto begun = client_.attempt(begin);
         if (!begun) bear(begun.error());
@@ -252,22 +277,39 @@ private:
         return passes;
     }
 
+    // A start that failed may be tried again by whoever supervises the member.
+    bool comes_back(std::uint64_t old_boot, Steady::time_point end) {
+        const MemberStatus& status = own_.status;
+        std::uint64_t settling_boot = 0;
+        for (Steady::time_point settled_at{};; pause()) {
+            const bool runs_anew = look() && status.boot != old_boot;
+            if (runs_anew && status.ready && options_.goes_back && !is_alone())
+                tell_of_going_back();
+            const bool is_well = runs_anew && status.ready && status.compared != 0;
+            const bool is_settling = is_well && status.boot == settling_boot;
+            if (is_well && (is_alone() || (is_settling && Steady::now() >= settled_at)))
+                return true;
+            if (is_settling) continue;
+            if (Steady::now() >= end) return false;
+            settling_boot = is_well ? status.boot : 0;
+            settled_at = Steady::now() + settling;
+        }
+    }
+
     int restart() {
         const std::uint64_t boot = own_.status.boot;
         const auto end = Steady::now() + options_.ready_within;
         context_.say("restarting " + (own_.status.name.empty() ? "the member" : own_.status.name));
         keeps_turn_ = true;
         const auto code = run_until(context_.command, end);
-        if (code != 0 && look() && own_.status.boot == boot) {
+        // A member that never answered has no boot to be told by.
+        if (boot == 0 ? code.value_or(0) != 0 : code != 0 && look() && own_.status.boot == boot) {
             keeps_turn_ = false;
             return keep_program("it has not restarted: its command failed");
         }
-        // A start that failed may be tried again by whoever supervises the member.
-        for (; Steady::now() < end; pause()) {
-            const MemberStatus& status = own_.status;
-            if (!look() || status.boot == boot || !status.ready || status.compared == 0) continue;
+        if (comes_back(boot, end)) {
             keeps_turn_ = false;
-            context_.say(status.name + " is ready, with version " + status.version);
+            context_.say(own_.status.name + " is ready, with version " + own_.status.version);
             return exit_success;
         }
         const std::string why = "it was not ready, with the state of the others, within " +
@@ -285,6 +327,7 @@ private:
     }
 
     void tell_of_going_back() {
+        if (std::exchange(has_told_, true)) return;
         if (!leave_note({.why = "it was sent back to its previous program", .ends_turn = true})) {
             context_.say("the other members cannot be told, so their restarts go on", Tone::bad);
         }
@@ -301,8 +344,10 @@ private:
     Client client_;
     Asked own_{};  // Its latest answer.
     std::string session_{};
-    std::uint64_t entered_at_ = 0;  // A revision.
+    std::uint64_t entered_at_ = 0;       // A revision.
+    std::uint64_t earlier_failure_ = 0;  // The token of a restart that was overdue by then.
     bool has_note_ = false;
+    bool has_told_ = false;    // Of going back.
     bool keeps_turn_ = false;  // The member may be down, so the lock stays when this run ends.
     Steady::time_point renew_at_{};
     Steady::time_point checked_at_{};

@@ -1,11 +1,13 @@
 #include "cli/restart/turns.h"
 
+#include <algorithm>
 #include <nlohmann/json.hpp>
 
 #include "base/hex.h"
 #include "cli/api_call.h"
 #include "cli/duration.h"
 #include "cli/render.h"
+#include "cli/survey.h"
 
 namespace gavel::cli {
 namespace {
@@ -32,8 +34,10 @@ std::optional<Turns::Restart> restart_in(const nlohmann::json& lock, const std::
     for (const auto& holder : field_of(lock, "holders")) {
         const auto lasts = parse_duration(text_of(holder, "held_for"));
         if (text_of(holder, "session") != session || !lasts) continue;
-        const auto limit = parse_duration(text_of(field_of(holder, "metadata"), "ready_within"));
-        return Turns::Restart{*lasts, limit ? *limit : ready_within_default};
+        const auto told = field_of(holder, "metadata");
+        const auto limit = parse_duration(text_of(told, "ready_within"));
+        return Turns::Restart{*lasts, limit ? *limit : ready_within_default,
+                              count_in(told, "boot")};
     }
     return std::nullopt;
 }
@@ -56,7 +60,8 @@ std::optional<std::string> Turns::overdue() const {
            " of its restart";
 }
 
-Result<Turns, Failure> read_turns(Client& client, Call how, bool stale) {
+Result<Turns, Failure> read_turns(Client& client, Call how, bool stale,
+                                  const std::vector<KnownMember>& members) {
     const auto get = [&](const std::string& target) {
         how.target = target + "consistency=" + (stale ? "stale" : "linearizable");
         return call_json(client, how);
@@ -74,17 +79,20 @@ Result<Turns, Failure> read_turns(Client& client, Call how, bool stale) {
         if (own) turns.restart = restart_in(*own, turns.holder->session);
     }
     // Read after the lock: a note is written before the lock is given up.
-    const std::string prefix = name_for("");
-    const auto keys = get("/v1/config?prefix=" + prefix + '&');
+    const auto keys = get("/v1/config?prefix=" + name_for("") + "&keys_only=true&limit=500&");
     if (!keys) return keys.error();
     for (const auto& key : field_of(*keys, "items")) {
-        const std::string name = text_of(key, "key");
-        const auto value = field_of(key, "value");
-        if (!name.starts_with(prefix) || !field_of(value, "why").is_string()) continue;
-        turns.notes[name.substr(prefix.size())] = {
-            .why = text_of(value, "why"),
-            .ends_turn = field_of(value, "ends_turn") == true,
-            .revision = count_in(key, "revision")};
+        const auto member =
+            std::ranges::find(members, text_of(key, "key"),
+                              [](const KnownMember& each) { return name_for(each.name); });
+        if (member == members.end()) continue;
+        const auto value = get("/v1/config/" + name_for(member->name) + '?');
+        if (!value && value.error().code != "bad-answer" && value.error().status != 404)
+            return value.error();
+        if (!value || !field_of(*value, "why").is_string()) continue;
+        turns.notes[member->name] = {.why = text_of(*value, "why"),
+                                     .ends_turn = field_of(*value, "ends_turn") == true,
+                                     .revision = count_in(key, "revision")};
     }
     return turns;
 }
@@ -102,9 +110,11 @@ Call queue_for_turn_call(const std::string& session) {
 }
 
 Call begin_restart_call(const std::string& member, const std::string& session,
-                        std::chrono::milliseconds ready_within) {
-    const nlohmann::json body{{"session", session},
-                              {"metadata", {{"ready_within", format_duration(ready_within)}}}};
+                        const Turns::Restart& restart) {
+    const nlohmann::json body{
+        {"session", session},
+        {"metadata",
+         {{"ready_within", format_duration(restart.ready_within)}, {"boot", restart.boot}}}};
     return {.method = "PUT", .target = "/v1/locks/" + name_for(member), .body = body.dump()};
 }
 

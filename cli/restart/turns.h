@@ -17,6 +17,8 @@
 //   the key gavel/restart/NAME    why its last restart did not end well
 namespace gavel::cli {
 
+struct KnownMember;
+
 inline constexpr const char* turn_lock = "gavel/restart";
 inline constexpr std::chrono::minutes ready_within_default{5};
 
@@ -32,6 +34,7 @@ struct Turns {
     struct Restart {
         std::chrono::milliseconds lasts{};
         std::chrono::milliseconds ready_within = ready_within_default;
+        std::uint64_t boot = 0;  // Of the member before.
     };
     struct Note {
         std::string why{};
@@ -50,13 +53,14 @@ struct Turns {
     std::optional<std::string> overdue() const;
 };
 
-// `how` gives the patience. A stale look needs no leader.
-Result<Turns, Failure> read_turns(Client& client, Call how, bool stale);
+// `how` gives the patience. A stale look needs no leader. Only the notes of `members` are read.
+Result<Turns, Failure> read_turns(Client& client, Call how, bool stale,
+                                  const std::vector<KnownMember>& members);
 
 std::string session_name_of_restart(const std::string& member);
 Call queue_for_turn_call(const std::string& session);
 Call begin_restart_call(const std::string& member, const std::string& session,
-                        std::chrono::milliseconds ready_within);
+                        const Turns::Restart& restart);
 Call put_note_call(const std::string& member, const Turns::Note& note);
 Call delete_note_call(const std::string& member);
 

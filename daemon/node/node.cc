@@ -386,6 +386,10 @@ api::Status Node::Impl::status() const {
     status.removed = globals().removed;
     status.next_member = globals().next_member;
     status.claimable_from = globals().claimable_from;
+    for (api::MemberView& view : status.members) {
+        view.is_connected =
+            view.member.id == identity_.member || peers_->connected({view.member.id});
+    }
     add_addresses_to(status);
     add_room_to(status);
     add_access_to(status);

@@ -35,8 +35,11 @@ def make_secret(run: Run, folder: Path) -> dict[str, Path]:
 
 
 def test_every_field_is_one_of_the_api(run: Run) -> None:
-    assert [strays_of_document(each) for each in documents()] == [[]] * 5
-    wrong = documents()[-1]
+    *others, wrong = documents()
+    # The models are of Kubernetes 1.22, and this field came later.
+    [spread] = wrong['spec']['template']['spec']['topologySpreadConstraints']
+    assert spread.pop('nodeTaintsPolicy') == 'Honor'
+    assert [strays_of_document(each) for each in (*others, wrong)] == [[]] * 5
     wrong['spec'].update(replica=3, minReadySeconds='10')
     del wrong['spec']['selector']
     assert len(strays_of_document(wrong)) == 3

@@ -1,6 +1,8 @@
 """docs/cli.md: gavel restart, gavel member can-stop, gavel ready. The test plays the service manager."""
 import signal
 import subprocess
+import tempfile
+from pathlib import Path
 from typing import Any
 
 from asking import await_that
@@ -25,9 +27,8 @@ class Restart:
     """A `gavel restart` whose command only says that it ran."""
 
     def __init__(self, member: Member, *options: str) -> None:
-        self.member, self.sign = member, member.volume / 'restart'
-        self.sign.unlink(missing_ok=True)
-        self.log = member.volume / 'restart.log'
+        folder = Path(tempfile.mkdtemp(dir=member.volume))
+        self.member, self.sign, self.log = member, folder / 'ran', folder / 'log'
         with open(self.log, 'wb') as log:
             self.process = subprocess.Popen(gavel(member, 'restart', *options, '--', 'touch', str(self.sign)),
                                             stderr=log)
@@ -91,6 +92,34 @@ def test_going_back_ends_the_turn_of_those_who_wait(run: Run) -> None:
         assert not turn_lock(first)['held']
 
 
+def test_a_second_run_does_not_free_the_turn_of_one_whose_command_has_begun(run: Run) -> None:
+    with Cluster(run) as cluster:
+        cluster.start()
+        first, second, _ = cluster.members
+        with Restart(first) as begun:
+            await_that('the command runs', begun.sign.exists)
+            with Restart(second) as waiting, Restart(first) as again:
+                again.await_words('an earlier run is about to restart')
+                waiting.await_words('it is the turn of n1')
+                assert turn_lock(second)['holders'][0]['session_name'] == 'restart of n1'
+
+
+def test_a_lock_that_nobody_will_release_is_freed(run: Run) -> None:
+    for is_removed in (False, True):
+        with Cluster(run) as cluster:
+            cluster.start()
+            first, second, _ = cluster.members
+            with Restart(first, f'--ready-within={"1h" if is_removed else "5s"}') as killed:
+                killed.stop_member()
+            if is_removed:
+                assert said(second, 'member', 'rm', 'n1')[0] == 0
+            else:
+                cluster.start()
+                await_that('its time has passed', lambda: 'restart' not in said(second, 'doctor')[1])
+            with Restart(second) as following:
+                await_that('the command runs', following.sign.exists)
+
+
 def test_a_command_that_restarts_nothing_gives_the_turn_back(run: Run) -> None:
     with Cluster(run) as cluster:
         cluster.start()
@@ -106,14 +135,14 @@ def test_a_command_that_restarts_nothing_gives_the_turn_back(run: Run) -> None:
 def test_a_member_can_stop_only_beside_a_whole_majority(run: Run) -> None:
     with Cluster(run) as cluster:
         cluster.start()
-        first, second, third = cluster.members
+        first = cluster.leader()
+        second, third = (each for each in cluster.members if each is not first)
         cluster.write('key')
         await_that('it can stop', lambda: said(first, 'member', 'can-stop')[0] == 0)
         assert said(first, 'ready') == (0, 'ready\n')
 
         third.kill()
-        cluster.write('key')
-        assert said(first, 'member', 'can-stop') == (1, 'no: n3 is not heard from\n')
+        assert said(first, 'member', 'can-stop') == (1, f'no: {third.name} is not heard from\n')
         assert said(third, 'ready', '--live')[0] == 1
         second.kill()
         await_that('it is not ready', lambda: said(first, 'ready')[0] == 1)

@@ -38,6 +38,13 @@ expect 'log-level = "warning"' "$(at 1 'tail -n 1 /etc/gavel/gaveld.toml')"
 expect 'inactive inactive' "$(property 1 ActiveState) $(property 1 ActiveState gaveld-restart)"
 at 1 'systemctl start gaveld'
 
+# A unit that names a program of its own is restarted once.
+at 1 'cp /usr/bin/gaveld /usr/local/bin; mkdir /run/systemd/system/gaveld.service.d
+    printf "[Service]\nExecStart=\nExecStart=/usr/local/bin/gaveld\n" >/run/systemd/system/gaveld.service.d/own.conf'
+install_on third 1
+eventually has 1 ActiveState inactive gaveld-restart
+at 1 'rm -r /run/systemd/system/gaveld.service.d'
+
 # A downgrade is an upgrade like any other.
 install_on first 1
 eventually runs_version 1 first
@@ -55,7 +62,7 @@ at 1 'test ! -e /etc/gavel'
 at 1 'tar -cC /var/lib/gavel .' | at 2 'mkdir /var/lib/gavel; mount -t tmpfs none /var/lib/gavel
     tar -xC /var/lib/gavel; mkdir /var/lib/gavel/lost+found; chown -R 4711:4711 /var/lib/gavel'
 # A wrong option fails no apt, and is not tried again.
-at 2 'mkdir /etc/gavel; (umask 077; echo "no-such-option = 1" >/etc/gavel/gaveld.toml)'
+at 2 'umask 077; mkdir /etc/gavel; echo "no-such-option = 1" >/etc/gavel/gaveld.toml'
 install_on first 2
 eventually has 2 ActiveState failed
 expect '2 0' "$(property 2 ExecMainStatus) $(property 2 NRestarts)"

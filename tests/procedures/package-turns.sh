@@ -3,6 +3,7 @@
 make_version second 1
 make_version picky 2 'echo "gaveld: no such option any more" >&2; exit 2'
 make_version broken 3 '[ "$*" = --check-config ]'
+make_version worse 4 '[ "$*" = --check-config ]'
 boot 1 2 3
 install_cluster
 
@@ -60,8 +61,18 @@ for number in "${whole[@]}"; do
 done
 doctor_says "${whole[0]}" "warning: gavel$first was not ready within 8s of its restart: the others keep"
 
+# Another bad program on that host costs no way back.
+at "$first" 'systemctl stop gaveld'
+install_on worse "$first"
+at "$first" 'systemctl start --no-block gaveld'
+
+# A host that is upgraded now waits, and gives up when the first one goes back.
+install_on worse "${whole[1]}"
+eventually turn_says "${whole[1]}" "it is the turn of gavel$first"
 at "$first" "$(from_page install.md 'sudo gaveld-restart --previous' | sed 's/sudo //')" 2>/dev/null
 runs_version "$first" second
+eventually has "${whole[1]}" ActiveState failed gaveld-restart
+runs_version "${whole[1]}" second
 doctor_says "$first" "gavel$first: it was sent back"
 expect '' "$(at "$first" 'gavel session ls -o value')"
 

@@ -67,7 +67,7 @@ TEST(ObstaclesToStayAway, IncludeTheLackOfAMajorityWithoutTheMember) {
     EXPECT_THAT(obstacles_to_stay_away(compared_view(3), 100), IsEmpty());
 }
 
-TEST(RestartDiagnosis, WarnsOfARestartOnlyOnceItIsOverdue) {
+TEST(RestartDiagnosis, WarnsOfARestartOnlyOnceItIsOverdueAndTheMemberIsAway) {
     using namespace std::chrono_literals;
     Survey survey = test::healthy();
     survey.turns = {.holder = Turns::Place{"s7", "restart of n2"},
@@ -75,6 +75,9 @@ TEST(RestartDiagnosis, WarnsOfARestartOnlyOnceItIsOverdue) {
     EXPECT_THAT(diagnose_restarts(survey), ElementsAre(Field(&Finding::code, "restarting")));
 
     survey.turns.restart->lasts = 21min;
+    EXPECT_THAT(diagnose_restarts(survey), IsEmpty()) << "it is well again";
+
+    test::lose(survey, 2);
 
     EXPECT_THAT(diagnose_restarts(survey), ElementsAre(Field(&Finding::code, "restart-ended")));
 }
