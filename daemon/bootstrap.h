@@ -54,7 +54,7 @@ std::string without_wildcard(const std::string& client_url, const Address& peer_
 // Where the others reach a member that is alone or joins.
 Result<Address, ConfigError> own_peer_address(const Options& options);
 
-GivenAddresses given_addresses(const Options& options);
+GivenAddresses given_addresses(const Options& options, const persistence::Identity& identity);
 
 // What a new data directory is to remember. `incarnation`: random.
 Result<persistence::Identity, ConfigError> new_identity(const Options& options,

@@ -1,6 +1,5 @@
 #include "daemon/directory.h"
 
-#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -9,7 +8,6 @@
 #include "daemon/join.h"
 #include "daemon/stop_request.h"
 #include "daemon/unused.h"
-#include "net/listen.h"
 #include "persistence/folder.h"
 #include "persistence/glance.h"
 
@@ -39,25 +37,10 @@ Result<Newcomer, StorageError> newcomer_for(const Options& options) {
     return Newcomer{*identity};
 }
 
-// Hosts may share one --join that also names their founder.
-bool joins_itself(const Options& options) {
-    const auto peer = own_peer_address(options);
-    const std::string own_label = options.host_name.substr(0, options.host_name.find('.'));
-    return std::ranges::any_of(options.join, [&](const Address& member) {
-        const std::string& host = member.host;
-        const bool is_here =
-            same_host(host, options.listen.host) || (peer && same_host(host, peer->host)) ||
-            same_host(host.substr(0, host.find('.')), own_label) ||
-            (is_loopback(member) && !is_numeric(member)) ||
-            (is_wildcard(options.listen) && is_numeric(member) && net::is_here(member));
-        return member.port == options.listen.port && is_here;
-    });
-}
-
 // It would serve as a cluster of its own, while its operator takes it for a part of another.
 bool is_alone_despite_join(const Options& options, const Identity& kept, bool has_met_others) {
     return !options.join.empty() && !options.initial_cluster && is_lone_founder(kept) &&
-           !has_met_others && !joins_itself(options);
+           !has_met_others;
 }
 
 StorageError refusal_of_options(const Options& options, const Identity& kept,
@@ -72,14 +55,17 @@ StorageError refusal_of_options(const Options& options, const Identity& kept,
     return {.what = std::move(what), .is_final = true};
 }
 
-constexpr const char* alone_despite_join =
-    "holds a cluster of its own, so it cannot --join another";
-
 // The cluster's id is made from the list, so a mistyped address would keep founders apart for ever.
 bool has_corrected_list(const Options& options, const Identity& kept) {
     const auto wanted = new_identity(options, 0);
     return options.initial_cluster && !is_lone_founder(kept) && kept.contacts.empty() && wanted &&
            wanted->initial_cluster != kept.initial_cluster;
+}
+
+// A machine that was cloned may have started once under the name of another.
+bool is_another_founder(const Options& options, const Identity& kept) {
+    const auto wanted = new_identity(options, 0);
+    return options.initial_cluster && kept.contacts.empty() && wanted && wanted->name != kept.name;
 }
 
 // Founders that have met accept no other directories of each other, so only a new list, which all
@@ -114,8 +100,11 @@ Result<OpenedLog, StorageError> open_member_log(const Options& options,
     };
     auto log = open(std::nullopt);
     const bool has_met_others = log && !log->acquaintances().empty();
-    if (log && is_alone_despite_join(options, kept, has_met_others)) objection = alone_despite_join;
-    if (objection || (log && log->last().number == 0 && has_corrected_list(options, kept))) {
+    const bool is_alone = log && is_alone_despite_join(options, kept, has_met_others);
+    const bool founds_otherwise =
+        log && log->last().number == 0 &&
+        (has_corrected_list(options, kept) || is_another_founder(options, kept));
+    if (objection || is_alone || founds_otherwise) {
         log = StorageError{};  // Lets go of the directory.
         const auto discarded = may_give_way(options, kept) ? discard_if_unused(options.data_dir)
                                                            : Result<bool, StorageError>(false);
@@ -125,6 +114,11 @@ Result<OpenedLog, StorageError> open_member_log(const Options& options,
                      ": was made with other options, and nobody has used it: beginning anew");
         } else if (objection) {
             return refusal_of_options(options, kept, *objection);
+        } else if (is_alone) {
+            // Where nobody answers, --join may name only this member and those that are to come.
+            const std::string why = "holds a cluster of its own, so it cannot --join another";
+            if (cluster_runs(options)) return refusal_of_options(options, kept, why);
+            complain(options.data_dir.string() + ": " + why + "; it serves alone");
         }
         log = open(std::nullopt);
     }
@@ -146,16 +140,14 @@ std::optional<StorageError> check_directory(const Options& options) {
     const auto seen = persistence::glance_at(options.data_dir);
     if (!seen && !seen.error().nothing_there) return seen.error();
     if (!seen) {
-        if (!options.join.empty() && !is_founder(options)) return std::nullopt;
-        if (options.join.empty() && is_joining(options.data_dir))
-            return refusal_of_half_joined(options);
+        const bool joins = !options.join.empty();
+        if (!joins && is_joining(options.data_dir)) return refusal_of_half_joined(options);
         const auto identity = new_identity(options, 0);
-        if (!identity) return StorageError{.what = identity.error().what, .is_final = true};
+        if (!identity && (!joins || is_founder(options)))
+            return StorageError{.what = identity.error().what, .is_final = true};
         return persistence::unfit_for_new_member(options.data_dir);
     }
-    auto objection = contradiction(options, seen->identity);
-    if (!objection && is_alone_despite_join(options, seen->identity, seen->has_met_others))
-        objection = alone_despite_join;
+    const auto objection = contradiction(options, seen->identity);
     if (!objection) return std::nullopt;
     StorageError refusal = refusal_of_options(options, seen->identity, *objection);
     if (may_give_way(options, seen->identity))

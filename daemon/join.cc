@@ -33,6 +33,7 @@ namespace fs = std::filesystem;
 using nlohmann::json;
 
 constexpr std::chrono::milliseconds answer_within{10'000};
+constexpr std::chrono::milliseconds probe_within{2'000};
 constexpr std::chrono::milliseconds join_pause{250};
 
 fs::path registration_in(const fs::path& folder) { return folder / ".joining"; }
@@ -142,8 +143,11 @@ Result<Newcomer, ConfigError> newcomer_from(const std::string& body,
 
 // Another host that has not yet got the list of founders. A cluster of several that has shrunk
 // remembers whom it removed.
-bool is_list_of_lone_founder(const std::string& body) {
-    const json told = json::parse(body, nullptr, false);
+bool is_still_alone(const Options& options, const Address& member, net::Turns& turns,
+                    const std::shared_ptr<const tls::Keyring>& keyring) {
+    if (!options.initial_cluster) return false;
+    const auto answer = http_call(member, "GET /v1/members", "", "", probe_within, turns, keyring);
+    const json told = json::parse(answer ? answer->body : "", nullptr, false);
     if (!told.is_object() || !told.value("removed", json()).empty()) return false;
     const json members = told.value("members", json());
     return members.is_array() && members.size() == 1 && members[0].is_object() &&
@@ -169,6 +173,7 @@ Result<Newcomer, ConfigError> join_cluster(const Options& options) {
         if (!token) return token.error();
         fields = "Authorization: Bearer " + *token + "\r\n";
     }
+    const bool was_joining = is_joining(options.data_dir);
     const auto incarnation = incarnation_for(options.data_dir);
     if (!incarnation) return incarnation.error();
 
@@ -188,18 +193,23 @@ Result<Newcomer, ConfigError> join_cluster(const Options& options) {
     net::Turns turns;
     for (std::size_t at = 0;; at = (at + 1) % said.size()) {
         if (*keyring) (*keyring)->renew(tls::Keyring::When::at_once);
-        const auto response = http_call(options.join[at], "POST /v1/members", fields, wish.dump(),
-                                        answer_within, turns, *keyring);
+        const auto response =
+            is_still_alone(options, options.join[at], turns, *keyring)
+                ? HttpSilence{"it is a cluster of one, and not that of --initial-cluster"}
+                : http_call(options.join[at], "POST /v1/members", fields, wish.dump(),
+                            answer_within, turns, *keyring);
         if (response && response->status / 100 == 2) return newcomer_from(response->body, identity);
         const std::string url = to_string(ClientUrl{options.join[at], options.joins_by_tls});
         const std::string reason = response ? reason_in(*response) : response.error().reason;
         if (response && !is_worth_another_try(response->status)) {
-            // It is not registered, so it may still found if the rest of that cluster goes, too.
-            if (is_founder(options) &&
-                response->body.find("\"members-refused\"") != std::string::npos)
-                static_cast<void>(forget_registration(options.data_dir));
             const bool lacks_invitation = response->status == 401 ||
                                           response->body.find("\"forbidden\"") != std::string::npos;
+            // It is not registered, so it may still found if the rest of that cluster goes, too.
+            const bool is_unregistered =
+                response->body.find("\"members-refused\"") != std::string::npos ||
+                (lacks_invitation && !was_joining);
+            if (is_founder(options) && is_unregistered)
+                static_cast<void>(forget_registration(options.data_dir));
             return ConfigError{"--join: " + url + " says no: " + reason +
                                (lacks_invitation ? "; gavel member invite " + identity.name +
                                                        " makes an invitation for --join-token-file"
@@ -214,18 +224,14 @@ Result<Newcomer, ConfigError> join_cluster(const Options& options) {
 }
 
 bool cluster_runs(const Options& options) {
-    constexpr std::chrono::milliseconds probe_within{2'000};
     Result<std::shared_ptr<tls::Keyring>, ConfigError> keyring;
     if (options.joins_by_tls) keyring = keyring_to_join(options.tls);
     net::Turns turns;
     return keyring && std::ranges::any_of(options.join, [&](const Address& member) {
-               const auto get = [&](const std::string& target) {
-                   return http_call(member, "GET " + target, "", "", probe_within, turns, *keyring);
-               };
-               const auto ready = get("/readyz");
-               if (!ready || ready->status != 200) return false;
-               const auto members = get("/v1/members");
-               return members && !is_list_of_lone_founder(members->body);
+               const auto ready =
+                   http_call(member, "GET /readyz", "", "", probe_within, turns, *keyring);
+               return ready && ready->status == 200 &&
+                      !is_still_alone(options, member, turns, *keyring);
            });
 }
 

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <fstream>
 #include <iomanip>
 #include <sstream>
 
@@ -138,6 +139,14 @@ std::optional<std::string> text_of_toml(const toml::node& node) {
     return joined;
 }
 
+// With or without a byte-order mark, one of its first four bytes is 0.
+bool is_utf16(const std::string& path) {
+    std::string start(4, ' ');
+    std::ifstream(path, std::ios::binary).read(start.data(), std::ssize(start));
+    const auto zeros = std::ranges::count(start, '\0');
+    return zeros == 1 || zeros == 2;
+}
+
 Result<GivenTexts, ConfigError> read_file(const std::string& path) {
     toml::table table;
     std::error_code unknown;
@@ -151,6 +160,7 @@ Result<GivenTexts, ConfigError> read_file(const std::string& path) {
     try {
         table = toml::parse_file(path);
     } catch (const toml::parse_error& error) {
+        if (is_utf16(path)) return ConfigError{path + ": is in UTF-16; save it as UTF-8"};
         const auto at = error.source().begin;
         return ConfigError{path + (at ? ":" + std::to_string(at.line) : "") + ": " +
                            std::string(error.description())};

@@ -143,7 +143,7 @@ private:
 
 Node::Options node_options(const Options& options, const persistence::Identity& identity) {
     return {.initial_members = founders_of(identity),
-            .given = given_addresses(options),
+            .given = given_addresses(options, identity),
             .client_address = options.advertise,
             .host_name = options.host_name,
             .version = std::string(version()),

@@ -31,7 +31,12 @@ bool is_unused(const persistence::Survivor& survivor) {
     if (log->marks.retired || log->marks.diverged || log->marks.set_back) return false;
     const paxos::Durable& durable = log->durable;
     if (!is_lone_founder(survivor.identity())) {
-        return !state->globals && !durable.promised && !durable.attempted && durable.log.empty();
+        // The others may have begun without it then, and know it by this directory.
+        const auto met = std::ranges::count_if(
+            log->others, [](const auto& other) { return other.second.mutual; });
+        const bool has_met_all = met + 1 >= std::ssize(founders_of(survivor.identity()));
+        return !has_met_all && !state->globals && !durable.promised && !durable.attempted &&
+               durable.log.empty();
     }
     // A lone member has voted, and only by itself.
     const bool has_added_members = state->globals && state->globals->next_member > 2;

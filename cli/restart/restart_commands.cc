@@ -82,6 +82,9 @@ void add_restart_command(CLI::App& app, Action& action) {
     add_name(*command, "--check", flags->options.check,
              "A line for the shell; if it fails, nothing is restarted")
         ->type_name("LINE");
+    add_name(*command, "--verify", flags->options.verify,
+             "A line for the shell, once the member is back; if it fails, the others give up")
+        ->type_name("LINE");
     add_duration(*command, "--ready-within", flags->ready_within,
                  "How long the member may take to be back; then exit 124 (5m)",
                  std::chrono::seconds(1), std::chrono::hours(12));

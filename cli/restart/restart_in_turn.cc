@@ -32,6 +32,8 @@ public:
             if (!keeps_turn_) end_session(session_);
             return code;
         } catch (const Ended& ended) {
+            if (ended.code == exit_error && !keeps_turn_ && !has_told_)
+                leave_note({.why = "its restart was broken off"});
             if (!keeps_turn_) end_session(session_);
             return ended.code;
         }
@@ -54,7 +56,7 @@ private:
     int restart_member() {
         const bool is_rescue = (options_.rescues || options_.goes_back) && !comes_to_serve();
         if (!is_rescue) await_answer();
-        if (!passes_check()) return keep_program("it has not restarted: its check failed");
+        if (!passes(options_.check)) return keep_program("it has not restarted: its check failed");
         if (is_rescue) return rescue();
         if (is_alone()) return restart();
 
@@ -144,17 +146,18 @@ private:
         }
     }
 
-    bool is_about_to_restart(const Turns& turns) {
-        return turns.restart && turns.holder->member() == own_.status.name && !turns.overdue() &&
-               (!look() || own_.status.boot == turns.restart->boot);
+    // An earlier run for this member keeps the others out while its command may still stop the
+    // member, and until the program that it started has proved itself.
+    bool awaits_earlier_run(const Turns& turns) {
+        if (!turns.restart || turns.holder->member() != own_.status.name) return false;
+        if (!turns.overdue() && (!look() || own_.status.boot == turns.restart->boot)) return true;
+        return !options_.goes_back && !comes_back(0, Steady::now() + patience);
     }
 
     void enter() {
         Turns turns = await_turns();
-        // The command of an earlier run may still stop the member, so that run keeps the others
-        // out.
-        for (; is_about_to_restart(turns); turns = await_turns()) {
-            say_once("an earlier run is about to restart this member");
+        for (; awaits_earlier_run(turns); turns = await_turns()) {
+            say_once("an earlier restart of this member is not over");
             pause();
         }
         entered_at_ = turns.revision;
@@ -205,37 +208,35 @@ private:
 
     // Returns when the member may stop at once, or with the reason why it is not to restart.
     std::optional<std::string> await_turn() {
-        // Files may change during a long wait.
-        constexpr Seconds check_lasts{30};
-        // A voter that was away may have gone back to its old program. It says so within that time.
-        Steady::time_point calm_from{};
-        for (;; pause()) {
-            const bool is_calm = Steady::now() >= calm_from;
+        Steady::time_point troubled_at{};
+        Steady::time_point holder_troubled_at = Steady::now();
+        for (bool is_checked = false;; pause()) {
+            // Files may change during a wait, so a check counts only for the next round.
+            const bool was_checked = std::exchange(is_checked, false);
+            // A voter that was away may have gone back to its old program, and says so in that
+            // time.
+            const bool was_calm = Steady::now() - troubled_at >= patience;
             const Turns turns = await_turns();
-            const bool is_anothers = turns.holder && turns.holder->session != session_;
+            if (auto why = end_of_turn(turns)) return why;
             if (!look()) continue;
             const bool is_troubled = !obstacles_to_stop(own_, own_.status.id, 0).empty();
-            if (is_troubled) calm_from = Steady::now() + patience;
-            if (is_anothers && has_left_its_turn(own_, turns)) {
-                end_session(turns.holder->session);
-                continue;
-            }
-            if (auto why = end_of_turn(turns)) return why;
+            if (is_troubled) troubled_at = Steady::now();
             keep_place(turns);
             if (!turns.holder) continue;
-            if (is_anothers) {
+            if (turns.holder->session != session_) {
                 say_once("it is the turn of " + turns.holder->called());
+                if (!has_left_its_turn(own_, turns)) holder_troubled_at = Steady::now();
+                if (Steady::now() - holder_troubled_at > 2 * settling)
+                    end_session(turns.holder->session);
                 continue;
             }
             // The token is later than the last one's restart, and than the death of a holder.
             const auto obstacles = obstacles_to_stop(own_, own_.status.id, turns.token);
-            if (!obstacles.empty()) {
-                say_once(in_one_line(obstacles));
-            } else if (Steady::now() - checked_at_ > check_lasts) {
-                if (!passes_check()) return "its check failed";
-            } else if (is_calm && announce_restart()) {
-                return std::nullopt;
-            }
+            if (!obstacles.empty()) say_once(in_one_line(obstacles));
+            if (!obstacles.empty() || !was_calm) continue;
+            if (was_checked && announce_restart()) return std::nullopt;
+            if (!passes(options_.check)) return "its check failed";
+            is_checked = true;
         }
     }
 
@@ -269,12 +270,9 @@ private:
         return std::nullopt;
     }
 
-    bool passes_check() {
-        const bool passes =
-            options_.check.empty() ||
-            run_until({"sh", "-c", options_.check}, Steady::now() + options_.ready_within) == 0;
-        checked_at_ = Steady::now();
-        return passes;
+    bool passes(const std::string& line) {
+        return line.empty() ||
+               run_until({"sh", "-c", line}, Steady::now() + options_.ready_within) == 0;
     }
 
     // A start that failed may be tried again by whoever supervises the member.
@@ -307,13 +305,17 @@ private:
             keeps_turn_ = false;
             return keep_program("it has not restarted: its command failed");
         }
-        if (comes_back(boot, end)) {
-            keeps_turn_ = false;
-            context_.say(own_.status.name + " is ready, with version " + own_.status.version);
-            return exit_success;
+        if (!comes_back(boot, end)) {
+            return end_turn("it was not ready, with the state of the others, within " +
+                            format_duration(options_.ready_within) + " of its restart");
         }
-        const std::string why = "it was not ready, with the state of the others, within " +
-                                format_duration(options_.ready_within) + " of its restart";
+        if (!passes(options_.verify)) return end_turn("it is back, but not as it was restarted");
+        keeps_turn_ = false;
+        context_.say(own_.status.name + " is ready, with version " + own_.status.version);
+        return exit_success;
+    }
+
+    int end_turn(const std::string& why) {
         context_.say(why, Tone::bad);
         // Without the note, only the lock that stays tells the others.
         keeps_turn_ = !leave_note({.why = why, .ends_turn = true});
@@ -350,7 +352,6 @@ private:
     bool has_told_ = false;    // Of going back.
     bool keeps_turn_ = false;  // The member may be down, so the lock stays when this run ends.
     Steady::time_point renew_at_{};
-    Steady::time_point checked_at_{};
     std::string said_{};
 };
 

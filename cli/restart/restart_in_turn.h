@@ -9,7 +9,8 @@
 namespace gavel::cli {
 
 struct RestartOptions {
-    std::string check{};  // For the shell. Empty: none.
+    std::string check{};   // For the shell. Empty: none.
+    std::string verify{};  // Likewise, once the member is back.
     std::chrono::milliseconds ready_within = ready_within_default;
     bool rescues = false;    // A member that does not serve is restarted at once.
     bool goes_back = false;  // Likewise, and the members that wait keep their programs.

@@ -73,12 +73,11 @@ def test_whatever_a_client_wrote_keeps_a_directory(run: Run) -> None:
                 run_alone(member, use, stop)
                 assert not is_dispensable(member), requests
                 for options, environment, code in ((member.options, {}, 1),
-                                                   (['--join=http://127.0.0.1:9'], {}, 1),
                                                    (member.options, {'GAVEL_EXIT_CODES': 'distinct'}, 78)):
                     member.options, member.environment = options, environment
                     member.start()
                     assert member.wait() == code, requests
-                assert member.log().count('To keep its data') == 3
+                assert member.log().count('To keep its data') == 2
 
 
 def test_a_founder_that_has_met_nobody_takes_a_corrected_list(run: Run) -> None:
@@ -116,30 +115,41 @@ def test_founders_that_have_met_give_way_only_to_a_new_list(run: Run) -> None:
         cluster.start()
 
 
-def test_a_founder_joins_no_host_that_is_still_alone(run: Run) -> None:
+def test_nobody_with_the_list_joins_a_host_that_is_still_alone(run: Run) -> None:
     with Cluster(run) as cluster:
         join_each_other(cluster)
         first, second, _ = cluster.members
+        outsider = cluster.make_member()
+        outsider.options = first.options
 
-        def start_first(_: Member) -> None:
+        def start_others(_: Member) -> None:
             first.start()
+            outsider.start()
             assert first.comes_to('/livez')
+            await_that('it waits', lambda: 'it is a cluster of one' in outsider.log())
 
-        run_alone(second, start_first)
+        run_alone(second, start_others)
+        cluster.members.append(outsider)
         cluster.start()
-        assert [member.status()['member_id'] for member in cluster.members] == [1, 2, 3]
+        assert [member.status()['member_id'] for member in cluster.members] == [1, 2, 3, 4]
 
 
-def test_a_lone_member_may_name_itself_in_join(run: Run) -> None:
+def test_a_lone_member_with_join_serves_alone_only_with_data_and_where_nobody_answers(run: Run) -> None:
     with Cluster(run, 1) as cluster:
-        [member] = cluster.members
-        member.options = []
+        used, unused = cluster.make_member(), cluster.make_member()
+        run_alone(used, lambda alone: alone.ask('PUT', '/v1/config/a', b'1'))
+        run_alone(unused, lambda _: None)
+        for member in (used, unused):
+            member.options = [f'--join=http://127.0.0.1:{member.port},http://127.0.0.1:{cluster.members[0].port}']
+        used.start()
+        assert used.serves() and 'it serves alone' in used.log()
+        used.stop()
+
         cluster.start()
-        cluster.write('kept')
-        member.stop()
-        member.options = [f'--join=http://127.0.0.1:9,http://127.0.0.1:{member.port}']
-        cluster.start()
-        cluster.expect_whole()
+        used.start()
+        assert used.wait() == 1 and 'To keep its data' in used.log()
+        unused.start()
+        assert unused.serves() and unused.status()['member_id'] == 2
 
 
 def test_with_one_list_founders_found_and_a_lost_one_joins(run: Run) -> None:

@@ -99,7 +99,7 @@ def test_a_second_run_does_not_free_the_turn_of_one_whose_command_has_begun(run:
         with Restart(first) as begun:
             await_that('the command runs', begun.sign.exists)
             with Restart(second) as waiting, Restart(first) as again:
-                again.await_words('an earlier run is about to restart')
+                again.await_words('an earlier restart of this member is not over')
                 waiting.await_words('it is the turn of n1')
                 assert turn_lock(second)['holders'][0]['session_name'] == 'restart of n1'
 
@@ -118,6 +118,24 @@ def test_a_lock_that_nobody_will_release_is_freed(run: Run) -> None:
                 await_that('its time has passed', lambda: 'restart' not in said(second, 'doctor')[1])
             with Restart(second) as following:
                 await_that('the command runs', following.sign.exists)
+
+
+def test_a_member_that_does_not_stay_up_or_is_not_verified_ends_the_turn(run: Run) -> None:
+    for options in (['--ready-within=8s'], ['--verify=false']):
+        with Cluster(run) as cluster:
+            cluster.start()
+            first, second, _ = cluster.members
+            with Restart(first, *options) as trying:
+                await_that('the command runs', trying.sign.exists)
+                with Restart(second) as waiting:
+                    waiting.await_words('it is the turn of n1')
+                    first.stop()
+                    cluster.start()
+                    while '--verify=false' not in options and trying.process.poll() is None:
+                        await_that('it is compared', lambda: first.status()['compared'])
+                        first.kill()
+                        cluster.start()
+                    assert (trying.code(), waiting.code()) == (124, 1) and not waiting.sign.exists()
 
 
 def test_a_command_that_restarts_nothing_gives_the_turn_back(run: Run) -> None:

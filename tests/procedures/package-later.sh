@@ -16,8 +16,9 @@ at 1 'gavel put app/motd hello' >/dev/null
 for number in 1 2 3; do apt_at $number purge gavel >/run/purged$number & done
 for _ in 1 2 3; do wait -n; done
 expect 3 "$(cat /run/purged? | grep -c 'still counts as a voter there until: gavel member rm')"
-expect 2 "$(cat /run/purged? | grep -c 'the data stays in /var/lib/gavel')"
-expect 2 "$(for number in 1 2 3; do at $number 'ls -d /var/lib/gavel/log 2>/dev/null || true'; done | wc -l)"
+kept=$(for number in 1 2 3; do at $number 'ls -d /var/lib/gavel/log 2>/dev/null || true'; done | wc -l)
+((kept >= 2)) || fail "only $kept hosts have kept the data"
+expect "$kept" "$(cat /run/purged? | grep -c 'the data stays in /var/lib/gavel')"
 
 for number in 1 2 3; do at $number 'rm -rf /var/lib/gavel'; done
 install_on first 1 2 3
@@ -44,3 +45,12 @@ at 3 '! systemctl start gaveld 2>/dev/null'
 expect 'failed 78' "$(property 3 ActiveState) $(property 3 ExecMainStatus)"
 expect 0 "$(apt_at 3 purge gavel | grep -c '^gavel: ' || true)"
 at 3 'test ! -e /var/lib/gavel'
+
+# The others hold what a voter holds only if they are a majority without it.
+from_page install.md '# on each other host' | sed s/gavel2/gavel3/g | at 3 'mkdir /etc/gavel; cat >/etc/gavel/gaveld.toml'
+install_on first 3
+await_three_voters 1
+eventually at 2 'gavel member can-stop' >/dev/null
+apt_at 2 purge gavel >/dev/null
+at 2 'test ! -e /var/lib/gavel'
+expect 1 "$(apt_at 3 purge gavel | grep -c 'the data stays')"

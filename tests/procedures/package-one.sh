@@ -2,7 +2,13 @@
 # install.md: One member, Files, What apt does.
 make_version second 1
 make_version third 2
-boot 1 2
+boot 1 2 3
+
+# This one is upgraded while it is stopped, and then serves beside the rest.
+install_on first 3
+at 3 'systemctl stop gaveld'
+install_on second 3
+at 3 'systemctl start gaveld'
 
 at 1 "cp /packages/first.deb gavel_0.2.0_amd64.deb
     $(from_page install.md 'sudo apt install ./gavel_' | sed 's/sudo apt/apt --yes/')" >/dev/null 2>&1
@@ -86,3 +92,11 @@ expect activating "$(property 1 ActiveState)"
 # The command line alone takes the member's place.
 install_on client 1
 expect '/usr/bin/gavel inactive' "$(at 1 'ls /usr/bin/gavel*') $(property 1 ActiveState)"
+
+# After a minute a program counts as one that has served, and becomes the way back.
+has_run_for() { (($(at 3 "ps -o etimes= $(property 3 MainPID)") > $1)); }
+eventually has_run_for 30
+eventually has_run_for 61
+at 3 'systemctl stop gaveld'
+install_on third 3
+expect second "$(version_in 3 /usr/lib/gavel/gaveld.previous)"

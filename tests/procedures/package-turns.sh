@@ -76,6 +76,17 @@ runs_version "${whole[1]}" second
 doctor_says "$first" "gavel$first: it was sent back"
 expect '' "$(at "$first" 'gavel session ls -o value')"
 
+# apt sends the failed host back. That is no sign that the program of the next one is good.
+on "$first" 'rm -r /etc/systemd/system/gaveld-restart.service.d'
+install_on broken "$first"
+eventually turn_says "$first" restarting
+install_on broken "${whole[0]}"
+eventually turn_says "${whole[0]}" "it is the turn of gavel$first"
+install_on second "$first"
+eventually has "${whole[0]}" ActiveState failed gaveld-restart
+expect 'second second' "$(version_on "${whole[0]}") $(version_in "${whole[0]}" /usr/lib/gavel/current)"
+await_turn_over "$first"
+
 # A program that refuses the directory is no way back, and nothing is restarted for it.
 install_on first 1 2 3
 for number in 1 2 3; do eventually runs_version $number first; done

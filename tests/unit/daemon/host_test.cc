@@ -44,6 +44,14 @@ TEST(HostName, GivesNameAndAddressToAHostThatJoinsWithTheFoundersFile) {
     EXPECT_EQ(*own_peer_address(options), (Address{"H4.lan", 7500}));
 }
 
+TEST(GivenAddresses, GoByTheNamesOfThoseWhoFoundedTheCluster) {
+    const Options options = on_host("d", "a=a:1,b=b:1,c=c:1,d=d:1");
+
+    const auto given = given_addresses(options, {.member = 3, .initial_cluster = "b=old:1,x=x:1"});
+
+    EXPECT_EQ(given.founders, (std::map<statemachine::MemberNumber, Address>{{1, {"b", 1}}}));
+}
+
 TEST(ClientAddress, HasNoWildcard) {
     EXPECT_EQ(without_wildcard("https://0.0.0.0:7400", {"h1.lan", 7500}, "h1"),
               "https://h1.lan:7400");
@@ -77,6 +85,12 @@ TEST_F(UnitsFolder, MayLackTheFileButNotHoldALinkToNowhere) {
     std::filesystem::create_symlink("nowhere", file());
 
     EXPECT_FALSE(read());
+}
+
+TEST_F(UnitsFolder, NamesTheEncodingOfAFileInUtf16) {
+    std::ofstream(file()) << std::string("\xff\xfe#\0\n\0", 6);
+
+    EXPECT_THAT(read().error().what, testing::HasSubstr("save it as UTF-8"));
 }
 
 TEST_F(UnitsFolder, TakesEachDefaultThatTheTemplateShows) {
