@@ -1,5 +1,6 @@
 #include "daemon/directory.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -8,6 +9,7 @@
 #include "daemon/join.h"
 #include "daemon/stop_request.h"
 #include "daemon/unused.h"
+#include "net/listen.h"
 #include "persistence/folder.h"
 #include "persistence/glance.h"
 
@@ -35,6 +37,17 @@ Result<Newcomer, StorageError> newcomer_for(const Options& options) {
     const auto identity = new_identity(options, random_number());
     if (!identity) return StorageError{.what = identity.error().what, .is_final = true};
     return Newcomer{*identity};
+}
+
+bool names_itself_in_join(const Options& options) {
+    return std::ranges::any_of(options.join, [&](const Address& member) {
+        const std::string_view host = member.host;
+        const bool is_here = same_host(host, options.listen.host) ||
+                             same_host(host, options.host_name) ||
+                             same_host(host.substr(0, host.find('.')), options.host_name) ||
+                             is_loopback(member) || (is_numeric(member) && net::is_here(member));
+        return is_here && member.port == options.listen.port;
+    });
 }
 
 // It would serve as a cluster of its own, while its operator takes it for a part of another.
@@ -106,8 +119,12 @@ Result<OpenedLog, StorageError> open_member_log(const Options& options,
         (has_corrected_list(options, kept) || is_another_founder(options, kept));
     if (objection || is_alone || founds_otherwise) {
         log = StorageError{};  // Lets go of the directory.
-        const auto discarded = may_give_way(options, kept) ? discard_if_unused(options.data_dir)
-                                                           : Result<bool, StorageError>(false);
+        // Hosts may share one --join, which then names their founder and those that are to come.
+        const bool has_rival = is_alone && cluster_runs(options);
+        const bool is_awaited = is_alone && !has_rival && names_itself_in_join(options);
+        const auto discarded = !is_awaited && may_give_way(options, kept)
+                                   ? discard_if_unused(options.data_dir)
+                                   : Result<bool, StorageError>(false);
         if (!discarded) return discarded.error();
         if (*discarded) {
             complain(options.data_dir.string() +
@@ -115,9 +132,8 @@ Result<OpenedLog, StorageError> open_member_log(const Options& options,
         } else if (objection) {
             return refusal_of_options(options, kept, *objection);
         } else if (is_alone) {
-            // Where nobody answers, --join may name only this member and those that are to come.
             const std::string why = "holds a cluster of its own, so it cannot --join another";
-            if (cluster_runs(options)) return refusal_of_options(options, kept, why);
+            if (has_rival) return refusal_of_options(options, kept, why);
             complain(options.data_dir.string() + ": " + why + "; it serves alone");
         }
         log = open(std::nullopt);

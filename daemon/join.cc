@@ -141,17 +141,22 @@ Result<Newcomer, ConfigError> newcomer_from(const std::string& body,
     return Newcomer{std::move(identity), std::move(incarnations), has_access_control};
 }
 
-// Another host that has not yet got the list of founders. A cluster of several that has shrunk
-// remembers whom it removed.
-bool is_still_alone(const Options& options, const Address& member, net::Turns& turns,
-                    const std::shared_ptr<const tls::Keyring>& keyring) {
-    if (!options.initial_cluster) return false;
+// Why the member is none to join for one that has the list of founders. It may be a host that has
+// not yet got that list. A cluster of several that has shrunk remembers whom it removed.
+std::optional<HttpSilence> doubt_of(const Options& options, const Address& member,
+                                    net::Turns& turns,
+                                    const std::shared_ptr<const tls::Keyring>& keyring) {
+    if (!options.initial_cluster) return std::nullopt;
     const auto answer = http_call(member, "GET /v1/members", "", "", probe_within, turns, keyring);
-    const json told = json::parse(answer ? answer->body : "", nullptr, false);
-    if (!told.is_object() || !told.value("removed", json()).empty()) return false;
+    if (!answer) return answer.error();
+    if (answer->status >= 500) return HttpSilence{reason_in(*answer)};
+    const json told = json::parse(answer->body, nullptr, false);
+    if (!told.is_object() || !told.value("removed", json()).empty()) return std::nullopt;
     const json members = told.value("members", json());
-    return members.is_array() && members.size() == 1 && members[0].is_object() &&
-           members[0].value("member_id", json()) == 1;
+    const bool is_alone = members.is_array() && members.size() == 1 && members[0].is_object() &&
+                          members[0].value("member_id", json()) == 1;
+    if (!is_alone) return std::nullopt;
+    return HttpSilence{"it is a cluster of one, and not that of --initial-cluster"};
 }
 
 // A 4xx is the cluster's word, but for "too many requests". A proxy before a dead member says 502.
@@ -193,11 +198,10 @@ Result<Newcomer, ConfigError> join_cluster(const Options& options) {
     net::Turns turns;
     for (std::size_t at = 0;; at = (at + 1) % said.size()) {
         if (*keyring) (*keyring)->renew(tls::Keyring::When::at_once);
-        const auto response =
-            is_still_alone(options, options.join[at], turns, *keyring)
-                ? HttpSilence{"it is a cluster of one, and not that of --initial-cluster"}
-                : http_call(options.join[at], "POST /v1/members", fields, wish.dump(),
-                            answer_within, turns, *keyring);
+        const auto doubt = doubt_of(options, options.join[at], turns, *keyring);
+        const auto response = doubt ? *doubt
+                                    : http_call(options.join[at], "POST /v1/members", fields,
+                                                wish.dump(), answer_within, turns, *keyring);
         if (response && response->status / 100 == 2) return newcomer_from(response->body, identity);
         const std::string url = to_string(ClientUrl{options.join[at], options.joins_by_tls});
         const std::string reason = response ? reason_in(*response) : response.error().reason;
@@ -230,8 +234,7 @@ bool cluster_runs(const Options& options) {
     return keyring && std::ranges::any_of(options.join, [&](const Address& member) {
                const auto ready =
                    http_call(member, "GET /readyz", "", "", probe_within, turns, *keyring);
-               return ready && ready->status == 200 &&
-                      !is_still_alone(options, member, turns, *keyring);
+               return ready && ready->status == 200 && !doubt_of(options, member, turns, *keyring);
            });
 }
 

@@ -278,7 +278,9 @@ End wait_for_the_end(const Options& options, const Node& node, const ReadOptions
 
 // The next start finds an empty directory, and joins.
 int give_up_founding(const Options& options) {
-    const auto discarded = discard_if_unused(options.data_dir);
+    const auto discarded = has_met_all_founders(options.data_dir)
+                               ? Result<bool, persistence::StorageError>(false)
+                               : discard_if_unused(options.data_dir);
     if (!discarded) return refuse(options, discarded.error());
     return refuse(std::string("a cluster runs at --join, and this founder cannot take part: ") +
                   (*discarded ? "its next start joins" : "look at the logs of the others"));

@@ -31,12 +31,7 @@ bool is_unused(const persistence::Survivor& survivor) {
     if (log->marks.retired || log->marks.diverged || log->marks.set_back) return false;
     const paxos::Durable& durable = log->durable;
     if (!is_lone_founder(survivor.identity())) {
-        // The others may have begun without it then, and know it by this directory.
-        const auto met = std::ranges::count_if(
-            log->others, [](const auto& other) { return other.second.mutual; });
-        const bool has_met_all = met + 1 >= std::ssize(founders_of(survivor.identity()));
-        return !has_met_all && !state->globals && !durable.promised && !durable.attempted &&
-               durable.log.empty();
+        return !state->globals && !durable.promised && !durable.attempted && durable.log.empty();
     }
     // A lone member has voted, and only by itself.
     const bool has_added_members = state->globals && state->globals->next_member > 2;
@@ -47,6 +42,15 @@ bool is_unused(const persistence::Survivor& survivor) {
 }
 
 }  // namespace
+
+bool has_met_all_founders(const std::filesystem::path& folder) {
+    const auto survivor = persistence::Survivor::open(folder);
+    if (!survivor) return true;
+    const auto log = survivor->read_log(std::nullopt);
+    const auto is_mutual = [](const auto& other) { return other.second.mutual; };
+    return !log || std::ranges::count_if(log->others, is_mutual) + 1 >=
+                       std::ssize(founders_of(survivor->identity()));
+}
 
 Result<bool, persistence::StorageError> discard_if_unused(const std::filesystem::path& folder) {
     // It keeps members out until the files are gone.

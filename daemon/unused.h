@@ -8,6 +8,9 @@
 // Data directories that nobody would miss. Whatever cannot be read counts as needed.
 namespace gavel::daemon {
 
+// The others may have begun without its vote then, and know it by this directory.
+bool has_met_all_founders(const std::filesystem::path& folder);
+
 // Deletes the member's files if no client has written there and it never voted with others. False:
 // it is needed, and stays as it is.
 Result<bool, persistence::StorageError> discard_if_unused(const std::filesystem::path& folder);

@@ -64,7 +64,9 @@ private:
         enter();
         if (const auto why = await_turn()) return keep_program("it has not restarted: " + *why);
         const int code = restart();
-        if (code == exit_success && has_note_ && !options_.goes_back) {
+        if (code != exit_timed_out)
+            static_cast<void>(client_.call(end_restart_call(own_.status.name, session_)));
+        if (code == exit_success && !options_.goes_back) {
             static_cast<void>(client_.call(delete_note_call(own_.status.name)));
         }
         return code;
@@ -161,8 +163,7 @@ private:
             pause();
         }
         entered_at_ = turns.revision;
-        if (turns.overdue()) earlier_failure_ = turns.token;
-        has_note_ = turns.notes.contains(own_.status.name);
+        if (turns.overdue() || has_left_its_turn(own_, turns)) earlier_failure_ = turns.token;
         end_earlier_runs(turns);
         // The session outlives the restart, though nobody keeps it alive meanwhile.
         const auto ttl = std::max<std::chrono::milliseconds>(std::chrono::minutes(30),
@@ -196,13 +197,21 @@ private:
     }
 
     // Another member's restart went wrong while this one waited.
-    std::optional<std::string> end_of_turn(const Turns& turns) const {
+    std::optional<std::string> end_of_turn(const Turns& turns) {
         if (options_.goes_back) return std::nullopt;
         for (const auto& [member, note] : turns.notes) {
             if (note.ends_turn && note.revision > entered_at_) return member + ": " + note.why;
         }
         const bool is_news =
             turns.holder && turns.holder->session != session_ && turns.token != earlier_failure_;
+        // Its session was ended: by a later run there, by an operator, or by a lapse.
+        while (watched_ && !(turns.restart && turns.holder->session == watched_->session)) {
+            const auto is_well = has_ended_well(client_, *watched_);
+            if (is_well && !*is_well)
+                return "the restart of " + watched_->called() + " did not end well";
+            is_well ? watched_.reset() : bear(is_well.error());
+        }
+        if (is_news && turns.restart) watched_ = turns.holder;
         return is_news ? turns.overdue() : std::nullopt;
     }
 
@@ -346,10 +355,10 @@ private:
     Client client_;
     Asked own_{};  // Its latest answer.
     std::string session_{};
-    std::uint64_t entered_at_ = 0;       // A revision.
-    std::uint64_t earlier_failure_ = 0;  // The token of a restart that was overdue by then.
-    bool has_note_ = false;
-    bool has_told_ = false;    // Of going back.
+    std::uint64_t entered_at_ = 0;           // A revision.
+    std::uint64_t earlier_failure_ = 0;      // The token of a restart that had failed by then.
+    std::optional<Turns::Place> watched_{};  // Another member that was seen restarting.
+    bool has_told_ = false;                  // Of going back.
     bool keeps_turn_ = false;  // The member may be down, so the lock stays when this run ends.
     Steady::time_point renew_at_{};
     std::string said_{};

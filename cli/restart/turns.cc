@@ -76,6 +76,7 @@ Result<Turns, Failure> read_turns(Client& client, Call how, bool stale,
     }
     if (turns.holder && !turns.holder->member().empty()) {
         const auto own = get("/v1/locks/" + percent_encode(name_for(turns.holder->member())) + '?');
+        if (!own && own.error().status != 400) return own.error();
         if (own) turns.restart = restart_in(*own, turns.holder->session);
     }
     // Read after the lock: a note is written before the lock is given up.
@@ -116,6 +117,20 @@ Call begin_restart_call(const std::string& member, const std::string& session,
         {"metadata",
          {{"ready_within", format_duration(restart.ready_within)}, {"boot", restart.boot}}}};
     return {.method = "PUT", .target = "/v1/locks/" + name_for(member), .body = body.dump()};
+}
+
+Call end_restart_call(const std::string& member, const std::string& session) {
+    return release_lock_call(name_for(member), session);
+}
+
+Result<bool, Failure> has_ended_well(Client& client, const Turns::Place& restarted) {
+    const auto lock =
+        call_json(client, {.target = "/v1/locks/" + percent_encode(name_for(restarted.member()))});
+    if (!lock) return lock.error();
+    const auto release = field_of(*lock, "last_release");
+    const bool is_released = text_of(release, "session") == restarted.session &&
+                             text_of(release, "reason") == "released";
+    return Result<bool, Failure>(boost::system::in_place_value, is_released);
 }
 
 Call put_note_call(const std::string& member, const Turns::Note& note) {

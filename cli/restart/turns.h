@@ -61,6 +61,9 @@ std::string session_name_of_restart(const std::string& member);
 Call queue_for_turn_call(const std::string& session);
 Call begin_restart_call(const std::string& member, const std::string& session,
                         const Turns::Restart& restart);
+// Only a restart that has done no harm releases that lock itself.
+Call end_restart_call(const std::string& member, const std::string& session);
+Result<bool, Failure> has_ended_well(Client& client, const Turns::Place& restarted);
 Call put_note_call(const std::string& member, const Turns::Note& note);
 Call delete_note_call(const std::string& member);
 

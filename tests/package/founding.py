@@ -72,9 +72,8 @@ def test_whatever_a_client_wrote_keeps_a_directory(run: Run) -> None:
 
                 run_alone(member, use, stop)
                 assert not is_dispensable(member), requests
-                for options, environment, code in ((member.options, {}, 1),
-                                                   (member.options, {'GAVEL_EXIT_CODES': 'distinct'}, 78)):
-                    member.options, member.environment = options, environment
+                for exit_codes, code in (('', 1), ('distinct', 78)):
+                    member.environment = {'GAVEL_EXIT_CODES': exit_codes}
                     member.start()
                     assert member.wait() == code, requests
                 assert member.log().count('To keep its data') == 2
@@ -115,6 +114,20 @@ def test_founders_that_have_met_give_way_only_to_a_new_list(run: Run) -> None:
         cluster.start()
 
 
+def test_founders_that_all_had_one_mistyped_address_take_the_right_list(run: Run) -> None:
+    with Cluster(run) as cluster:
+        third = cluster.members[2]
+        [right] = third.options
+        for member in cluster.members:
+            member.options = [right.replace(f':{third.peer_port}', ':9')]
+            member.start()
+        await_that('it has met all', lambda: 'met every initial member' in third.log())
+        cluster.stop()
+        for member in cluster.members:
+            member.options = [right]
+        cluster.start()
+
+
 def test_nobody_with_the_list_joins_a_host_that_is_still_alone(run: Run) -> None:
     with Cluster(run) as cluster:
         join_each_other(cluster)
@@ -134,16 +147,17 @@ def test_nobody_with_the_list_joins_a_host_that_is_still_alone(run: Run) -> None
         assert [member.status()['member_id'] for member in cluster.members] == [1, 2, 3, 4]
 
 
-def test_a_lone_member_with_join_serves_alone_only_with_data_and_where_nobody_answers(run: Run) -> None:
+def test_a_lone_member_with_join_serves_alone_only_where_nobody_answers(run: Run) -> None:
     with Cluster(run, 1) as cluster:
         used, unused = cluster.make_member(), cluster.make_member()
         run_alone(used, lambda alone: alone.ask('PUT', '/v1/config/a', b'1'))
         run_alone(unused, lambda _: None)
+        [other] = cluster.members
         for member in (used, unused):
-            member.options = [f'--join=http://127.0.0.1:{member.port},http://127.0.0.1:{cluster.members[0].port}']
-        used.start()
-        assert used.serves() and 'it serves alone' in used.log()
-        used.stop()
+            member.options = [f'--join=http://127.0.0.1:{member.port},http://127.0.0.1:{other.port}']
+            member.start()
+            assert member.serves() and 'it serves alone' in member.log()
+            member.stop()
 
         cluster.start()
         used.start()

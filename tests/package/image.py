@@ -16,7 +16,8 @@ from parts import Run
 
 
 def await_ready(container: Container) -> None:
-    await_that('it is ready', lambda: not container.runs() or container.execute('gavel', 'ready').returncode == 0)
+    await_that('it is ready',
+               lambda: not container.runs() or container.execute('gavel', 'ready').returncode == 0)
     assert container.runs()
 
 
@@ -46,8 +47,8 @@ def test_two_builds_are_one_image(run: Run) -> None:
 
 def test_any_user_runs_it_on_loopback_and_keeps_its_data(run: Run) -> None:
     with Engine(run) as engine:
-        for user in ([], ['--user=4711:4712']):
-            arguments = [*user, f'--volume=data{len(user)}:/var/lib/gavel', engine.image]
+        for number, user in enumerate(('', '4711:4712')):
+            arguments = [f'--user={user}', f'--volume=data{number}:/var/lib/gavel', engine.image]
             container = engine.start('one', *arguments)
             await_ready(container)
             assert container.execute('gavel', '--endpoint=127.0.0.1:7400', 'put', 'a', 'b').returncode == 0
@@ -64,7 +65,8 @@ def test_as_process_1_it_reaps_orphans(run: Run) -> None:
         container = engine.start('one', engine.image)
         await_ready(container)
         pid = container.pid()
-        subprocess.run(['nsenter', f'--target={pid}', '--pid', 'setsid', '--fork', 'sleep', '600'], check=True)
+        subprocess.run(['nsenter', f'--target={pid}', '--pid', 'setsid', '--fork', 'sleep', '600'],
+                       check=True)
         children = Path(f'/proc/{pid}/task/{pid}/children')
         [orphan] = children.read_text().split()
         os.kill(int(orphan), signal.SIGKILL)

@@ -43,7 +43,8 @@ class Kubelet:
     def volume(self, name: str, volume: str) -> Path:
         """Root owns each, and fsGroup lets the pod in."""
         group = self.pod['securityContext']['fsGroup']
-        is_claim = any(each['metadata']['name'] == volume for each in self.set['spec']['volumeClaimTemplates'])
+        claims = self.set['spec']['volumeClaimTemplates']
+        is_claim = any(each['metadata']['name'] == volume for each in claims)
         folder = self.claim(name) if is_claim else self.engine.folder / f'{volume}-{name}'
         if not is_claim:
             shutil.rmtree(folder, ignore_errors=True)
@@ -75,8 +76,8 @@ class Kubelet:
 
     def passes(self, name: str, probe: str) -> bool:
         request = self.container[probe]['httpGet']
-        [port] = [each['containerPort'] for each in self.container['ports'] if each['name'] == request['port']]
-        return self.pods[name].answers(port, request['path'])
+        ports = {each['name']: each['containerPort'] for each in self.container['ports']}
+        return self.pods[name].answers(ports[request['port']], request['path'])
 
     def publish(self) -> None:
         """A Service's own address is left out: its name leads to the pods that it would choose from."""

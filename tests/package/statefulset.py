@@ -17,12 +17,14 @@ from schema import strays_of_document
 
 
 def documents() -> list[Any]:
-    return list(importlib.import_module('yaml').safe_load_all((ROOT / 'containers/kubernetes.yaml').read_text()))
+    manifest = (ROOT / 'containers/kubernetes.yaml').read_text()
+    return list(importlib.import_module('yaml').safe_load_all(manifest))
 
 
 def make_secret(run: Run, folder: Path) -> dict[str, Path]:
     """Types the block of the page. Its kubectl only gathers the files."""
-    block = re.findall(r'^    gavel cert ca\n(?:    .*\n)+', (ROOT / 'docs/containers.md').read_text(), re.M)[0]
+    page = (ROOT / 'docs/containers.md').read_text()
+    [block] = re.findall(r'^    gavel cert ca\n(?:    .*\n)+', page, re.M)
     kubectl = '''kubectl() {
         [ "$1" = create ] || return 0
         mkdir "$4"

@@ -92,6 +92,25 @@ def test_going_back_ends_the_turn_of_those_who_wait(run: Run) -> None:
         assert not turn_lock(first)['held']
 
 
+def test_a_restart_that_loses_its_session_ends_the_turn(run: Run) -> None:
+    for remedy in ('rescue', 'removal'):
+        with Cluster(run) as cluster:
+            cluster.start()
+            first, second, _ = cluster.members
+            with Restart(first) as killed:
+                killed.stop_member()
+            with Restart(second) as waiting:
+                waiting.await_words('it is the turn of n1')
+                if remedy == 'removal':
+                    assert said(second, 'member', 'rm', 'n1')[0] == 0
+                else:
+                    with Restart(first, '--rescue') as rescue:
+                        rescue.stop_member()
+                        first.start()
+                        assert rescue.code() == 0
+                assert waiting.code() == 1 and not waiting.sign.exists()
+
+
 def test_a_second_run_does_not_free_the_turn_of_one_whose_command_has_begun(run: Run) -> None:
     with Cluster(run) as cluster:
         cluster.start()
