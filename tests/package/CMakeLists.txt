@@ -5,6 +5,11 @@ endforeach()
 
 # The packages have a build of their own, so other presets would only repeat this.
 if(CMAKE_BUILD_TYPE STREQUAL Release)
+  gavel_preload(large-pages large_pages.cc)
+  add_test(NAME hosts-large-pages
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run $<TARGET_FILE_DIR:gaveld> pages_of_64k)
+  set_tests_properties(hosts-large-pages PROPERTIES TIMEOUT 600 LABELS cluster)
+
   add_test(NAME package-prepare COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/prepare ${CMAKE_BINARY_DIR})
   # Beside other tests that build would slow those that measure time.
   set_tests_properties(package-prepare PROPERTIES TIMEOUT 1800 SKIP_RETURN_CODE 77 RUN_SERIAL ON
