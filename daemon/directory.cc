@@ -1,6 +1,5 @@
 #include "daemon/directory.h"
 
-#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -39,15 +38,18 @@ Result<Newcomer, StorageError> newcomer_for(const Options& options) {
     return Newcomer{*identity};
 }
 
-bool names_itself_in_join(const Options& options) {
-    return std::ranges::any_of(options.join, [&](const Address& member) {
-        const std::string_view host = member.host;
-        const bool is_here = same_host(host, options.listen.host) ||
-                             same_host(host, options.host_name) ||
-                             same_host(host.substr(0, host.find('.')), options.host_name) ||
-                             is_loopback(member) || (is_numeric(member) && net::is_here(member));
-        return is_here && member.port == options.listen.port;
-    });
+// Hosts may share one --join. Only one of them may then stay a cluster of its own: the first.
+bool is_first_in_join(const Options& options) {
+    const Address& first = options.join.front();
+    const std::string_view host = first.host;
+    const bool has_name_of_host = same_host(host, options.host_name) ||
+                                  same_host(host.substr(0, host.find('.')), options.host_name);
+    const bool is_here =
+        has_name_of_host || (is_numeric(first) ? net::is_here(first) : is_loopback(first));
+    const bool is_bound = is_wildcard(options.listen)
+                              ? is_here
+                              : has_name_of_host || same_host(host, options.listen.host);
+    return is_bound && first.port == options.listen.port;
 }
 
 // It would serve as a cluster of its own, while its operator takes it for a part of another.
@@ -119,9 +121,8 @@ Result<OpenedLog, StorageError> open_member_log(const Options& options,
         (has_corrected_list(options, kept) || is_another_founder(options, kept));
     if (objection || is_alone || founds_otherwise) {
         log = StorageError{};  // Lets go of the directory.
-        // Hosts may share one --join, which then names their founder and those that are to come.
         const bool has_rival = is_alone && cluster_runs(options);
-        const bool is_awaited = is_alone && !has_rival && names_itself_in_join(options);
+        const bool is_awaited = is_alone && !has_rival && is_first_in_join(options);
         const auto discarded = !is_awaited && may_give_way(options, kept)
                                    ? discard_if_unused(options.data_dir)
                                    : Result<bool, StorageError>(false);

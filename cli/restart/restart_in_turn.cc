@@ -152,8 +152,9 @@ private:
     // member, and until the program that it started has proved itself.
     bool awaits_earlier_run(const Turns& turns) {
         if (!turns.restart || turns.holder->member() != own_.status.name) return false;
-        if (!turns.overdue() && (!look() || own_.status.boot == turns.restart->boot)) return true;
-        return !options_.goes_back && !comes_back(0, Steady::now() + patience);
+        if (!options_.goes_back)
+            return !turns.overdue() || !comes_back(0, Steady::now() + patience);
+        return !turns.overdue() && (!look() || own_.status.boot == turns.restart->boot);
     }
 
     void enter() {

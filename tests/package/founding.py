@@ -166,6 +166,16 @@ def test_a_lone_member_with_join_serves_alone_only_where_nobody_answers(run: Run
         assert unused.serves() and unused.status()['member_id'] == 2
 
 
+def test_unused_hosts_with_one_join_become_one_cluster(run: Run) -> None:
+    with Cluster(run) as cluster:
+        for member in cluster.members:
+            member.options = []
+            run_alone(member, lambda _: None)
+        join_each_other(cluster)
+        cluster.start()
+        assert len({member.status()['cluster_id'] for member in cluster.members}) == 1
+
+
 def test_with_one_list_founders_found_and_a_lost_one_joins(run: Run) -> None:
     with Cluster(run) as cluster:
         join_each_other(cluster)

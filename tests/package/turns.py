@@ -115,12 +115,16 @@ def test_a_second_run_does_not_free_the_turn_of_one_whose_command_has_begun(run:
     with Cluster(run) as cluster:
         cluster.start()
         first, second, _ = cluster.members
-        with Restart(first) as begun:
+        with Restart(first, '--verify=sleep 2') as begun:
             await_that('the command runs', begun.sign.exists)
             with Restart(second) as waiting, Restart(first) as again:
                 again.await_words('an earlier restart of this member is not over')
                 waiting.await_words('it is the turn of n1')
                 assert turn_lock(second)['holders'][0]['session_name'] == 'restart of n1'
+                first.stop()
+                first.start()
+                assert begun.code() == 0
+                await_that('the next one restarts', waiting.sign.exists)
 
 
 def test_a_lock_that_nobody_will_release_is_freed(run: Run) -> None:
