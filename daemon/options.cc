@@ -296,17 +296,6 @@ Result<void, ConfigError> set_all(const GivenTexts& given, Options& options) {
 
 }  // namespace
 
-std::optional<ClientUrl> parse_client_url(std::string_view text) {
-    const bool is_secure = text.starts_with("https://");
-    if (!is_secure && !text.starts_with("http://")) return std::nullopt;
-    const auto address = parse_address(text.substr(text.find("://") + 3));
-    return address ? std::optional(ClientUrl{*address, is_secure}) : std::nullopt;
-}
-
-std::string to_string(const ClientUrl& url) {
-    return (url.is_secure ? "https://" : "http://") + to_string(url.address);
-}
-
 Environment environment_of_process() {
     Environment found;
     for (char** entry = environ; *entry != nullptr; ++entry) {

@@ -5,7 +5,8 @@ file(GLOB targets CONFIGURE_DEPENDS *.cc)
 set(borrowed
   cli/credentials.cc cli/duration.cc cli/endpoint.cc cli/http_client.cc cli/input.cc cli/json.cc
   cli/rfc3339.cc cli/saved_json.cc cli/sse.cc cli/text.cc cli/token_file.cc core/roster.cc
-  daemon/bootstrap.cc daemon/node/backup.cc daemon/peers/frame.cc daemon/undecodable.cc)
+  daemon/bootstrap.cc daemon/client_url.cc daemon/node/backup.cc daemon/peers/frame.cc
+  daemon/undecodable.cc)
 set(helpers api/contract.cc api/desk.cc api/fake_gateway.cc persistence/scratch.cc
   statemachine/chance.cc statemachine/chance_access.cc)
 list(TRANSFORM borrowed PREPEND ${CMAKE_SOURCE_DIR}/)
