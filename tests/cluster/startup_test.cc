@@ -108,6 +108,8 @@ TEST(Startup, SaysThatADirectoryIsInUse) {
 
 TEST(Startup, RefusesADirectoryOfAnotherCluster) {
     RunningCluster cluster(1);
+    // One that nobody has used would begin anew.
+    ASSERT_TRUE(cluster.client(0).call("PUT", "/v1/config/a", "1").ok());
     cluster.signal(0, SIGTERM);
     ASSERT_EQ(cluster.wait(0, 10s), 0);
 
