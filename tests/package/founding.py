@@ -184,6 +184,9 @@ def test_with_one_list_founders_found_and_a_lost_one_joins(run: Run) -> None:
         lost = cluster.members[2]
         lost.kill()
         shutil.rmtree(lost.directory)
+        # It may have led. The next test has a founder that starts while nobody is ready.
+        cluster.write('after')
+        assert all(member.serves() for member in cluster.members[:2])
 
         lost.start()
         assert lost.wait() == 1 and 'says no' in lost.log() and not os.listdir(lost.directory)
