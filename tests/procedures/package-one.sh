@@ -2,6 +2,8 @@
 # install.md: One member, Files, What apt does.
 make_version second 1
 make_version third 2
+# shellcheck disable=SC2016  # The stand-in expands it.
+make_version hanging 3 '[ "$1" != __dispensable ] || exec sleep 600; exit 2'
 boot 1 2 3
 
 # This one is upgraded while it is stopped, and then serves beside the rest.
@@ -81,6 +83,19 @@ expect hello "$(at 2 'gavel get app/motd')"
 at 2 'systemctl kill --signal=KILL gaveld'
 eventually has 2 NRestarts 1
 await_ready_at 2
+
+# A purge empties a mount point that nobody wrote to, and leaves what is not the member's.
+at 2 'systemctl stop gaveld; rm -r /var/lib/gavel/{log,state}; systemctl start gaveld'
+await_ready_at 2
+expect 0 "$(apt_at 2 purge gavel | grep -c '^gavel: ' || true)"
+expect lost+found "$(at 2 'ls -A /var/lib/gavel')"
+
+# A program that hangs holds up no removal, and the data that it could not judge stays.
+install_on first 2
+await_ready_at 2
+at 2 'systemctl stop gaveld'
+install_on hanging 2
+expect 1 "$(apt_at 2 purge gavel | grep -c 'the data stays in /var/lib/gavel')"
 
 # A newcomer that waits for its cluster holds up no apt either.
 at 1 'rm -r /var/lib/gavel; mkdir /etc/gavel; echo "join = \"http://10.0.0.9:7400\"" >/etc/gavel/gaveld.toml'

@@ -4,6 +4,7 @@ make_version second 1
 make_version picky 2 'echo "gaveld: no such option any more" >&2; exit 2'
 make_version broken 3 '[ "$*" = --check-config ]'
 make_version worse 4 '[ "$*" = --check-config ]'
+make_version third 5
 boot 1 2 3
 install_cluster
 
@@ -103,3 +104,26 @@ runs_version 2 second
 at 2 'gaveld-restart --installed' 2>/dev/null
 runs_version 2 first
 expect hello "$(at 2 'gavel get app/motd')"
+
+# An upgrade replaces a run by hand that waits, which does not turn the new program down as it ends.
+at 1 'gavel lock gavel/restart -- sh -c "touch held; until [ -e free ]; do sleep 0.1; done"' &
+holder=$!
+eventually at 1 'test -e held'
+at 2 '! gaveld-restart 2>by-hand.log' &
+by_hand=$!
+eventually doctor_says 1 'gavel2: its restart waits'
+install_on second 2
+wait $by_hand
+expect second "$(version_in 2 /usr/lib/gavel/current)"
+at 1 'touch free'
+wait $holder
+eventually runs_version 2 second
+await_turn_over 2
+
+# After a refused check, a program that has never served does not become the way back.
+for number in 1 2 3; do at $number 'systemctl stop gaveld'; done
+install_on third 2
+at 2 'systemctl start gaveld'
+install_on picky 2
+eventually has 2 ActiveState failed gaveld-restart
+expect 'third second' "$(version_on 2) $(version_in 2 /usr/lib/gavel/current)"
