@@ -1,7 +1,10 @@
 #include "daemon/directory.h"
 
+#include <algorithm>
+#include <chrono>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "daemon/bootstrap.h"
 #include "daemon/complaint.h"
@@ -9,6 +12,7 @@
 #include "daemon/stop_request.h"
 #include "daemon/unused.h"
 #include "net/listen.h"
+#include "net/names.h"
 #include "persistence/folder.h"
 #include "persistence/glance.h"
 
@@ -28,6 +32,12 @@ StorageError refusal_of_half_joined(const Options& options) {
 Result<Newcomer, StorageError> newcomer_for(const Options& options) {
     const bool was_joining = is_joining(options.data_dir);
     if (!options.join.empty() && (was_joining || !is_founder(options) || cluster_runs(options))) {
+        if (was_joining && is_founder(options)) {
+            complain(
+                options.data_dir.string() +
+                ": an earlier start has asked to join, so this one founds no cluster; to found "
+                "one, delete .joining there");
+        }
         auto joined = join_cluster(options);
         if (!joined) return StorageError{joined.error().what};
         return *std::move(joined);
@@ -38,24 +48,38 @@ Result<Newcomer, StorageError> newcomer_for(const Options& options) {
     return Newcomer{*identity};
 }
 
+// Empty: the name server has told none in time.
+std::vector<Address> numeric_addresses_of(const Address& address) {
+    using namespace std::chrono_literals;
+    if (is_numeric(address)) return {address};
+    net::look_up(address);
+    const auto end = std::chrono::steady_clock::now() + 2s;
+    while (net::known_of(address).is_pending && std::chrono::steady_clock::now() < end &&
+           !is_asked_to_stop(2ms)) {
+    }
+    return net::known_of(address).addresses;
+}
+
 // Hosts may share one --join. Only one of them may then stay a cluster of its own: the first.
 bool is_first_in_join(const Options& options) {
     const Address& first = options.join.front();
+    const Address& listen = options.listen;
+    if (first.port != listen.port) return false;
     const std::string_view host = first.host;
     const bool has_name_of_host = same_host(host, options.host_name) ||
                                   same_host(host.substr(0, host.find('.')), options.host_name);
-    const bool is_here =
-        has_name_of_host || (is_numeric(first) ? net::is_here(first) : is_loopback(first));
-    const bool is_bound = is_wildcard(options.listen)
-                              ? is_here
-                              : has_name_of_host || same_host(host, options.listen.host);
-    return is_bound && first.port == options.listen.port;
+    // Debian resolves a host's own name to loopback, whatever the others reach it at.
+    if (same_host(host, listen.host) || (has_name_of_host && !is_loopback(listen))) return true;
+    const auto meant = numeric_addresses_of(first);
+    if (is_wildcard(listen)) return std::ranges::any_of(meant, net::is_here);
+    return std::ranges::any_of(numeric_addresses_of(listen), [&](const Address& bound) {
+        return std::ranges::find(meant, bound) != meant.end();
+    });
 }
 
 // It would serve as a cluster of its own, while its operator takes it for a part of another.
-bool is_alone_despite_join(const Options& options, const Identity& kept, bool has_met_others) {
-    return !options.join.empty() && !options.initial_cluster && is_lone_founder(kept) &&
-           !has_met_others;
+bool is_lone_despite_join(const Options& options, const Identity& kept) {
+    return !options.join.empty() && !options.initial_cluster && is_lone_founder(kept);
 }
 
 StorageError refusal_of_options(const Options& options, const Identity& kept,
@@ -93,20 +117,52 @@ bool may_give_way(const Options& options, const Identity& kept) {
     return (!options.join.empty() && !is_founder(options)) || new_identity(options, 0);
 }
 
+// What a directory holds that these options may not fit.
+struct Misfit {
+    Identity kept{};
+    std::optional<std::string> objection{};  // The options contradict it.
+    bool is_alone{};                         // It has met nobody, and they name others.
+};
+
+enum class Remedy { none, begin_anew, begin_alone };
+
+// Discards the directory if it gives way. The error is the refusal of one that cannot stay as it
+// is.
+Result<Remedy, StorageError> remedy_for(const Options& options, const Misfit& misfit) {
+    const bool is_lone =
+        misfit.is_alone || (misfit.objection && is_lone_despite_join(options, misfit.kept));
+    const bool has_rival = is_lone && cluster_runs(options);
+    const bool is_awaited = is_lone && !has_rival && is_first_in_join(options);
+    if ((!is_awaited || misfit.objection) && may_give_way(options, misfit.kept)) {
+        const auto discarded = discard_if_unused(options.data_dir);
+        if (!discarded) return discarded.error();
+        if (*discarded) {
+            complain(options.data_dir.string() +
+                     ": was made with other options, and nobody has used it: beginning anew");
+            return is_awaited ? Remedy::begin_alone : Remedy::begin_anew;
+        }
+    }
+    if (misfit.objection) return refusal_of_options(options, misfit.kept, *misfit.objection);
+    if (!misfit.is_alone) return Remedy::none;
+    const std::string why = "holds a cluster of its own, so it cannot --join another";
+    if (has_rival) return refusal_of_options(options, misfit.kept, why);
+    complain(options.data_dir.string() + ": " + why + "; it serves alone");
+    return Remedy::none;
+}
+
 }  // namespace
 
 Result<OpenedLog, StorageError> open_member_log(const Options& options,
                                                 std::uint64_t beyond_bytes) {
     if (auto error = persistence::finish_discarding(options.data_dir)) return *std::move(error);
-    Identity kept;
-    std::optional<std::string> objection;
+    Misfit misfit;
+    const auto refuse = [&](const Identity& there) {
+        misfit.kept = there;
+        return misfit.objection = contradiction(options, there);
+    };
     persistence::LogStore::Options place{.folder = options.data_dir,
                                          .map_bytes = options.log_map_bytes,
-                                         .refuse =
-                                             [&](const Identity& there) {
-                                                 kept = there;
-                                                 return objection = contradiction(options, there);
-                                             },
+                                         .refuse = refuse,
                                          .beyond_bytes = beyond_bytes};
     // A member that waits to join heeds the signals itself.
     const auto open = [&](const std::optional<Identity>& fresh) {
@@ -114,34 +170,22 @@ Result<OpenedLog, StorageError> open_member_log(const Options& options,
         return persistence::LogStore::open(place, fresh);
     };
     auto log = open(std::nullopt);
-    const bool has_met_others = log && !log->acquaintances().empty();
-    const bool is_alone = log && is_alone_despite_join(options, kept, has_met_others);
+    misfit.is_alone =
+        log && log->acquaintances().empty() && is_lone_despite_join(options, misfit.kept);
     const bool founds_otherwise =
         log && log->last().number == 0 &&
-        (has_corrected_list(options, kept) || is_another_founder(options, kept));
-    if (objection || is_alone || founds_otherwise) {
+        (has_corrected_list(options, misfit.kept) || is_another_founder(options, misfit.kept));
+    Options of_newcomer = options;
+    if (misfit.objection || misfit.is_alone || founds_otherwise) {
         log = StorageError{};  // Lets go of the directory.
-        const bool has_rival = is_alone && cluster_runs(options);
-        const bool is_awaited = is_alone && !has_rival && is_first_in_join(options);
-        const auto discarded = !is_awaited && may_give_way(options, kept)
-                                   ? discard_if_unused(options.data_dir)
-                                   : Result<bool, StorageError>(false);
-        if (!discarded) return discarded.error();
-        if (*discarded) {
-            complain(options.data_dir.string() +
-                     ": was made with other options, and nobody has used it: beginning anew");
-        } else if (objection) {
-            return refusal_of_options(options, kept, *objection);
-        } else if (is_alone) {
-            const std::string why = "holds a cluster of its own, so it cannot --join another";
-            if (has_rival) return refusal_of_options(options, kept, why);
-            complain(options.data_dir.string() + ": " + why + "; it serves alone");
-        }
+        const auto remedy = remedy_for(options, misfit);
+        if (!remedy) return remedy.error();
+        if (*remedy == Remedy::begin_alone) of_newcomer.join.clear();
         log = open(std::nullopt);
     }
     bool has_joined_with_access = false;
     if (!log && log.error().nothing_there) {
-        const auto fresh = newcomer_for(options);
+        const auto fresh = newcomer_for(of_newcomer);
         if (!fresh) return fresh.error();
         place.incarnations = fresh->incarnations;
         has_joined_with_access = fresh->has_access_control;

@@ -54,11 +54,13 @@ public:
     }
 
     bool ended() const { return ended_; }
+    bool has_written() const { return has_written_; }
     const std::string& trouble() const { return trouble_; }
     HttpAnswer answer() { return {parser_.get().result_int(), std::move(parser_.get().body())}; }
 
 private:
     void write() {
+        has_written_ = true;
         asio::async_write(stream_, asio::buffer(request_), [this](error_code error, std::size_t) {
             if (error) return end(error);
             read();
@@ -96,6 +98,7 @@ private:
     std::array<char, 4'096> piece_{};
     std::string unparsed_{};
     std::string trouble_{};
+    bool has_written_ = false;
     bool ended_ = false;
 };
 
@@ -113,8 +116,8 @@ Result<HttpAnswer, HttpSilence> http_call(const Address& to, const std::string& 
            !is_asked_to_stop()) {
         io.run_for(std::chrono::milliseconds(50));
     }
-    if (!exchange.ended()) return HttpSilence{"no answer in time"};
-    if (!exchange.trouble().empty()) return HttpSilence{exchange.trouble()};
+    if (!exchange.ended()) return HttpSilence{"no answer in time", exchange.has_written()};
+    if (!exchange.trouble().empty()) return HttpSilence{exchange.trouble(), exchange.has_written()};
     return exchange.answer();
 }
 

@@ -18,6 +18,7 @@ struct HttpAnswer {
 // Why there is none, in the system's words.
 struct HttpSilence {
     std::string reason{};
+    bool may_have_arrived{};  // The request.
 };
 
 // One request of this member to another one's HTTP door, with a JSON body or none. Blocks its

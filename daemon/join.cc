@@ -196,6 +196,7 @@ Result<Newcomer, ConfigError> join_cluster(const Options& options) {
     fields += "Gavel-Levels: 1-" + std::to_string(statemachine::newest_level) + "\r\n";
     std::vector<std::string> said(options.join.size());
     net::Turns turns;
+    bool may_be_registered = was_joining;
     for (std::size_t at = 0;; at = (at + 1) % said.size()) {
         if (*keyring) (*keyring)->renew(tls::Keyring::When::at_once);
         const auto doubt = doubt_of(options, options.join[at], turns, *keyring);
@@ -203,6 +204,7 @@ Result<Newcomer, ConfigError> join_cluster(const Options& options) {
                                     : http_call(options.join[at], "POST /v1/members", fields,
                                                 wish.dump(), answer_within, turns, *keyring);
         if (response && response->status / 100 == 2) return newcomer_from(response->body, identity);
+        if (!doubt && (response || response.error().may_have_arrived)) may_be_registered = true;
         const std::string url = to_string(ClientUrl{options.join[at], options.joins_by_tls});
         const std::string reason = response ? reason_in(*response) : response.error().reason;
         if (response && !is_worth_another_try(response->status)) {
@@ -222,8 +224,11 @@ Result<Newcomer, ConfigError> join_cluster(const Options& options) {
         if (!is_asked_to_stop() && std::exchange(said[at], reason) != reason) {
             complain("waiting to join through " + url + ": " + reason);
         }
-        if (is_asked_to_stop(join_pause / said.size()))
+        if (is_asked_to_stop(join_pause / said.size())) {
+            // No cluster has heard of it, so other options may still make it a founder.
+            if (!may_be_registered) static_cast<void>(forget_registration(options.data_dir));
             return ConfigError{"--join: ended before the cluster answered"};
+        }
     }
 }
 

@@ -29,9 +29,9 @@ def check(member: Member, *options: str) -> tuple[int, str]:
     return ran.returncode, ran.stdout + ran.stderr
 
 
-def join_each_other(cluster: Cluster) -> None:
+def join_each_other(cluster: Cluster, host: str = '127.0.0.1') -> None:
     for member in cluster.members:
-        member.options.append('--join=' + ','.join(f'http://127.0.0.1:{m.port}' for m in cluster.members))
+        member.options.append('--join=' + ','.join(f'http://{host}:{m.port}' for m in cluster.members))
 
 
 def remove(cluster: Cluster, member: Member) -> None:
@@ -167,13 +167,27 @@ def test_a_lone_member_with_join_serves_alone_only_where_nobody_answers(run: Run
 
 
 def test_unused_hosts_with_one_join_become_one_cluster(run: Run) -> None:
+    for host, first_name in (('127.0.0.1', None), ('localhost', None), ('127.0.0.1', 'default')):
+        with Cluster(run) as cluster:
+            for member in cluster.members:
+                name, member.name = member.name, first_name or member.name
+                run_alone(member, lambda _: None)
+                member.name, member.options = name, []
+            join_each_other(cluster, host)
+            cluster.start()
+            assert len({member.status()['cluster_id'] for member in cluster.members}) == 1
+
+
+def test_a_start_that_reached_nobody_at_join_may_still_found(run: Run) -> None:
     with Cluster(run) as cluster:
-        for member in cluster.members:
-            member.options = []
-            run_alone(member, lambda _: None)
+        member = cluster.members[1]
+        options, member.options = member.options, [f'--join=http://127.0.0.1:{cluster.members[0].port}']
+        member.start()
+        await_that('it waits', lambda: 'waiting to join' in member.log())
+        member.stop()
+        member.options = options
         join_each_other(cluster)
         cluster.start()
-        assert len({member.status()['cluster_id'] for member in cluster.members}) == 1
 
 
 def test_with_one_list_founders_found_and_a_lost_one_joins(run: Run) -> None:
