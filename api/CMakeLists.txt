@@ -1,4 +1,4 @@
-gavel_room(api gavel-base gavel-statemachine gavel-net gavel-tls)
+gavel_room(api gavel-base gavel-doctor gavel-statemachine gavel-net gavel-tls)
 gavel_room_private(api nlohmann_json::nlohmann_json)
 
 # docs/openapi.yaml is the contract; the daemon serves it as YAML and as JSON.
@@ -12,3 +12,12 @@ add_custom_command(
   COMMENT "Embedding docs/openapi.yaml")
 target_sources(gavel-api PRIVATE ${OPENAPI_CC})
 set_source_files_properties(${OPENAPI_CC} PROPERTIES COMPILE_OPTIONS -Wno-overlength-strings)
+
+file(GLOB PAGE_FILES CONFIGURE_DEPENDS page/*.html page/*.css page/*.js)
+set(PAGE_CC ${CMAKE_CURRENT_BINARY_DIR}/page_files.cc)
+add_custom_command(
+  OUTPUT ${PAGE_CC}
+  COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/embed_page.py ${PAGE_CC} ${PAGE_FILES}
+  DEPENDS ${PAGE_FILES} ${CMAKE_CURRENT_SOURCE_DIR}/embed_page.py
+  COMMENT "Embedding api/page")
+target_sources(gavel-api PRIVATE ${PAGE_CC})

@@ -96,6 +96,19 @@ struct HandOverWish {
 // How much time sessions have left unless they are kept alive.
 using Leases = std::map<statemachine::SessionId, std::chrono::milliseconds>;
 
+// What another member has lately told of itself; each field as in Status.
+struct Condition {
+    bool ready{};
+    std::uint16_t leader_id{};
+    statemachine::FormatLevel format_level{};
+    std::uint64_t compared{};
+    std::uint64_t log_bytes{};
+    std::uint64_t log_bytes_max{};
+    std::uint64_t state_bytes{};
+    std::uint64_t state_bytes_max{};
+    std::vector<std::string> alarms{};
+};
+
 struct MemberView {
     statemachine::Member member{};           // With the address that it has now.
     std::string client_address{};            // Empty: not known yet.
@@ -110,6 +123,7 @@ struct MemberView {
     std::optional<std::chrono::milliseconds> last_report{};  // Since; it told its levels then.
     std::uint64_t compared{};  // The latest slot at which it was found to have this member's state.
     bool is_connected{};       // This member's connection to it is open, or it is this member.
+    std::optional<Condition> condition{};  // None: it is away, or its program is an older one.
 };
 
 // A snapshot of what the member knows of itself and the others.

@@ -53,6 +53,7 @@ struct ServerOptions {
     std::chrono::milliseconds pressed_time{3'000};  // Instead of both, while the budget is spent.
     std::chrono::milliseconds linger_time{2'000};
     std::chrono::milliseconds bookmark_interval{15'000};
+    std::chrono::milliseconds beat_interval{1'000};     // Of a pulse; it looks five times as often.
     std::chrono::milliseconds request_timeout{10'000};  // On top of a wait.
     std::chrono::milliseconds wait_max{600'000};
     std::chrono::milliseconds backup_time{600'000};   // For each piece.
@@ -69,6 +70,8 @@ struct ServerOptions {
     // The web sites whose pages may read answers and write, each as an Origin field has it: CORS
     // (WHATWG Fetch, section 3.2). None: it is off.
     std::vector<std::string> origins{};
+
+    std::string cluster_name{};  // For people, such as "production".
 
     TlsOptions tls{};
     AccessOptions access{};

@@ -265,6 +265,12 @@ Problem refused(const statemachine::RollBackRefused& outcome) {
             return compacted(outcome.key, outcome.oldest);
         case Reason::future:
             return {Code::future_revision, "to_revision is yet to come"};
+        case Reason::changed: {
+            JsonWriter json;
+            return {Code::precondition_failed,
+                    "'" + outcome.key + "' is not what it was at if_as_at; nothing was done",
+                    ',' + json.text("key", outcome.key).take()};
+        }
         case Reason::too_many_keys:
             return {Code::rollback_too_large,
                     "it would change more than 10000 keys, or look at more than 100000"};

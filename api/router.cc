@@ -17,12 +17,12 @@ using Capture = Route::Capture;
 
 constexpr std::string_view reads[] = {"consistency", "min_revision"};
 constexpr std::string_view pages[] = {"consistency", "min_revision", "limit", "cursor"};
-constexpr std::string_view locks_list[] = {"consistency", "min_revision", "limit", "cursor",
-                                           "prefix"};
-constexpr std::string_view keys_list[] = {"consistency", "min_revision", "limit",   "cursor",
-                                          "prefix",      "keys_only",    "revision"};
+constexpr std::string_view locks_list[] = {"consistency", "min_revision", "limit",
+                                           "cursor",      "prefix",       "waited"};
+constexpr std::string_view keys_list[] = {"consistency", "min_revision", "limit",    "cursor",
+                                          "prefix",      "keys_only",    "revision", "delimiter"};
 constexpr std::string_view key_history[] = {"consistency", "min_revision", "limit", "cursor",
-                                            "key",         "from",         "to"};
+                                            "key",         "from",         "to",    "keys_only"};
 constexpr std::string_view trials[] = {"dry_run"};
 constexpr std::string_view acquire[] = {"wait", "ttl"};
 constexpr std::string_view release[] = {"session", "token", "force", "reason", "author"};
@@ -33,6 +33,8 @@ constexpr std::string_view key_remove[] = {"recursive"};
 constexpr std::string_view watches[] = {"prefix", "key",      "locks", "members",
                                         "since",  "snapshot", "wait"};
 constexpr std::string_view watches_many[] = {"prefix", "key", "locks"};
+constexpr std::string_view pulses[] = {"prefix", "key", "locks", "lock", "session", "members"};
+constexpr std::string_view newest[] = {"consistency", "min_revision", "limit"};
 constexpr std::string_view changes[] = {"dry_run", "force", "epoch"};
 constexpr std::string_view forced[] = {"force"};
 constexpr std::string_view schema_set[] = {"check", "force"};
@@ -133,6 +135,18 @@ constexpr std::array table{
           any_caller,
           guarded},
     Route{get, "/v1/watch", Capture::none, "", "", watches, watches_many, false, watch, any_caller},
+    Route{get, "/v1/pulse", Capture::none, "", "", pulses, watches_many, false, get_pulse,
+          any_caller},
+    Route{get,
+          "/v1/changes",
+          Capture::none,
+          "",
+          "",
+          newest,
+          {},
+          false,
+          list_latest_changes,
+          any_caller},
     Route{get, "/v1/members", Capture::none, "", "", {}, {}, false, list_members, reads_members},
     Route{post, "/v1/members", Capture::none, "", "", changes, {}, true, add_member, joins},
     Route{put,
@@ -320,11 +334,14 @@ constexpr std::array table{
           invite_member,
           writes_members},
     Route{get, "/v1/status", Capture::none, "", "", {}, {}, false, get_status, reads_members},
+    Route{get, "/v1/health", Capture::none, "", "", {}, {}, false, get_health, reads_members},
     Route{get, "/livez", Capture::none, "", "", probes, {}, false, get_livez, anybody},
     Route{get, "/readyz", Capture::none, "", "", probes, {}, false, get_readyz, anybody},
     Route{get, "/metrics", Capture::none, "", "", {}, {}, false, get_metrics, reads_members},
     Route{get, "/openapi.yaml", Capture::none, "", "", {}, {}, false, get_openapi_yaml, anybody},
     Route{get, "/openapi.json", Capture::none, "", "", {}, {}, false, get_openapi_json, anybody},
+    Route{get, "/", Capture::none, "", "", {}, {}, false, get_page, anybody},
+    Route{get, "/page/", Capture::segment, "", "file", {}, {}, false, get_page_file, anybody},
 };
 
 // The captured part of `path`, still encoded; empty for a route without one. None: no match.

@@ -1,6 +1,6 @@
 pkg_check_modules(TOMLPP REQUIRED IMPORTED_TARGET tomlplusplus)
 
-gavel_room(cli gavel-base gavel-net gavel-tls)
+gavel_room(cli gavel-base gavel-doctor gavel-net gavel-tls)
 target_link_libraries(gavel-cli PRIVATE nlohmann_json::nlohmann_json CLI11::CLI11 PkgConfig::TOMLPP)
 # The tool waits for the network; more optimisation would only make its build longer.
 target_compile_options(gavel-cli PRIVATE $<$<CONFIG:Release>:-Os>)

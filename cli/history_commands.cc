@@ -128,6 +128,7 @@ struct RollbackOptions {
     std::string target{};
     bool is_prefix = false;
     std::optional<std::uint64_t> to{};
+    std::optional<std::uint64_t> if_as_at{};
     bool dry_run = false;
     GuardOptions guard{};
     Note note{};
@@ -136,8 +137,9 @@ struct RollbackOptions {
 int rollback(const Context& context, const RollbackOptions& options) {
     const bool is_prefix =
         options.is_prefix || options.target.empty() || options.target.ends_with('/');
-    const nlohmann::json body = {{is_prefix ? "prefix" : "key", options.target},
-                                 {"to_revision", *options.to}};
+    nlohmann::json body = {{is_prefix ? "prefix" : "key", options.target},
+                           {"to_revision", *options.to}};
+    if (options.if_as_at) body["if_as_at"] = *options.if_as_at;
     if (const auto failure = check_utf8(body)) return context.fail(*failure);
     Client client(context.endpoints);
     Call call{.method = "POST",
@@ -217,6 +219,8 @@ void add_rollback(CLI::App& app, Action& action) {
     command->add_option("KEY|PREFIX", options->target, "A prefix if it ends with '/' or is empty")
         ->required();
     add_number(*command, "--to", options->to, "What it was as of this revision")->required();
+    add_number(*command, "--if-as-at", options->if_as_at,
+               "Only if the keys are still as at this revision, which --dry-run -o value prints");
     command->add_flag("--prefix", options->is_prefix, "All keys that begin so");
     command->add_flag("--dry-run", options->dry_run, "Change nothing; show what would change");
     add_guard_options(*command, options->guard);

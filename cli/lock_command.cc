@@ -15,6 +15,7 @@
 #include <system_error>
 
 #include "cli/api_call.h"
+#include "cli/author.h"
 #include "cli/break_lookout.h"
 #include "cli/child.h"
 #include "cli/commands.h"
@@ -26,6 +27,7 @@
 #include "cli/session_keeper.h"
 #include "cli/signals.h"
 #include "cli/supervisor.h"
+#include "cli/text.h"
 
 namespace gavel::cli {
 
@@ -47,6 +49,16 @@ std::string session_name() {
     std::array<char, 256> host{};
     if (::gethostname(host.data(), host.size() - 1) != 0) host[0] = '\0';
     return std::string(host.data()) + ":" + std::to_string(::getpid());
+}
+
+// For whoever finds the lock held. Arguments may be secrets, so it names only the program.
+nlohmann::json session_metadata(const std::vector<std::string>& command) {
+    constexpr std::size_t columns_max = 100;
+    const std::string who = author_of_this_process();
+    nlohmann::json metadata{
+        {"user", shorten(printable(who.substr(0, who.rfind('@'))), columns_max)}};
+    if (!command.empty()) metadata["program"] = shorten(printable(command.front()), columns_max);
+    return metadata;
 }
 
 // `gavel lock … | less`: others of our process group may need the terminal, and one that finds
@@ -115,8 +127,10 @@ private:
     std::optional<LockWaitEnd> open_session() {
         const auto sent = BootClock::now();
         // An operator who breaks the lock ends the session, and by that the command.
-        const nlohmann::json body{
-            {"name", session_name()}, {"ttl", format_ttl()}, {"ends_with_locks", true}};
+        const nlohmann::json body{{"name", session_name()},
+                                  {"ttl", format_ttl()},
+                                  {"ends_with_locks", true},
+                                  {"metadata", session_metadata(options_.command)}};
         Call call = create_session_call(body);
         bool until_deadline = false;
         if (deadline_) {

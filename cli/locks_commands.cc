@@ -93,7 +93,7 @@ void print_explanation(const Context& context, const nlohmann::json& lock) {
         // By whom it was given back is history; that somebody lost it is to be seen.
         const bool lost = reason == "forced" || reason == "expired";
         table.add({{"last " + reason, lost ? Tone::bad : Tone::plain},
-                   text_of(*last, "session"),
+                   session_label(*last),
                    "",
                    text_of(*last, "token"),
                    text_of(*last, "at")});

@@ -9,6 +9,7 @@
 #include "base/address.h"
 #include "base/hex.h"
 #include "cli/api_call.h"
+#include "cli/author.h"
 #include "cli/commands.h"
 #include "cli/endpoint.h"
 #include "cli/exit_code.h"
@@ -31,6 +32,7 @@ struct Terms {
     bool dry_run = false;
     bool force = false;
     std::optional<std::uint64_t> epoch{};
+    Note note{};
 };
 
 struct Newcomer {
@@ -171,7 +173,9 @@ int show_plan(const Context& context, const json& plan, const Terms& terms) {
 
 // Changes.
 
-Result<json, Failure> ask_for_change(Client& client, Call call, const Terms& terms) {
+Result<json, Failure> ask_for_change(const Context& context, Client& client, Call call,
+                                     const Terms& terms) {
+    add_note(call, context, terms.note);
     call.target += query_of(terms);
     call.needs_key = !terms.dry_run;
     call.attempt_limit = change_attempt_limit;
@@ -219,7 +223,7 @@ int add(const Context& context, const Newcomer& newcomer, const Terms& terms) {
     if (const auto failure = check_utf8(body)) return context.fail(*failure);
     Client client(context.endpoints);
     const auto answer = ask_for_change(
-        client, {.method = "POST", .target = "/v1/members", .body = body.dump()}, terms);
+        context, client, {.method = "POST", .target = "/v1/members", .body = body.dump()}, terms);
     if (!answer) return context.fail(answer.error());
     if (terms.dry_run) return show_plan(context, *answer, terms);
     if (context.format == Format::value) {
@@ -281,7 +285,7 @@ int change_one(const Context& context, const std::string& text, const Call& call
     if (!named) return context.fail(named.error());
     Call complete = call;
     complete.target = "/v1/members/" + percent_encode(named->at(0).id) + call.target;
-    const auto answer = ask_for_change(client, std::move(complete), terms);
+    const auto answer = ask_for_change(context, client, std::move(complete), terms);
     if (!answer && answer.error().code == "method-not-allowed") {
         return context.fail(Failure{.code = "needs-level",
                                     .detail =
@@ -310,7 +314,7 @@ int replace(const Context& context, const std::vector<std::string>& texts, const
         shown += (shown.empty() ? "" : ", ") + each.id;
     }
     const Call call{.method = "PUT", .target = "/v1/members", .body = "{\"voters\":[" + ids + "]}"};
-    return show_change(context, ask_for_change(client, call, terms), terms,
+    return show_change(context, ask_for_change(context, client, call, terms), terms,
                        "made " + shown + " the voters");
 }
 
@@ -361,6 +365,7 @@ void add_terms(CLI::App& command, Terms& terms) {
     command.add_flag("--dry-run", terms.dry_run, "Show what it would do, and do nothing");
     command.add_flag("--force", terms.force, "Do it even where that is unsafe");
     add_number(command, "--epoch", terms.epoch, "Only if this is still the newest epoch", 1);
+    add_note_options(command, terms.note);
 }
 
 void add_add(CLI::App& group, Action& action) {

@@ -152,6 +152,7 @@ Asked ask_member(const Endpoint& endpoint, bool given, milliseconds patience, in
         return asked;
     }
     asked.status = status_from(*status);
+    asked.status.url = asked.url;
     compare_clocks(*status, sent, received, asked);
     const auto members =
         call_json(client, {.target = "/v1/members",

@@ -4,7 +4,6 @@
 #include <array>
 #include <numeric>
 #include <random>
-#include <sstream>
 
 #include "base/hex.h"
 #include "base/utf8.h"
@@ -55,17 +54,6 @@ std::string printable(std::string_view text) {
 
 std::size_t width(std::string_view text) { return count_characters(text); }
 
-std::string shorten(std::string_view text, std::size_t columns) {
-    if (width(text) <= columns) return std::string(text);
-    std::string cut;
-    std::size_t characters = 0;
-    for (const char c : text) {
-        if (starts_character(c) && ++characters == columns) break;
-        cut += c;
-    }
-    return cut + "…";
-}
-
 std::string nearest(std::string_view word, const std::vector<std::string>& candidates) {
     std::string best;
     // A third of the word may be wrong, and always two letters: "lokc" is "lock".
@@ -78,17 +66,6 @@ std::string nearest(std::string_view word, const std::vector<std::string>& candi
         }
     }
     return best;
-}
-
-std::string size_text(std::uint64_t bytes) {
-    constexpr std::array units{"B", "KiB", "MiB", "GiB", "TiB"};
-    auto value = static_cast<double>(bytes);
-    std::size_t unit = 0;
-    for (; value >= 1024 && unit + 1 < units.size(); ++unit) value /= 1024;
-    std::ostringstream text;
-    text.precision(unit == 0 || value >= 100 ? 0 : 1);
-    text << std::fixed << value << ' ' << units.at(unit);
-    return text.str();
 }
 
 std::string lower(std::string text) {

@@ -204,8 +204,4 @@ std::vector<Finding> diagnose_wires(const Survey& survey) {
     return found;
 }
 
-bool is_alarm_of_plain(const std::string& alarm) {
-    return alarm.starts_with("--tls is prefer") || alarm.starts_with("--peer-tls is prefer");
-}
-
 }  // namespace gavel::cli

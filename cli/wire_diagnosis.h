@@ -18,7 +18,4 @@ inline constexpr const char* advice_on_mismatch =
     "Check the endpoint's scheme, --ca and --cert. The member's certificate has to name the host "
     "in the endpoint, and in its --advertise.";
 
-// diagnose_wires() says more of it.
-bool is_alarm_of_plain(const std::string& alarm);
-
 }  // namespace gavel::cli

@@ -383,6 +383,7 @@ private:
     void on(paxos::MemberId from, const proto::HandOverAsk& ask);
     void on(paxos::MemberId from, proto::MemberReport report);
     void on(paxos::MemberId from, const proto::Standing& standing);
+    void on(paxos::MemberId, const proto::Condition&) {}  // The drivers tell it each other.
     void on(paxos::MemberId from, proto::SnapshotAsk ask);
     void on(paxos::MemberId from, proto::SnapshotChunk chunk);
 

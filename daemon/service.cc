@@ -212,6 +212,12 @@ NodeResult open_node(const Options& options, const std::vector<Address>& peer_li
     of_node.peer_tls = {.keyring = wires.for_peers(),
                         .allows_plain = options.tls.peers.mode() != api::TlsMode::require};
     of_node.on_wires = std::bind_front(&Wires::on_news_of_members, &wires);
+    of_node.other_alarms = [of_tls = options.http.tls.status,
+                            of_audit = options.http.access.alarms] {
+        std::vector<std::string> alarms = of_audit();
+        if (of_tls) std::ranges::move(of_tls().alarms, std::back_inserter(alarms));
+        return alarms;
+    };
     // Its threads would inherit that they take the signals.
     of_node.on_recovered = [&stop] { stop.reset(); };
     return Node::open(std::move(of_node), std::move(log->store), std::move(*state));

@@ -6,6 +6,7 @@
 #include <type_traits>
 
 #include "api/durations.h"
+#include "api/names.h"
 #include "api/server/door.h"
 #include "daemon/bootstrap.h"
 #include "daemon/peers/frame.h"
@@ -234,6 +235,12 @@ Error set_cluster_token(Options& options, const std::string& text) {
     return std::nullopt;
 }
 
+Error set_cluster_name(Options& options, const std::string& text) {
+    if (text.size() > 64 || api::check_label(text)) return "a line of at most 64 bytes of UTF-8";
+    options.http.cluster_name = text;
+    return std::nullopt;
+}
+
 Error set_alpha(Options& options, const std::string& text) {
     const auto number = number_from<std::uint64_t>(text);
     if (!number || *number < 1 || *number > alpha_max) {
@@ -355,6 +362,8 @@ std::vector<Setting> identity_settings() {
          [](const Options& o) { return o.join_as; }},
         {"cluster-token", "TEXT", "tells clusters with equal initial members apart",
          set_cluster_token, [](const Options& o) { return o.cluster_token.value_or(""); }},
+        {"cluster-name", "TEXT", "what the page calls this cluster, such as production",
+         set_cluster_name, [](const Options& o) { return o.http.cluster_name; }},
         {"first-revision", "clock|1", "where a new cluster's revisions, tokens and sessions begin",
          set_first_revision,
          [](const Options& o) { return std::string(o.begins_by_clock ? "clock" : "1"); }},

@@ -202,6 +202,11 @@ paths:
         - $ref: '#/components/parameters/Limit'
         - $ref: '#/components/parameters/Cursor'
         - $ref: '#/components/parameters/Prefix'
+        - name: waited
+          in: query
+          description: Only the locks that somebody waits for.
+          allowEmptyValue: true
+          schema: {type: boolean, default: false}
       responses:
         '200':
           description: One page, in order of the names, read at one revision.
@@ -233,6 +238,7 @@ paths:
                           items: {$ref: '#/components/schemas/Holder'}
                         holder_count: {type: integer}
                         queue_length: {type: integer}
+                        waited_since: {description: By the first in the queue., type: string, format: date-time}
                   next_cursor: {$ref: '#/components/schemas/Cursor'}
         '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
@@ -459,6 +465,12 @@ paths:
           allowEmptyValue: true
           schema: {type: boolean, default: false}
         - $ref: '#/components/parameters/AtRevision'
+        - name: delimiter
+          in: query
+          description: |
+            One level of the tree: keys with another slash behind the prefix stand together in `folders`. Each
+            page is then read at its own revision. Not with `revision`.
+          schema: {type: string, enum: [/]}
       responses:
         '200':
           description: One page, in order of the keys.
@@ -478,6 +490,15 @@ paths:
                   items:
                     type: array
                     items: {$ref: '#/components/schemas/Item'}
+                  folders:
+                    description: With `delimiter`. They count towards `limit`, and a page has 256 at most.
+                    type: array
+                    items:
+                      type: object
+                      required: [prefix]
+                      properties:
+                        prefix: {description: It ends with the slash., type: string}
+                        keys: {description: 'Below it, if the caller may read all of them.', type: integer}
                   next_cursor: {$ref: '#/components/schemas/Cursor'}
         '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
@@ -676,6 +697,11 @@ paths:
           description: Whose history it is.
           required: true
           schema: {$ref: '#/components/schemas/Name'}
+        - name: keys_only
+          in: query
+          description: Leave the values out of the list.
+          allowEmptyValue: true
+          schema: {type: boolean, default: false}
         - name: from
           in: query
           description: Compare the key as of this revision with what it was as of `to`. There are no pages then.
@@ -784,6 +810,7 @@ paths:
         '403': {$ref: '#/components/responses/Problem'}
         '409': {$ref: '#/components/responses/Problem'}
         '410': {$ref: '#/components/responses/Problem'}
+        '412': {$ref: '#/components/responses/Problem'}
         '415': {$ref: '#/components/responses/Problem'}
         '422': {$ref: '#/components/responses/Problem'}
         '429': {$ref: '#/components/responses/Problem'}
@@ -1231,6 +1258,105 @@ paths:
         '504': {$ref: '#/components/responses/Problem'}
         default: {$ref: '#/components/responses/AnyProblem'}
 
+  /v1/pulse:
+    get:
+      tags: [watches]
+      operationId: getPulse
+      x-needs: '`read` on something. It tells only of what may be read.'
+      summary: That something has changed, and how members and holders are, as Server-Sent Events.
+      description: |
+        For those who show the state to people. Events are `beat`, `changed`, `health`, `leases` and
+        `access`. None has an `id`, for there is nothing to resume. The first `changed` comes at once:
+        whoever reads after it misses nothing.
+      parameters:
+        - name: prefix
+          in: query
+          description: Keys that start with this; empty for all.
+          schema: {type: array, items: {type: string}}
+          explode: true
+        - name: key
+          in: query
+          description: This key.
+          schema: {type: array, items: {$ref: '#/components/schemas/Name'}}
+          explode: true
+        - name: locks
+          in: query
+          description: Locks whose names start with this; empty for all.
+          schema: {type: array, items: {type: string}}
+          explode: true
+        - name: lock
+          in: query
+          description: This lock, and the leases of its first 16 holders.
+          schema: {$ref: '#/components/schemas/Name'}
+        - name: session
+          in: query
+          description: This session, what it holds and waits for, and its lease.
+          schema: {$ref: '#/components/schemas/SessionId'}
+        - name: members
+          in: query
+          description: Changes of the member set, and `health`.
+          allowEmptyValue: true
+          schema: {type: boolean, default: false}
+      responses:
+        '200':
+          description: The stream.
+          headers:
+            Gavel-Revision: {$ref: '#/components/headers/Revision'}
+            Gavel-Leader: {$ref: '#/components/headers/Leader'}
+            X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Partial: {$ref: '#/components/headers/Partial'}
+            Cache-Control: {$ref: '#/components/headers/CacheControl'}
+            X-Accel-Buffering: {description: It is no., schema: {type: string}}
+          content:
+            text/event-stream:
+              schema:
+                description: Each event as PulseEvent says.
+                type: string
+                contentSchema: {$ref: '#/components/schemas/PulseEvent'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Problem'}
+        default: {$ref: '#/components/responses/AnyProblem'}
+
+  /v1/changes:
+    get:
+      tags: [watches]
+      operationId: listLatestChanges
+      x-needs: '`read` on something.'
+      summary: The latest changes of keys and members, and locks that were lost or broken, without values.
+      parameters:
+        - $ref: '#/components/parameters/Consistency'
+        - $ref: '#/components/parameters/MinRevision'
+        - $ref: '#/components/parameters/Limit'
+      responses:
+        '200':
+          description: The newest first, as far back as watches can resume.
+          headers:
+            Gavel-Revision: {$ref: '#/components/headers/Revision'}
+            Gavel-Leader: {$ref: '#/components/headers/Leader'}
+            X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Partial: {$ref: '#/components/headers/Partial'}
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [revision, oldest_revision, events]
+                properties:
+                  revision: {$ref: '#/components/schemas/Revision'}
+                  oldest_revision: {$ref: '#/components/schemas/Revision'}
+                  events:
+                    type: array
+                    items: {$ref: '#/components/schemas/LatestChange'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Problem'}
+        '504': {$ref: '#/components/responses/Problem'}
+        default: {$ref: '#/components/responses/AnyProblem'}
+
   /v1/members:
     get:
       tags: [members]
@@ -1286,12 +1412,14 @@ paths:
         - $ref: '#/components/parameters/DryRun'
         - $ref: '#/components/parameters/Force'
         - $ref: '#/components/parameters/BasedOn'
+        - $ref: '#/components/parameters/MemberAuthor'
+        - $ref: '#/components/parameters/MemberReason'
         - $ref: '#/components/parameters/IdempotencyKey'
         - name: Gavel-Levels
           in: header
           description: The format levels that a program knows which registers itself. Without it, only level 1.
           schema: {type: string, pattern: '^[1-9][0-9]{0,4}-[1-9][0-9]{0,4}$'}
-          example: 1-3
+          example: 1-4
       requestBody:
         required: true
         content:
@@ -1338,6 +1466,8 @@ paths:
         - $ref: '#/components/parameters/DryRun'
         - $ref: '#/components/parameters/Force'
         - $ref: '#/components/parameters/BasedOn'
+        - $ref: '#/components/parameters/MemberAuthor'
+        - $ref: '#/components/parameters/MemberReason'
         - $ref: '#/components/parameters/IdempotencyKey'
       requestBody:
         required: true
@@ -1424,6 +1554,8 @@ paths:
         - $ref: '#/components/parameters/DryRun'
         - $ref: '#/components/parameters/Force'
         - $ref: '#/components/parameters/BasedOn'
+        - $ref: '#/components/parameters/MemberAuthor'
+        - $ref: '#/components/parameters/MemberReason'
         - $ref: '#/components/parameters/IdempotencyKey'
       requestBody:
         required: true
@@ -1478,6 +1610,8 @@ paths:
         - $ref: '#/components/parameters/DryRun'
         - $ref: '#/components/parameters/Force'
         - $ref: '#/components/parameters/BasedOn'
+        - $ref: '#/components/parameters/MemberAuthor'
+        - $ref: '#/components/parameters/MemberReason'
         - $ref: '#/components/parameters/IdempotencyKey'
       responses:
         '200':
@@ -1612,6 +1746,8 @@ paths:
         - $ref: '#/components/parameters/DryRun'
         - $ref: '#/components/parameters/Force'
         - $ref: '#/components/parameters/BasedOn'
+        - $ref: '#/components/parameters/MemberAuthor'
+        - $ref: '#/components/parameters/MemberReason'
         - $ref: '#/components/parameters/IdempotencyKey'
       responses:
         '200':
@@ -1658,6 +1794,8 @@ paths:
         - $ref: '#/components/parameters/DryRun'
         - $ref: '#/components/parameters/Force'
         - $ref: '#/components/parameters/BasedOn'
+        - $ref: '#/components/parameters/MemberAuthor'
+        - $ref: '#/components/parameters/MemberReason'
         - $ref: '#/components/parameters/IdempotencyKey'
       responses:
         '200':
@@ -2245,6 +2383,29 @@ paths:
         '503': {$ref: '#/components/responses/Problem'}
         default: {$ref: '#/components/responses/AnyProblem'}
 
+  /v1/health:
+    get:
+      tags: [operations]
+      operationId: getHealth
+      x-needs: '`read` on members.'
+      summary: What is wrong with the cluster and what to do, as far as this member can tell.
+      responses:
+        '200':
+          description: Also when something is wrong.
+          headers:
+            Gavel-Revision: {$ref: '#/components/headers/Revision'}
+            Gavel-Leader: {$ref: '#/components/headers/Leader'}
+            X-Request-Id: {$ref: '#/components/headers/RequestId'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Health'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Problem'}
+        default: {$ref: '#/components/responses/AnyProblem'}
+
   /v1/backup:
     get:
       tags: [operations]
@@ -2388,6 +2549,59 @@ paths:
         '400': {$ref: '#/components/responses/Problem'}
         default: {$ref: '#/components/responses/AnyProblem'}
 
+  /:
+    get:
+      tags: [operations]
+      operationId: getPage
+      x-needs: 'Nothing.'
+      summary: The page for people.
+      security: []
+      responses:
+        '200':
+          description: The page.
+          headers:
+            Gavel-Revision: {$ref: '#/components/headers/Revision'}
+            Gavel-Leader: {$ref: '#/components/headers/Leader'}
+            X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Cache-Control: {$ref: '#/components/headers/CacheControl'}
+            Content-Security-Policy: {schema: {type: string}}
+            X-Content-Type-Options: {schema: {type: string}}
+          content: {text/html: {schema: {type: string}}}
+        '400': {$ref: '#/components/responses/Problem'}
+        default: {$ref: '#/components/responses/AnyProblem'}
+
+  /page/{file}:
+    get:
+      tags: [operations]
+      operationId: getPageFile
+      x-needs: 'Nothing.'
+      summary: A file of the page. Their names may change with any release.
+      security: []
+      parameters:
+        - name: file
+          in: path
+          required: true
+          description: Its name.
+          schema: {type: string, pattern: '^[a-z_]+\.[a-z]+$'}
+          example: gavel.css
+      responses:
+        '200':
+          description: The file.
+          headers:
+            Gavel-Revision: {$ref: '#/components/headers/Revision'}
+            Gavel-Leader: {$ref: '#/components/headers/Leader'}
+            X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Cache-Control: {$ref: '#/components/headers/CacheControl'}
+            Content-Security-Policy: {schema: {type: string}}
+            X-Content-Type-Options: {schema: {type: string}}
+          content:
+            text/css: {schema: {type: string}}
+            text/html: {schema: {type: string}}
+            text/javascript: {schema: {type: string}}
+        '400': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
+        default: {$ref: '#/components/responses/AnyProblem'}
+
 components:
   securitySchemes:
     token:
@@ -2511,6 +2725,18 @@ components:
       in: header
       description: Why. UTF-8 without control characters.
       schema: {type: string, maxLength: 256}
+    MemberAuthor:
+      name: Gavel-Author
+      in: header
+      description: Who changes the members. It is left out below format level 4, or if it or the reason is unfit for a key's.
+      schema: {type: string}
+
+    MemberReason:
+      name: Gavel-Reason
+      in: header
+      description: Why; likewise.
+      schema: {type: string}
+
     GavelLock:
       name: Gavel-Lock
       in: header
@@ -2826,6 +3052,7 @@ components:
           required: [session, token, at, reason]
           properties:
             session: {$ref: '#/components/schemas/SessionId'}
+            session_name: {description: 'From format level 4 on, if it had one.', type: string}
             token: {$ref: '#/components/schemas/Token'}
             at: {type: string, format: date-time}
             reason: {enum: [released, expired, ended, forced]}
@@ -2854,6 +3081,7 @@ components:
         identity: {$ref: '#/components/schemas/ByIdentity'}
         reason: {type: string}
         modified_at: {type: string, format: date-time}
+        size: {description: 'Of the value, in bytes; in lists.', type: integer}
         session: {description: Of an ephemeral key., allOf: [{$ref: '#/components/schemas/SessionId'}]}
     KeyHistory:
       type: object
@@ -2901,6 +3129,12 @@ components:
             1 MiB, or a value has a member twice or a number that 64 bits do not hold as written.
           type: array
           items: {type: object}
+    IfAsAt:
+      description: |
+        Only if the keys are still what they were at this revision, such as that of a dry run; else 412.
+        Ephemeral keys do not count. It needs format level 4.
+      allOf: [{$ref: '#/components/schemas/Revision'}]
+
     RollBack:
       description: A `reason` here and in Gavel-Reason is one too many.
       oneOf:
@@ -2910,6 +3144,7 @@ components:
           properties:
             key: {$ref: '#/components/schemas/Name'}
             to_revision: {$ref: '#/components/schemas/Revision'}
+            if_as_at: {$ref: '#/components/schemas/IfAsAt'}
             reason: {$ref: '#/components/schemas/ChangeReason'}
         - type: object
           additionalProperties: false
@@ -2917,6 +3152,7 @@ components:
           properties:
             prefix: {type: string, maxLength: 400}
             to_revision: {$ref: '#/components/schemas/Revision'}
+            if_as_at: {$ref: '#/components/schemas/IfAsAt'}
             reason: {$ref: '#/components/schemas/ChangeReason'}
     ChangeReason: {description: Why; UTF-8 without control characters., type: string, maxLength: 256}
     RolledBack:
@@ -3208,6 +3444,10 @@ components:
       properties:
         event: {const: put}
         revision: {$ref: '#/components/schemas/Revision'}
+        time: {$ref: '#/components/schemas/EventTime'}
+        author: {description: 'As the client said, if it did.', type: string}
+        reason: {type: string}
+        identity: {$ref: '#/components/schemas/ByIdentity'}
         snapshot: {$ref: '#/components/schemas/OfSnapshot'}
         key: {$ref: '#/components/schemas/Name'}
         value: {description: 'JSON as JSON, other UTF-8 as a string, all else in base64.'}
@@ -3222,6 +3462,10 @@ components:
       properties:
         event: {const: delete}
         revision: {$ref: '#/components/schemas/Revision'}
+        time: {$ref: '#/components/schemas/EventTime'}
+        author: {description: 'As the client said, if it did; from format level 4 on.', type: string}
+        reason: {type: string}
+        identity: {$ref: '#/components/schemas/ByIdentity'}
         snapshot: {description: 'It went while what is there was told.', allOf: [{$ref: '#/components/schemas/OfSnapshot'}]}
         key: {$ref: '#/components/schemas/Name'}
     LockEvent:
@@ -3231,6 +3475,7 @@ components:
       properties:
         event: {const: lock}
         revision: {$ref: '#/components/schemas/Revision'}
+        time: {$ref: '#/components/schemas/EventTime'}
         snapshot: {$ref: '#/components/schemas/OfSnapshot'}
         lock: {$ref: '#/components/schemas/Name'}
         change:
@@ -3252,6 +3497,10 @@ components:
       properties:
         event: {const: member}
         revision: {$ref: '#/components/schemas/Revision'}
+        time: {$ref: '#/components/schemas/EventTime'}
+        author: {description: 'As the client said, if it did; from format level 4 on.', type: string}
+        reason: {type: string}
+        identity: {$ref: '#/components/schemas/ByIdentity'}
         snapshot: {$ref: '#/components/schemas/OfSnapshot'}
         member_id: {$ref: '#/components/schemas/MemberId'}
         name: {type: string}
@@ -3286,6 +3535,148 @@ components:
         reason: {enum: [unauthenticated, rights-changed]}
         detail: {type: string}
     OfSnapshot: {description: 'Of what is there, told first.', const: true}
+    EventTime:
+      description: When it happened. Of a snapshot's events only those of keys have it.
+      type: string
+      format: date-time
+
+    PutWithoutValue:
+      description: A key was put.
+      type: object
+      required: [event, revision, key, content_type, version]
+      properties:
+        event: {const: put}
+        revision: {$ref: '#/components/schemas/Revision'}
+        time: {$ref: '#/components/schemas/EventTime'}
+        author: {description: 'As the client said, if it did.', type: string}
+        reason: {type: string}
+        identity: {$ref: '#/components/schemas/ByIdentity'}
+        key: {$ref: '#/components/schemas/Name'}
+        content_type: {type: string}
+        version: {type: integer, minimum: 1}
+        session: {description: Whose end deletes it., allOf: [{$ref: '#/components/schemas/SessionId'}]}
+
+    LatestChange:
+      description: More kinds may come; whoever does not know one passes over it.
+      oneOf:
+        - $ref: '#/components/schemas/PutWithoutValue'
+        - $ref: '#/components/schemas/DeleteEvent'
+        - $ref: '#/components/schemas/LockEvent'
+        - $ref: '#/components/schemas/MemberEvent'
+      discriminator:
+        propertyName: event
+        mapping:
+          put: '#/components/schemas/PutWithoutValue'
+          delete: '#/components/schemas/DeleteEvent'
+          lock: '#/components/schemas/LockEvent'
+          member: '#/components/schemas/MemberEvent'
+
+    PulseEvent:
+      description: What a pulse tells. `event` is the field of that name, all else the JSON in `data`.
+      oneOf:
+        - $ref: '#/components/schemas/BeatEvent'
+        - $ref: '#/components/schemas/ChangedEvent'
+        - $ref: '#/components/schemas/HealthEvent'
+        - $ref: '#/components/schemas/LeasesEvent'
+        - $ref: '#/components/schemas/AccessEvent'
+      discriminator:
+        propertyName: event
+        mapping:
+          beat: '#/components/schemas/BeatEvent'
+          changed: '#/components/schemas/ChangedEvent'
+          health: '#/components/schemas/HealthEvent'
+          leases: '#/components/schemas/LeasesEvent'
+          access: '#/components/schemas/AccessEvent'
+
+    BeatEvent:
+      description: The member lives; each second.
+      type: object
+      required: [event, time, cluster_id, leader_id, ready]
+      properties:
+        event: {const: beat}
+        time: {description: By the clock that dates the changes., type: string, format: date-time}
+        cluster_id: {type: string}
+        cluster_name: {description: 'From `--cluster-name`.', type: string}
+        leader_id: {description: '0: none is known.', type: integer}
+        ready: {type: boolean}
+
+    ChangedEvent:
+      description: Something that was asked for may have changed, up to this revision; read it again.
+      type: object
+      required: [event, revision]
+      properties:
+        event: {const: changed}
+        revision: {$ref: '#/components/schemas/Revision'}
+
+    HealthEvent:
+      description: The document of `GET /v1/health`, when it differs.
+      type: object
+      required: [event, member_id, leader_id, newest_epoch, voters, alive, quorum, members, findings]
+      properties:
+        event: {const: health}
+        member_id: {description: Of the member that tells it., type: integer}
+        leader_id: {description: '0: none is known.', type: integer}
+        newest_epoch: {description: Pending ones included., type: integer}
+        voters: {type: integer}
+        alive: {description: Voters that are heard., type: integer}
+        quorum: {type: integer}
+        members: {type: array, items: {$ref: '#/components/schemas/HealthOfMember'}}
+        findings: {description: The worst first., type: array, items: {$ref: '#/components/schemas/Finding'}}
+
+    LeasesEvent:
+      description: The time that the sessions have left; each second. Those that have ended are missing.
+      type: object
+      required: [event, sessions]
+      properties:
+        event: {const: leases}
+        sessions:
+          type: array
+          items:
+            type: object
+            required: [id, ttl]
+            properties:
+              id: {$ref: '#/components/schemas/SessionId'}
+              ttl: {$ref: '#/components/schemas/Duration'}
+              expires_in: {$ref: '#/components/schemas/ExpiresIn'}
+
+    Health:
+      type: object
+      required: [member_id, leader_id, newest_epoch, voters, alive, quorum, members, findings]
+      properties:
+        member_id: {description: Of the member that tells it., type: integer}
+        leader_id: {description: '0: none is known.', type: integer}
+        newest_epoch: {description: Pending ones included., type: integer}
+        voters: {type: integer}
+        alive: {description: Voters that are heard., type: integer}
+        quorum: {type: integer}
+        members: {type: array, items: {$ref: '#/components/schemas/HealthOfMember'}}
+        findings: {description: The worst first., type: array, items: {$ref: '#/components/schemas/Finding'}}
+
+    HealthOfMember:
+      type: object
+      required: [member_id, name, role, wants_vote, heard, peer_address]
+      properties:
+        member_id: {$ref: '#/components/schemas/MemberId'}
+        name: {type: string}
+        role: {enum: [voter, learner]}
+        wants_vote: {type: boolean}
+        heard: {description: Within the last 2.4 seconds., type: boolean}
+        last_heard: {description: 'Of one that is not heard, and was in this run.', type: string, format: date-time}
+        lag: {description: Slots behind this member., type: integer}
+        peer_address: {type: string}
+        client_address: {type: string}
+        version: {type: string}
+
+    Finding:
+      type: object
+      required: [level, code, who, what, advice]
+      properties:
+        level: {enum: [problem, warning, note]}
+        code: {description: 'As `gavel doctor` has them. More may come.', type: string}
+        who: {description: 'Names of members, with commas; empty for the cluster.', type: string}
+        what: {type: string}
+        advice: {type: string}
+
     Member:
       type: object
       required: [member_id, name, role, wants_vote, peer_address, client_address, applied, lag, last_contact, version]
@@ -3444,6 +3835,7 @@ components:
         durable_applied: {$ref: '#/components/schemas/Revision'}
         epoch: {type: integer}
         alpha: {type: integer}
+        cluster_name: {description: 'From `--cluster-name`.', type: string}
         cluster_id: {type: string}
         version: {type: string}
         format_level: {description: Of the state., type: integer}

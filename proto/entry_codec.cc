@@ -227,9 +227,11 @@ void put(const RemoveMember& from, schema::MemberChange& to) {
 }
 
 void put(const ChangeMembers& from, schema::Entry& to) {
-    static_assert(fields_of<ChangeMembers> == 2);
+    static_assert(fields_of<ChangeMembers> == 4);
     auto& command = *to.mutable_change_members();
     command.set_based_on(from.based_on);
+    command.set_author(from.author);
+    command.set_reason(from.reason);
     for (const MemberChange& change : from.changes) {
         std::visit([&](const auto& one) { put(one, *command.add_changes()); }, change);
     }
@@ -247,7 +249,7 @@ void put(const PinMembers& from, schema::Entry& to) {
 }
 
 void put(const RollBack& from, schema::Entry& to) {
-    static_assert(fields_of<RollBack> == 7);
+    static_assert(fields_of<RollBack> == 8);
     auto& command = *to.mutable_roll_back();
     command.set_target(from.target);
     command.set_is_prefix(from.is_prefix);
@@ -255,6 +257,7 @@ void put(const RollBack& from, schema::Entry& to) {
     command.set_author(from.author);
     command.set_reason(from.reason);
     command.set_judged(from.judged);
+    if (from.if_as_at) command.set_if_as_at(*from.if_as_at);
     put_guard(from.guard, command);
 }
 
@@ -570,8 +573,10 @@ MemberChange take(schema::MemberChange& from, Check& check) {
 }
 
 ChangeMembers take(schema::ChangeMembers& from, Check& check) {
-    static_assert(fields_of<ChangeMembers> == 2);
-    ChangeMembers command{.based_on = from.based_on()};
+    static_assert(fields_of<ChangeMembers> == 4);
+    ChangeMembers command{.based_on = from.based_on(),
+                          .author = check.text(from.mutable_author(), label_bytes_max),
+                          .reason = check.text(from.mutable_reason(), label_bytes_max)};
     check.that(static_cast<std::size_t>(from.changes_size()) <= member_changes_max);
     for (auto& change : *from.mutable_changes()) {
         command.changes.push_back(take(check.known(change), check));
@@ -607,14 +612,15 @@ PinMembers take(schema::PinMembers& from, Check& check) {
 }
 
 RollBack take(schema::RollBack& from, Check& check) {
-    static_assert(fields_of<RollBack> == 7);
+    static_assert(fields_of<RollBack> == 8);
     return {.target = check.text(from.mutable_target(), name_bytes_max),
             .is_prefix = from.is_prefix(),
             .to = from.to(),
             .author = check.text(from.mutable_author(), label_bytes_max),
             .guard = take_guard(from, check),
             .reason = check.text(from.mutable_reason(), label_bytes_max),
-            .judged = from.judged()};
+            .judged = from.judged(),
+            .if_as_at = from.has_if_as_at() ? std::optional(from.if_as_at()) : std::nullopt};
 }
 
 ExpireSessions take(schema::ExpireSessions& from, Check& check) {

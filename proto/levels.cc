@@ -28,12 +28,17 @@ struct LevelOfCommand {
         return command.only_replaces ? 2 : 1;
     }
     FormatLevel operator()(const ChangeMembers& command) const {
-        static_assert(fields_of<ChangeMembers> == 2);
-        FormatLevel level = first_level;
+        static_assert(fields_of<ChangeMembers> == 4);
+        const bool is_signed = !command.author.empty() || !command.reason.empty();
+        FormatLevel level = is_signed ? signature_level : first_level;
         for (const MemberChange& change : command.changes) {
             level = std::max(level, std::visit(*this, change));
         }
         return level;
+    }
+    FormatLevel operator()(const RollBack& command) const {
+        static_assert(fields_of<RollBack> == 8);
+        return command.if_as_at ? signature_level : first_level;
     }
     FormatLevel operator()(const AddMember& change) const {
         static_assert(fields_of<AddMember> == 5);
@@ -54,7 +59,7 @@ struct LevelOfCommand {
 
     template <OneOf<LeaderStart, OpenSession, EndSession, ExpireSession, AcquireLock, ReleaseLock,
                     LeaveQueue, EndLockDelay, PutKey, DeleteKey, PinMembers, AcquireLocks, Transact,
-                    DeletePrefix, RollBack, ExpireSessions, SetRole, RemoveMember>
+                    DeletePrefix, ExpireSessions, SetRole, RemoveMember>
                   Unchanged>
     FormatLevel operator()(const Unchanged&) const {
         static_assert(
@@ -65,9 +70,9 @@ struct LevelOfCommand {
                 fields_of<DeleteKey> + fields_of<PinMembers> + fields_of<PinMembers::Pin> +
                 fields_of<AcquireLocks> + fields_of<AcquireLocks::Wanted> + fields_of<Transact> +
                 fields_of<Compare> + fields_of<PutOperation> + fields_of<DeleteOperation> +
-                fields_of<GetOperation> + fields_of<DeletePrefix> + fields_of<RollBack> +
-                fields_of<ExpireSessions> + fields_of<SetRole> + fields_of<RemoveMember> ==
-            93);
+                fields_of<GetOperation> + fields_of<DeletePrefix> + fields_of<ExpireSessions> +
+                fields_of<SetRole> + fields_of<RemoveMember> ==
+            86);
         return first_level;
     }
 };
@@ -102,9 +107,10 @@ FormatLevel level_of(const Entry& entry) {
 }
 
 FormatLevel level_of(const PeerMessage& message) {
-    static_assert(std::variant_size_v<PeerMessage> == 11);
+    static_assert(std::variant_size_v<PeerMessage> == 12);
     static_assert(std::variant_size_v<paxos::Message> == 15);
     static_assert(fields_of<MemberReport> == 7 && fields_of<Standing> == 4);
+    if (std::holds_alternative<Condition>(message)) return signature_level;
     const auto* ask = std::get_if<KeepAlive>(&message);
     const auto* answer = std::get_if<KeepAliveAnswer>(&message);
     if ((ask != nullptr && ask->caller != Caller{}) ||

@@ -438,7 +438,7 @@ RolledBack take_one(schema::RolledBack& from, Check&) {
 
 RollBackRefused take_one(schema::RollBackRefused& from, Check& check) {
     static_assert(fields_of<RollBackRefused> == 3);
-    return {.reason = check.alternative<RollBackRefused::Reason::too_large>(from.reason()),
+    return {.reason = check.alternative<RollBackRefused::Reason::changed>(from.reason()),
             .key = check.text(from.mutable_key(), name_bytes_max),
             .oldest = from.oldest()};
 }

@@ -268,6 +268,20 @@ void put(const Standing& from, schema::PeerMessage& to) {
     for (const auto member : from.marked_too) message.add_marked_too(member);
 }
 
+void put(const Condition& from, schema::PeerMessage& to) {
+    static_assert(fields_of<Condition> == 9);
+    auto& message = *to.mutable_condition();
+    message.set_ready(from.ready);
+    message.set_leader(from.leader);
+    message.set_level(from.level);
+    message.set_compared(from.compared);
+    message.set_log_bytes(from.log_bytes);
+    message.set_log_bytes_max(from.log_bytes_max);
+    message.set_state_bytes(from.state_bytes);
+    message.set_state_bytes_max(from.state_bytes_max);
+    for (const auto& alarm : from.alarms) message.add_alarms(alarm);
+}
+
 void put(const MemberReport& from, schema::PeerMessage& to) {
     static_assert(fields_of<MemberReport> == 7);
     static_assert(fields_of<StateHash> == 2);
@@ -534,6 +548,22 @@ Standing take(schema::Standing& from, Check& check) {
     return standing;
 }
 
+Condition take(schema::Condition& from, Check& check) {
+    static_assert(fields_of<Condition> == 9);
+    Condition condition{.ready = from.ready(),
+                        .leader = check.member(from.leader()),
+                        .level = from.level(),
+                        .compared = from.compared(),
+                        .log_bytes = from.log_bytes(),
+                        .log_bytes_max = from.log_bytes_max(),
+                        .state_bytes = from.state_bytes(),
+                        .state_bytes_max = from.state_bytes_max()};
+    for (auto& alarm : *from.mutable_alarms())
+        condition.alarms.push_back(check.text(&alarm, alarm_bytes_max));
+    check.that(condition.alarms.size() <= told_alarms_max);
+    return condition;
+}
+
 MemberReport take(schema::MemberReport& from, Check& check) {
     static_assert(fields_of<MemberReport> == 7);
     static_assert(fields_of<StateHash> == 2);
@@ -610,6 +640,8 @@ PeerMessage take(schema::PeerMessage& from, Check& check) {
             return own(from.mutable_hand_over_ask());
         case schema::PeerMessage::kStanding:
             return own(from.mutable_standing());
+        case schema::PeerMessage::kCondition:
+            return own(from.mutable_condition());
         case schema::PeerMessage::MESSAGE_NOT_SET:
             break;
     }

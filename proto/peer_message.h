@@ -107,6 +107,24 @@ struct Standing {
     bool operator==(const Standing&) const = default;
 };
 
+inline constexpr std::size_t told_alarms_max = 16;
+inline constexpr std::size_t alarm_bytes_max = 1'024;
+
+// What a member would tell the doctor, so that each member can tell how all are. Goes to programs
+// that know level 4, at whichever level the state is. Nothing is decided by it.
+struct Condition {
+    bool ready{};
+    statemachine::MemberNumber leader{};
+    statemachine::FormatLevel level{};
+    std::uint64_t compared{};
+    std::uint64_t log_bytes{};
+    std::uint64_t log_bytes_max{};
+    std::uint64_t state_bytes{};
+    std::uint64_t state_bytes_max{};
+    std::vector<std::string> alarms{};  // UTF-8.
+    bool operator==(const Condition&) const = default;
+};
+
 // A row of the state as it stands on the disk and travels.
 struct EncodedRow {
     statemachine::RowKey key{};
@@ -141,7 +159,7 @@ inline constexpr std::size_t snapshot_globals_bytes_max = 1 << 20;
 
 using PeerMessage =
     std::variant<paxos::Message, Forward, KeepAlive, KeepAliveAnswer, MemberReport, LeasesAsk,
-                 LeasesAnswer, SnapshotAsk, SnapshotChunk, HandOverAsk, Standing>;
+                 LeasesAnswer, SnapshotAsk, SnapshotChunk, HandOverAsk, Standing, Condition>;
 
 // The first frame in each direction of a connection between members. It keeps its form for ever.
 struct Hello {

@@ -43,7 +43,7 @@ void put_into(const Holder& from, schema::Holder& to) {
 
 void put_into(const Lock& from, schema::Lock& to) {
     static_assert(fields_of<Lock> == 6);
-    static_assert(fields_of<LastRelease> == 8);
+    static_assert(fields_of<LastRelease> == 9);
     to.set_name(from.name);
     to.set_delay_ms(from.delay);
     to.set_delayed_at(from.delayed_at);
@@ -59,6 +59,7 @@ void put_into(const Lock& from, schema::Lock& to) {
         release.set_author(from.last_release->author);
         release.set_comment(from.last_release->comment);
         release.set_identity(from.last_release->identity);
+        release.set_session_name(from.last_release->session_name);
     }
 }
 
@@ -156,10 +157,17 @@ void put_body(const MemberEvent& from, schema::Event& to) {
 }
 
 void put_into(const Change& from, schema::Change& to) {
-    static_assert(fields_of<Change> == 3);
-    static_assert(fields_of<Event> == 4);
+    static_assert(fields_of<Change> == 4);
+    static_assert(fields_of<Signature> == 3);
+    static_assert(fields_of<Event> == 6);
     to.set_revision(from.revision);
     to.set_at(from.at);
+    if (from.signature) {
+        auto& signature = *to.mutable_signature();
+        signature.set_author(from.signature->author);
+        signature.set_reason(from.signature->reason);
+        signature.set_identity(from.signature->identity);
+    }
     for (const auto& event : from.events) {
         auto& listed = *to.add_events();
         listed.set_revision(event.revision);
@@ -234,7 +242,7 @@ Holder take(schema::Holder& from, Check& check) {
 }
 
 LastRelease take(schema::LastRelease& from, Check& check) {
-    static_assert(fields_of<LastRelease> == 8);
+    static_assert(fields_of<LastRelease> == 9);
     return {.session = from.session(),
             .token = from.token(),
             .at = from.at(),
@@ -242,7 +250,8 @@ LastRelease take(schema::LastRelease& from, Check& check) {
             .reason = check.alternative<ReleaseReason::forced>(from.reason()),
             .author = check.text(from.mutable_author(), label_bytes_max),
             .comment = check.text(from.mutable_comment(), label_bytes_max),
-            .identity = check.text(from.mutable_identity(), access_name_bytes_max)};
+            .identity = check.text(from.mutable_identity(), access_name_bytes_max),
+            .session_name = check.text(from.mutable_session_name(), label_bytes_max)};
 }
 
 Lock take(schema::Lock& from, Check& check) {
@@ -365,7 +374,7 @@ EventBody take_body(schema::Event& from, Check& check) {
 }
 
 Event take(schema::Event& from, Check& check) {
-    static_assert(fields_of<Event> == 4);
+    static_assert(fields_of<Event> == 6);
     return {.revision = from.revision(),
             .index = from.index(),
             .last = from.last(),
@@ -373,11 +382,21 @@ Event take(schema::Event& from, Check& check) {
 }
 
 Change take(schema::Change& from, Check& check) {
-    static_assert(fields_of<Change> == 3);
+    static_assert(fields_of<Change> == 4);
+    static_assert(fields_of<Signature> == 3);
     Change change{.revision = from.revision(), .at = from.at()};
+    if (from.has_signature()) {
+        auto& signature = check.known(*from.mutable_signature());
+        change.signature = std::make_shared<const Signature>(
+            Signature{check.text(signature.mutable_author(), label_bytes_max),
+                      check.text(signature.mutable_reason(), label_bytes_max),
+                      check.text(signature.mutable_identity(), access_name_bytes_max)});
+    }
     change.events.reserve(static_cast<std::size_t>(from.events_size()));
     for (auto& event : *from.mutable_events()) {
-        change.events.push_back(take(check.known(event), check));
+        Event& taken = change.events.emplace_back(take(check.known(event), check));
+        taken.at = change.at;
+        taken.signature = change.signature;
     }
     return change;
 }

@@ -211,6 +211,8 @@ struct RollBack {
     // What came back when its values were judged, and by which schemas (digest_of_restored); 0: by
     // none. It is executed only if that is still so.
     std::uint64_t judged{};
+    // It is executed only if the keys are still what they were at that revision; from level 4 on.
+    std::optional<Revision> if_as_at{};
     bool operator==(const RollBack&) const = default;
 };
 
@@ -249,6 +251,8 @@ struct ChangeMembers {
     // 0: whatever it is; only where nothing but newcomers are added.
     std::uint64_t based_on{};
     std::vector<MemberChange> changes{};
+    std::string author{};  // From level 4 on.
+    std::string reason{};  // Likewise.
     bool operator==(const ChangeMembers&) const = default;
 };
 

@@ -29,10 +29,24 @@ struct Footprint {
     }
 };
 
+Ptr<Signature> signature_of(const Step& step) {
+    const auto needs_it = [](const EventBody& body) {
+        return std::holds_alternative<KeyDeletedEvent>(body) ||
+               std::holds_alternative<MemberEvent>(body);
+    };
+    const bool is_signed = !step.author.empty() || !step.reason.empty() || !step.signer.empty();
+    if (step.level < signature_level || !is_signed || std::ranges::none_of(step.events, needs_it))
+        return nullptr;
+    return std::make_shared<const Signature>(
+        Signature{std::string(step.author), std::string(step.reason), step.signer});
+}
+
 }  // namespace
 
 std::uint64_t footprint(const Change& change) {
     std::uint64_t bytes = 0;
+    if (const auto& signature = change.signature)
+        bytes = signature->author.size() + signature->reason.size() + signature->identity.size();
     for (const Event& event : change.events) {
         bytes += event_overhead_bytes + std::visit(Footprint{}, event.body);
     }
@@ -43,13 +57,15 @@ std::vector<Event> History::add(Step& step) {
     std::vector<Event> events;
     if (step.events.empty()) return events;
 
+    const Ptr<Signature> signature = signature_of(step);
     events.reserve(step.events.size());
     for (EventBody& body : step.events) {
         const auto index = static_cast<std::uint32_t>(events.size());
         const bool last = events.size() + 1 == step.events.size();
-        events.push_back({step.revision, index, last, std::move(body)});
+        events.push_back({step.revision, index, last, std::move(body), step.time, signature});
     }
-    auto change = std::make_shared<const Change>(Change{step.revision, step.time, events});
+    auto change =
+        std::make_shared<const Change>(Change{step.revision, step.time, events, signature});
     const std::uint64_t hash = step.rows.put(history_row(step.revision), change);
     keep(std::move(change), hash);
     while (changes_.size() > limits_.history_changes || bytes_ > limits_.history_bytes) {
@@ -91,6 +107,13 @@ std::vector<Ptr<Change>> History::since(Revision revision, std::size_t limit) co
     std::vector<Ptr<Change>> found;
     auto at = changes_.upper_bound(revision);
     for (; at != changes_.end() && found.size() < limit; ++at) found.push_back(at->second.change);
+    return found;
+}
+
+std::vector<Ptr<Change>> History::before(Revision revision, std::size_t limit) const {
+    std::vector<Ptr<Change>> found;
+    for (auto at = changes_.lower_bound(revision); at != changes_.begin() && found.size() < limit;)
+        found.push_back((--at)->second.change);
     return found;
 }
 

@@ -31,6 +31,7 @@ public:
     // Every change above it is here.
     Revision floor() const { return floor_; }
     std::vector<Ptr<Change>> since(Revision revision, std::size_t limit) const;
+    std::vector<Ptr<Change>> before(Revision revision, std::size_t limit) const;
     void append_rows(std::vector<Row>& rows) const;
     void check_invariants() const;
 

@@ -11,7 +11,8 @@ using FormatLevel = std::uint64_t;
 // Every state begins there, and the release at 705a2b5 knows no other.
 inline constexpr FormatLevel first_level = 1;
 inline constexpr FormatLevel access_level = 3;
+inline constexpr FormatLevel signature_level = 4;
 // This program executes all levels up to here.
-inline constexpr FormatLevel newest_level = 3;
+inline constexpr FormatLevel newest_level = 4;
 
 }  // namespace gavel::statemachine

@@ -147,6 +147,7 @@ Outcome Locks::enqueue(Step& step, const Asked& asked, const std::string& blocke
                    .identity = step.owner()});
         count_wait(*waiter);
         step.rows.put(waiter_row(*waiter), waiter);
+        if (entry.queue.empty()) waited_.emplace(at->first, at);
         entry.queue[step.revision] = std::move(waiter);
         position = std::max<std::uint64_t>(position, entry.queue.size());
         claims_.wait(session, at->first, step.revision);

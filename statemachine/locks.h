@@ -81,6 +81,9 @@ public:
     std::uint64_t position(std::string_view name, SessionId session) const;
     std::vector<Machine::LockView> list(std::string_view prefix, std::string_view after,
                                         std::size_t limit, Machine::LockShown shown) const;
+    std::vector<Machine::LockView> list_waited(std::string_view prefix, std::string_view after,
+                                               std::size_t limit, Machine::LockShown shown) const;
+    std::optional<std::uint64_t> digest_of_queues(std::string_view name, bool is_prefix) const;
     std::vector<Ptr<Waiter>> waiters() const;
     std::vector<Ptr<Lock>> delayed() const;
     const Claim& claim_of(SessionId session) const { return claims_.of(session); }
@@ -168,7 +171,8 @@ private:
     std::size_t waiting_{};
     std::map<IdentityId, std::size_t> waits_of_;
     std::set<std::string_view> delayed_;
-    std::set<std::pair<Revision, std::string_view>> idle_;  // The oldest release first.
+    std::map<std::string_view, Table::const_iterator> waited_;  // Their queues are not empty.
+    std::set<std::pair<Revision, std::string_view>> idle_;      // The oldest release first.
     std::vector<Ptr<Waiter>> loaded_waiters_;
 };
 

@@ -209,6 +209,10 @@ void Locks::vacate(Step& step, Table::iterator at, SessionId session, const Lett
                                     .author = std::string(letting.author),
                                     .comment = std::string(letting.comment),
                                     .identity = identity};
+    if (step.level >= signature_level) {
+        const auto living = sessions_.find(session);
+        lock.last_release->session_name = (living ? living : sessions_.find_ending(session))->name;
+    }
     store(step, at, std::move(lock));
     // Of those who shared it another one may have lapsed before. The later end stands.
     const DurationMs left = delay_left(*entry.record, step.age_clock);
@@ -303,6 +307,7 @@ Ptr<Waiter> Locks::dequeue(Step& step, Table::iterator at, Revision place, Names
     Entry& entry = at->second;
     Ptr<Waiter> waiter = entry.queue.at(place);
     entry.queue.erase(place);
+    if (entry.queue.empty()) waited_.erase(at->first);
     RowKey row = waiter_row(*waiter);
     const std::uint64_t hash = row_hash(row, waiter);
     step.rows.erase(std::move(row), hash);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/invariant.h"
+#include "statemachine/digest.h"
 #include "statemachine/locks.h"
 
 namespace gavel::statemachine {
@@ -33,6 +34,7 @@ bool Locks::finish_load() {
         claims_.wait(waiter->session, at->first, waiter->place);
         several_[waiter->place].insert(waiter->lock);
         at->second.queue.insert({waiter->place, waiter});
+        waited_.emplace(at->first, at);
         ++waiting_;
         count_wait(*waiter);
     }
@@ -138,6 +140,37 @@ std::vector<Machine::LockView> Locks::list(std::string_view prefix, std::string_
     return found;
 }
 
+std::vector<Machine::LockView> Locks::list_waited(std::string_view prefix, std::string_view after,
+                                                  std::size_t limit,
+                                                  Machine::LockShown shown) const {
+    std::vector<Machine::LockView> found;
+    const bool from_prefix = after.empty() || after < prefix;
+    auto at = from_prefix ? waited_.lower_bound(prefix) : waited_.upper_bound(after);
+    for (; at != waited_.end() && found.size() < limit && at->first.starts_with(prefix); ++at)
+        found.push_back(view(at->second, shown));
+    return found;
+}
+
+// Places only grow, so the length and the last place tell a queue from each that it was before.
+std::optional<std::uint64_t> Locks::digest_of_queues(std::string_view name, bool is_prefix) const {
+    constexpr std::size_t looked_at_max = 2'000;
+    const auto is_meant = [&](std::string_view lock) {
+        return is_prefix ? lock.starts_with(name) : lock == name;
+    };
+    Digest digest;
+    std::size_t looked_at = 0;
+    for (auto at = waited_.lower_bound(name); at != waited_.end() && is_meant(at->first); ++at) {
+        if (++looked_at > looked_at_max) return std::nullopt;
+        const WaitQueue& queue = at->second->second.queue;
+        digest.text(at->first).number(queue.size()).number(queue.rbegin()->first);
+    }
+    for (auto at = delayed_.lower_bound(name); at != delayed_.end() && is_meant(*at); ++at) {
+        if (++looked_at > looked_at_max) return std::nullopt;
+        digest.text(*at);
+    }
+    return digest.value();
+}
+
 std::vector<Ptr<Waiter>> Locks::waiters() const {
     std::map<Revision, Ptr<Waiter>> found;
     for (const auto& [name, entry] : locks_) {
@@ -202,6 +235,7 @@ void Locks::check(const std::string& name, const Entry& entry) const {
     }
     invariant(sharing == entry.sharing, "those who share a lock are counted");
     invariant(sharing > 0 || entry.limit == 0, "a limit goes with the last who shares");
+    invariant(entry.queue.empty() != waited_.contains(name), "a lock with a queue is listed");
     invariant(is_delayed(entry) == delayed_.contains(name), "a lock under delay is listed");
 
     const bool idle = entry.holders.empty() && entry.queue.empty() && !is_delayed(entry);

@@ -176,6 +176,7 @@ private:
             step.identity = &judge.rights()->identity();
         }
         Answer answer = answer_once_per_key(step, entry);
+        if (!step.events.empty()) step.signer = step.identity_name();
         step.caller = nullptr;
         step.identity = nullptr;
         return answer;
@@ -593,6 +594,15 @@ std::vector<Machine::LockView> Machine::locks(std::string_view prefix, std::stri
                                               std::size_t limit, LockShown shown) const {
     return impl_->locks_.list(prefix, after, limit, shown);
 }
+std::vector<Machine::LockView> Machine::waited_locks(std::string_view prefix,
+                                                     std::string_view after, std::size_t limit,
+                                                     LockShown shown) const {
+    return impl_->locks_.list_waited(prefix, after, limit, shown);
+}
+std::optional<std::uint64_t> Machine::digest_of_queues(std::string_view name,
+                                                       bool is_prefix) const {
+    return impl_->locks_.digest_of_queues(name, is_prefix);
+}
 std::vector<Ptr<Waiter>> Machine::waiters() const { return impl_->locks_.waiters(); }
 std::vector<Ptr<Lock>> Machine::delayed_locks() const { return impl_->locks_.delayed(); }
 
@@ -608,6 +618,9 @@ bool Machine::has_executed(const RequestId& request) const {
     return impl_->requests_.find(request) != nullptr;
 }
 std::size_t Machine::key_count() const { return impl_->keys_.size(); }
+std::size_t Machine::key_count(std::string_view prefix) const {
+    return impl_->keys_.use_of(prefix).keys;
+}
 std::uint64_t Machine::key_bytes() const { return impl_->keys_.bytes(); }
 
 KeyAt Machine::key_at(std::string_view key, Revision revision) const {
@@ -639,6 +652,9 @@ std::vector<Machine::QuotaView> Machine::quotas() const {
 
 std::vector<Ptr<Change>> Machine::history(Revision since, std::size_t limit) const {
     return impl_->history_.since(since, limit);
+}
+std::vector<Ptr<Change>> Machine::history_before(Revision before, std::size_t limit) const {
+    return impl_->history_.before(before, limit);
 }
 
 }  // namespace gavel::statemachine

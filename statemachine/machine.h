@@ -120,6 +120,12 @@ public:
     // Locks and keys with the prefix, strictly after `after` (when not empty), at most `limit`.
     std::vector<LockView> locks(std::string_view prefix, std::string_view after, std::size_t limit,
                                 LockShown shown) const;
+    // The same of the locks that somebody waits for.
+    std::vector<LockView> waited_locks(std::string_view prefix, std::string_view after,
+                                       std::size_t limit, LockShown shown) const;
+    // Changes with the queues and delays of these locks, of which no event tells. None: there are
+    // too many to look at.
+    std::optional<std::uint64_t> digest_of_queues(std::string_view name, bool is_prefix) const;
     // All, by place, one for each place: for a new leader's timers.
     std::vector<Ptr<Waiter>> waiters() const;
     std::vector<Ptr<Lock>> delayed_locks() const;
@@ -129,6 +135,7 @@ public:
     // About how many keys have the prefix, with those that had it; counted up to `most`.
     std::size_t name_count(std::string_view prefix, std::size_t most) const;
     std::size_t key_count() const;
+    std::size_t key_count(std::string_view prefix) const;
     std::uint64_t key_bytes() const;
     // What keys were at a revision, which is not above applied(). A list looks at so many names and
     // no more, and may end before `limit` is reached.
@@ -154,6 +161,8 @@ public:
     // The changes above `since`, oldest first, at most `limit`. Complete only when
     // since >= globals().history_floor; else what is missing has been forgotten.
     std::vector<Ptr<Change>> history(Revision since, std::size_t limit) const;
+    // Those below `before`, newest first.
+    std::vector<Ptr<Change>> history_before(Revision before, std::size_t limit) const;
 
 private:
     class Impl;

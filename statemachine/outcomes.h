@@ -124,7 +124,8 @@ struct RollBackRefused {
         compacted,      // What `key` was then is not known any more.
         future,         // The revision is yet to come.
         too_many_keys,  // That would change, or that would have to be looked at.
-        too_large       // The values that would have to be put.
+        too_large,      // The values that would have to be put.
+        changed         // `key` is not what it was at RollBack::if_as_at.
     };
     Reason reason{};
     std::string key{};

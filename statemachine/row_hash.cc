@@ -53,11 +53,12 @@ struct Fields {
     }
 
     void add(const LastRelease& release) {
-        static_assert(fields_of<LastRelease> == 8);
+        static_assert(fields_of<LastRelease> == 9);
         digest.number(release.session).number(release.token).number(unsigned_of(release.at));
         digest.number(release.revision).number(ordinal(release.reason));
         digest.text(release.author).text(release.comment);
         add_if_set(digest, 8, release.identity);
+        add_if_set(digest, 9, release.session_name);
     }
 
     void add(const Lock& lock) {
@@ -135,13 +136,18 @@ struct Fields {
     }
 
     void add(const Change& change) {
-        static_assert(fields_of<Change> == 3);
-        static_assert(fields_of<Event> == 4);
+        static_assert(fields_of<Change> == 4);
+        static_assert(fields_of<Event> == 6);
+        static_assert(fields_of<Signature> == 3);
         digest.number(change.revision).number(unsigned_of(change.at));
         digest.number(change.events.size());
         for (const Event& event : change.events) {
             digest.number(event.revision).number(event.index).number(event.last ? 1 : 0);
             add(event.body);
+        }
+        if (const auto& signature = change.signature) {
+            digest.number(4).text(signature->author).text(signature->reason);
+            digest.text(signature->identity);
         }
     }
 

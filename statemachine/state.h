@@ -46,9 +46,10 @@ struct LastRelease {
     TimeMs at{};
     Revision revision{};
     ReleaseReason reason{};
-    std::string author{};    // Of a release by force.
-    std::string comment{};   // Likewise: the reason that was given.
-    std::string identity{};  // Likewise; as in KeyValue.
+    std::string author{};        // Of a release by force.
+    std::string comment{};       // Likewise: the reason that was given.
+    std::string identity{};      // Likewise; as in KeyValue.
+    std::string session_name{};  // From level 4 on.
     bool operator==(const LastRelease&) const = default;
 };
 
@@ -159,11 +160,22 @@ struct MemberEvent {
 };
 using EventBody = std::variant<KeyPutEvent, KeyDeletedEvent, LockEvent, MemberEvent>;
 
+// Who deleted keys or changed the members, and why; from level 4 on. Other events tell that
+// themselves. One command may delete thousands of keys, so all its events share one.
+struct Signature {
+    std::string author{};
+    std::string reason{};
+    std::string identity{};  // As in KeyValue.
+};
+
 struct Event {
     Revision revision{};
     std::uint32_t index{};
     bool last{};  // The last of its revision: a stream may be resumed after it.
     EventBody body{};
+    // Those of its Change, which alone is stored.
+    TimeMs at{};
+    Ptr<Signature> signature{};
 };
 
 // One revision's events, as kept for watches that resume.
@@ -171,6 +183,7 @@ struct Change {
     Revision revision{};
     TimeMs at{};
     std::vector<Event> events{};
+    Ptr<Signature> signature{};  // Null: nobody signed, or no event needs it.
 };
 
 // A number of a member's request window, with its first outcome.

@@ -34,6 +34,7 @@ struct Step {
     std::vector<Ptr<KeyValue>> got{};    // By the gets of a transaction.
     std::vector<SessionId> unclaimed{};  // Let go of the last lock they had or waited for.
     std::size_t granted{};               // Locks handed on to those who waited.
+    std::string signer{};                // identity_name() of the command, for its events.
 
     IdentityId owner() const { return identity != nullptr ? identity->id : anonymous_id; }
     std::string identity_name() const {

@@ -36,6 +36,11 @@ bool is_same(const Ptr<KeyValue>& one, const Ptr<KeyValue>& other) {
 
 bool is_ephemeral(const Ptr<KeyValue>& value) { return value && value->session != 0; }
 
+// Of the last change that a roll back could undo; 0: there is no such key.
+Revision lasting_revision(const Ptr<KeyValue>& value) {
+    return value && !is_ephemeral(value) ? value->modified : 0;
+}
+
 }  // namespace
 
 KeyAt Timeline::at(std::string_view key, Revision revision) const {
@@ -94,7 +99,7 @@ RollBackPlan Timeline::plan(const RollBack& command, Revision applied, FormatLev
     const auto refuse = [](RollBackRefused why) {
         return RollBackPlan{.refused = Outcome(std::move(why))};
     };
-    if (command.to > applied) return refuse(refusal(Reason::future));
+    if (command.to > applied || command.if_as_at > applied) return refuse(refusal(Reason::future));
     if (command.is_prefix && keys_.size() > limits_.rolled_back_looked_at &&
         keys_.use_of(command.target).keys > limits_.rolled_back_looked_at) {
         return refuse(refusal(Reason::too_many_keys));
@@ -111,6 +116,14 @@ RollBackPlan Timeline::plan(const RollBack& command, Revision applied, FormatLev
     }
     std::uint64_t bytes = 0;
     for (const Name& one : looked_at) {
+        if (command.if_as_at) {
+            const KeyAt seen = versions_.at(one.present, one.past, *command.if_as_at);
+            // Ephemeral keys change often, and their past is soon forgotten.
+            const bool is_as_seen =
+                seen.known ? lasting_revision(seen.value) == lasting_revision(one.present)
+                           : is_ephemeral(one.present);
+            if (!is_as_seen) return refuse(refusal(Reason::changed, one.key));
+        }
         if (is_ephemeral(one.present) && !level_1::needs_the_past_of_ephemeral_keys(level))
             continue;
         const KeyAt then = versions_.at(one.present, one.past, command.to);

@@ -61,6 +61,7 @@ gavel_test_binary(whole-way whole_way/*.cc gavel-daemon ${json}
 add_subdirectory(support)
 add_subdirectory(simulation)
 add_subdirectory(access)
+add_subdirectory(browser)
 add_subdirectory(certificates)
 add_subdirectory(cluster)
 add_subdirectory(contract)

@@ -68,7 +68,7 @@ void note_token_use(Call& call) {
 }
 
 bool is_stream_or_poll(const Call& call, const Route& route) {
-    return route.handle == watch ||
+    return route.handle == watch || route.handle == get_pulse ||
            (route.handle == get_key && call.parameters.find("wait") != nullptr);
 }
 

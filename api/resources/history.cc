@@ -27,8 +27,10 @@ struct Changes {
     Revision applied{};
     bool is_foreign{};  // The cursor is of another key.
     bool is_partial{};
+    bool keys_only{};
 
     std::size_t bytes() const {
+        if (keys_only) return changes.changes.size() * 2 * item_bytes;
         std::size_t sum = 0;
         for (const auto& change : changes.changes) {
             const auto* put = std::get_if<Ptr<KeyValue>>(&change);
@@ -69,18 +71,18 @@ void keep_recent(const Machine& state, const std::string& key, Changes& taken) {
     taken.is_partial = true;
 }
 
-void write_change(JsonWriter& json, const KeyValue& put) {
+void write_change(JsonWriter& json, const KeyValue& put, bool keys_only) {
     static_assert(fields_of<KeyValue> == 13);
     json.open('{').text("kind", "put").number("revision", put.modified);
     json.number("version", put.version).text("time", format_time(put.modified_at));
     json.text("author", put.author).text("reason", put.reason);
     write_identity(json, put.identity);
     json.text("content_type", put.content_type);
-    write_value(json, put);
+    if (!keys_only) write_value(json, put);
     json.close('}');
 }
 
-void write_change(JsonWriter& json, const KeyDeletion& deletion) {
+void write_change(JsonWriter& json, const KeyDeletion& deletion, bool) {
     static_assert(fields_of<KeyDeletion> == 7);
     json.open('{').text("kind", "delete").number("revision", deletion.revision);
     json.number("version", deletion.version).text("time", format_time(deletion.at));
@@ -101,7 +103,8 @@ Response render_changes(const Call& call, const std::string& key, const Changes&
     json.number("oldest_revision", oldest).key("changes").open('[');
     std::size_t count = 0;
     for (; count < changes.size() && json.size() < page_bytes_max; ++count) {
-        std::visit([&](const auto& change) { write_change(json, *change); }, changes[count]);
+        std::visit([&](const auto& change) { write_change(json, *change, read.keys_only); },
+                   changes[count]);
     }
     const bool goes_on = more || count < changes.size();
     return end_page(json, call, goes_on ? std::to_string(revision_of(changes[count - 1])) : "");
@@ -110,6 +113,8 @@ Response render_changes(const Call& call, const std::string& key, const Changes&
 void list_changes(const CallPtr& call, const std::string& key) {
     const auto asked = page(*call);
     if (!asked) return respond(call, asked.error());
+    const auto keys_only = call->parameters.flag("keys_only");
+    if (!keys_only) return respond(call, keys_only.error());
     std::optional<Revision> before;
     if (!asked->after.empty()) {
         before = parse_number(asked->after);
@@ -121,11 +126,13 @@ void list_changes(const CallPtr& call, const std::string& key) {
     const auto options = read_options(*call);
     if (!options) return respond(call, options.error());
     reach(call, *options, before.value_or(0),
-          [key, before, limit = asked->limit](const CallPtr& back, const ReadOptions& reached) {
+          [key, before, limit = asked->limit, keys_only = *keys_only](const CallPtr& back,
+                                                                      const ReadOptions& reached) {
               read(
                   back, reached,
-                  [back, key, before, limit](const Machine& state) {
+                  [back, key, before, limit, keys_only](const Machine& state) {
                       Changes taken = take_changes(state, key, before, limit);
+                      taken.keys_only = keys_only;
                       const auto rights = rights_in(state, back->pass);
                       if (!rights->allows(statemachine::Realm::config, statemachine::verb::history,
                                           key))
@@ -192,7 +199,7 @@ void compare(const CallPtr& call, const std::string& key) {
     const auto to = call->parameters.number("to");
     if (!to) return respond(call, to.error());
     if (!*from) return respond(call, bad_parameter("to", "is of no use without from"));
-    for (const auto* name : {"limit", "cursor"}) {
+    for (const auto* name : {"limit", "cursor", "keys_only"}) {
         if (call->parameters.find(name) != nullptr) {
             return respond(call, bad_parameter(name, "is of no use with from"));
         }

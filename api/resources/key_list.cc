@@ -126,7 +126,7 @@ Response render(Call& call, const Listed& listed) {
     json.open('{').number("revision", listed.revision).key("items").open('[');
     std::size_t count = 0;
     for (; count < keys.size() && json.size() < page_bytes_max; ++count) {
-        write_item(json, *keys[count], !listed.keys_only);
+        write_listed_item(json, *keys[count], !listed.keys_only);
     }
     std::string next;
     if (count < keys.size()) {
@@ -141,7 +141,13 @@ Response render(Call& call, const Listed& listed) {
 
 }  // namespace
 
+void write_listed_item(JsonWriter& json, const KeyValue& value, bool with_value) {
+    write_item_members(json.open('{'), value, with_value);
+    json.number("size", value.value.size()).close('}');
+}
+
 void list_keys(const CallPtr& call) {
+    if (call->parameters.find("delimiter") != nullptr) return list_folder(call);
     auto asked = parse_list(*call);
     if (!asked) return respond(call, asked.error());
     const auto options = read_options(*call);

@@ -32,6 +32,8 @@ Problem in_the_future(statemachine::Revision asked, statemachine::Revision newes
 
 // A key as lists show it: the members, or the object that has them.
 void write_item_members(JsonWriter& json, const statemachine::KeyValue& value, bool with_value);
+// As a list has it: with its size.
+void write_listed_item(JsonWriter& json, const statemachine::KeyValue& value, bool with_value);
 void write_item(JsonWriter& json, const statemachine::KeyValue& value, bool with_value);
 
 }  // namespace gavel::api

@@ -27,7 +27,7 @@ using std::chrono::milliseconds;
 
 // Whoever looks at a lock must not hold up everybody else.
 constexpr Machine::LockShown shown_of_one{.holders = 1'000, .waiters = 1'000};
-constexpr Machine::LockShown shown_in_a_list{.holders = 16, .waiters = 0};
+constexpr Machine::LockShown shown_in_a_list{.holders = 16, .waiters = 1};
 
 // A lock with the names of the sessions around it, copied out of the state.
 struct LockView {
@@ -126,8 +126,9 @@ std::string_view word_for(statemachine::ReleaseReason reason) {
 }
 
 void write_last_release(JsonWriter& json, const statemachine::LastRelease& last) {
-    static_assert(fields_of<statemachine::LastRelease> == 8);
+    static_assert(fields_of<statemachine::LastRelease> == 9);
     json.key("last_release").open('{').text("session", session_id(last.session));
+    if (!last.session_name.empty()) json.text("session_name", last.session_name);
     json.number("token", last.token).text("at", format_time(last.at));
     json.text("reason", word_for(last.reason));
     if (last.reason == statemachine::ReleaseReason::forced) {
@@ -240,7 +241,8 @@ struct LockList {
 };
 
 LockList take_locks(const Machine& state, const Call& call, const std::string& prefix,
-                    const Page& page) {
+                    const Page& page, bool only_waited) {
+    const auto locks_of = only_waited ? &Machine::waited_locks : &Machine::locks;
     constexpr auto locks = statemachine::Realm::locks;
     const auto rights = rights_in(state, call.pass);
     const auto now = call.services.gateway.time();
@@ -248,7 +250,8 @@ LockList take_locks(const Machine& state, const Call& call, const std::string& p
     for (const auto& [text, is_prefix] : rights->scope(locks, statemachine::verb::read, prefix)) {
         const std::size_t room = page.limit + 1 - list.views.size();
         if (room == 0) break;
-        for (auto& lock : state.locks(text, page.after, is_prefix ? room : 1, shown_in_a_list)) {
+        for (auto& lock :
+             (state.*locks_of)(text, page.after, is_prefix ? room : 1, shown_in_a_list)) {
             if (is_prefix || lock.name == text)
                 list.views.push_back(named(state, std::move(lock), now));
         }
@@ -264,7 +267,10 @@ Response locks_listed(const Call& call, const LockList& list, const Leases& leas
     std::size_t count = 0;
     for (; count < std::min(limit, views.size()) && json.size() < page_bytes_max; ++count) {
         write_head(json, views[count], leases);
-        json.number("queue_length", views[count].lock.queue_length).close('}');
+        const Machine::LockView& lock = views[count].lock;
+        json.number("queue_length", lock.queue_length);
+        if (!lock.queue.empty()) json.text("waited_since", format_time(lock.queue.front()->since));
+        json.close('}');
     }
     const bool more = views.size() > count;
     return partial_if(list.is_partial,
@@ -298,11 +304,13 @@ void list_locks(const CallPtr& call) {
     if (!prefix) return respond(call, prefix.error());
     const auto asked = page_of_names(*call, *prefix);
     if (!asked) return respond(call, asked.error());
-    const auto list = [page = *asked, prefix = *prefix](const CallPtr& allowed) {
+    const auto waited = call->parameters.flag("waited");
+    if (!waited) return respond(call, waited.error());
+    const auto list = [page = *asked, prefix = *prefix, waited = *waited](const CallPtr& allowed) {
         const std::size_t limit = page.limit;
         read_with_leases(
             allowed,
-            [=](const Machine& state) { return take_locks(state, *allowed, prefix, page); },
+            [=](const Machine& state) { return take_locks(state, *allowed, prefix, page, waited); },
             [limit](const LockList& taken) {
                 return holders_of(
                     std::span(taken.views).first(std::min(limit, taken.views.size())));

@@ -347,6 +347,16 @@ bool is_refused_by_another_address(const MemberWish& wish, const MemberPlan& pla
            std::visit(address_of, wish) != std::visit(address_of, plan.command.changes.front());
 }
 
+// The first release ignored these fields here, so an unfit one is left out and refuses nothing.
+statemachine::ChangeMembers signed_by(const Call& call, statemachine::ChangeMembers command) {
+    const auto note = note_of(call);
+    if (note && call.services.gateway.level() >= statemachine::signature_level) {
+        command.author = note->author;
+        command.reason = note->reason;
+    }
+    return command;
+}
+
 void carry_out(const CallPtr& call, const Status& status, const MemberWish& wish,
                const Terms& terms) {
     const MemberPlan plan = plan_members(status, wish, terms.epoch);
@@ -379,7 +389,7 @@ void carry_out(const CallPtr& call, const Status& status, const MemberWish& wish
             respond(back, to_problem(refused));
         });
     }
-    execute(call, plan.command, finish);
+    execute(call, signed_by(*call, plan.command), finish);
 }
 
 void change(const CallPtr& call, const Result<MemberWish, Problem>& wish) {

@@ -35,8 +35,9 @@ void get_key(const CallPtr& call);
 void put_key(const CallPtr& call);
 void delete_key(const CallPtr& call);
 
-// key_list.cc
+// key_list.cc, folder_list.cc
 void list_keys(const CallPtr& call);
+void list_folder(const CallPtr& call);
 
 // transactions.cc
 void transact(const CallPtr& call);
@@ -61,6 +62,10 @@ void remove_quota(const CallPtr& call);
 // watch.cc
 void watch(const CallPtr& call);
 void wait_for_key(const CallPtr& call, ReadOptions options, std::chrono::milliseconds wait);
+
+// pulse.cc, latest_changes.cc
+void get_pulse(const CallPtr& call);
+void list_latest_changes(const CallPtr& call);
 
 // members.cc
 void list_members(const CallPtr& call);
@@ -114,13 +119,16 @@ void hand_leadership_over(const CallPtr& call);
 // backup.cc
 void get_backup(const CallPtr& call);
 
-// status.cc, metrics.cc, documents.cc
+// status.cc, health.cc, metrics.cc, documents.cc, page.cc
 void get_status(const CallPtr& call);
+void get_health(const CallPtr& call);
 void get_livez(const CallPtr& call);
 void get_readyz(const CallPtr& call);
 void get_metrics(const CallPtr& call);
 void get_openapi_yaml(const CallPtr& call);
 void get_openapi_json(const CallPtr& call);
+void get_page(const CallPtr& call);
+void get_page_file(const CallPtr& call);
 
 // Shared by the resources (resources.cc, execute.cc).
 

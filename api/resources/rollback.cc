@@ -29,15 +29,17 @@ struct RollBackWish {
     std::optional<std::string> prefix{};
     std::optional<Revision> to{};
     std::optional<std::string> reason{};
+    std::optional<Revision> if_as_at{};
 };
 
 std::optional<Problem> read_roll_back_field(const JsonField& field, RollBackWish& wish) {
-    static_assert(fields_of<RollBack> == 7);
+    static_assert(fields_of<RollBack> == 8);
     const bool is_text = field.kind == JsonField::Kind::text;
     const auto unfit = [&](std::string_view why) { return bad_field(field.name, why); };
-    if (field.name == "to_revision") {
-        wish.to = parse_number(field.raw);
-        if (field.kind != JsonField::Kind::number || !wish.to) {
+    if (field.name == "to_revision" || field.name == "if_as_at") {
+        auto& revision = field.name == "to_revision" ? wish.to : wish.if_as_at;
+        revision = parse_number(field.raw);
+        if (field.kind != JsonField::Kind::number || !revision) {
             return unfit("is not a whole number below 2^53");
         }
     } else if (field.name == "key" || field.name == "prefix" || field.name == "reason") {
@@ -50,7 +52,7 @@ std::optional<Problem> read_roll_back_field(const JsonField& field, RollBackWish
          : field.name == "prefix" ? wish.prefix
                                   : wish.reason) = field.text;
     } else {
-        return unfit("there is no such field; there are: key prefix to_revision reason");
+        return unfit("there is no such field; there are: key prefix to_revision if_as_at reason");
     }
     return std::nullopt;
 }
@@ -78,7 +80,12 @@ Result<RollBack, Problem> parse_roll_back(const Call& call) {
                     .to = *wish.to,
                     .author = std::move(note->author),
                     .guard = *std::move(guard),
-                    .reason = wish.reason ? *std::move(wish.reason) : std::move(note->reason)};
+                    .reason = wish.reason ? *std::move(wish.reason) : std::move(note->reason),
+                    .if_as_at = wish.if_as_at};
+}
+
+Revision latest_named_by(const RollBack& command) {
+    return std::max(command.to, command.if_as_at.value_or(0));
 }
 
 // The outcome does not say which revision is the newest.
@@ -131,11 +138,11 @@ void plan(const CallPtr& call, const RollBack& command) {
             return std::make_shared<const Planned>(
                 Planned{state.plan(command), command.to, state.applied()});
         },
-        [deadline](const CallPtr& back, const std::shared_ptr<const Planned>& planned,
-                   std::uint64_t) {
+        [deadline, latest = latest_named_by(command)](
+            const CallPtr& back, const std::shared_ptr<const Planned>& planned, std::uint64_t) {
             const auto& refused = planned->plan.refused;
             if (refused)
-                return respond(back, roll_back_problem(*refused, planned->to, planned->applied));
+                return respond(back, roll_back_problem(*refused, latest, planned->applied));
             judge(back, planned->plan, deadline,
                   [planned](const CallPtr& after, const RestoredVerdict& verdict) {
                       if (verdict.problem) return respond(after, *verdict.problem);
@@ -150,19 +157,21 @@ void plan(const CallPtr& call, const RollBack& command) {
 
 void carry_out_roll_back(const CallPtr& call, const RollBack& command) {
     const Revision to = command.to;
-    execute(call, command, [to](const CallPtr& back, const Executed& executed) {
-        const auto* counts = std::get_if<RolledBack>(&executed.outcome);
-        if (counts == nullptr) {
-            auto problem = roll_back_problem(executed.outcome, to, executed.revision - 1);
-            return respond(back, refusal(*back, executed, std::move(problem)));
-        }
-        JsonWriter json;
-        json.open('{').number("revision", executed.revision);
-        write_counts(json, to, *counts);
-        auto response = json_response(200, json.close('}').take());
-        response.applied = executed.applied;
-        back->respond(std::move(response));
-    });
+    execute(call, command,
+            [to, latest = latest_named_by(command)](const CallPtr& back, const Executed& executed) {
+                const auto* counts = std::get_if<RolledBack>(&executed.outcome);
+                if (counts == nullptr) {
+                    auto problem =
+                        roll_back_problem(executed.outcome, latest, executed.revision - 1);
+                    return respond(back, refusal(*back, executed, std::move(problem)));
+                }
+                JsonWriter json;
+                json.open('{').number("revision", executed.revision);
+                write_counts(json, to, *counts);
+                auto response = json_response(200, json.close('}').take());
+                response.applied = executed.applied;
+                back->respond(std::move(response));
+            });
 }
 
 }  // namespace

@@ -81,6 +81,8 @@ Response described(const Call& call, const Status& status) {
     json.number("chosen", status.chosen).number("durable_applied", status.durable_applied);
     json.number("epoch", status.epoch).number("alpha", status.alpha);
     json.text("cluster_id", status.cluster_id).text("version", status.version);
+    if (const auto& name = call.services.options.cluster_name; !name.empty())
+        json.text("cluster_name", name);
     json.number("format_level", status.format_level).number("marked_level", status.marked);
     json.number("newest_level", statemachine::newest_level).number("compared", status.compared);
     json.text("time", format_time(now.count()));

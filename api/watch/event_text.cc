@@ -1,6 +1,7 @@
 #include "api/watch/event_text.h"
 
 #include "api/base64.h"
+#include "api/durations.h"
 #include "api/numbers.h"
 #include "api/resources/resources.h"
 #include "base/complete.h"
@@ -44,13 +45,20 @@ std::string_view change_name(const MemberEvent& event) {
     return event.role == statemachine::Role::voter ? "promoted" : "demoted";
 }
 
-void write_body(JsonWriter& json, const KeyPutEvent& put) {
+void write_note(JsonWriter& json, const auto& note) {
+    if (!note.author.empty()) json.text("author", note.author);
+    if (!note.reason.empty()) json.text("reason", note.reason);
+    write_identity(json, note.identity);
+}
+
+void write_body(JsonWriter& json, const KeyPutEvent& put, Values values) {
     static_assert(fields_of<KeyPutEvent> == 1);
     static_assert(fields_of<statemachine::KeyValue> == 13);
     json.text("key", put.value->key);
-    write_value(json, *put.value);
+    if (values == Values::with) write_value(json, *put.value);
     json.text("content_type", put.value->content_type).number("version", put.value->version);
     if (put.value->session != 0) json.text("session", session_id(put.value->session));
+    write_note(json, *put.value);
 }
 
 void write_body(JsonWriter& json, const KeyDeletedEvent& deleted) {
@@ -76,11 +84,25 @@ void write_body(JsonWriter& json, const MemberEvent& member) {
 }
 
 // One line, to its end.
-void write_rest(JsonWriter& json, const statemachine::Event& event, bool of_snapshot = false) {
-    static_assert(fields_of<statemachine::Event> == 4);
+void write_rest(JsonWriter& json, const statemachine::Event& event, Values values = Values::with,
+                bool of_snapshot = false) {
+    static_assert(fields_of<statemachine::Event> == 6);
     json.number("revision", event.revision);
     if (of_snapshot) json.flag("snapshot", true);
-    std::visit([&](const auto& body) { write_body(json, body); }, event.body);
+    statemachine::TimeMs time = event.at;
+    std::visit(
+        [&]<class Body>(const Body& body) {
+            if constexpr (std::is_same_v<Body, KeyPutEvent>) {
+                write_body(json, body, values);
+                time = body.value->modified_at;
+            } else {
+                write_body(json, body);
+                if (event.signature && !std::is_same_v<Body, LockEvent>)
+                    write_note(json, *event.signature);
+            }
+        },
+        event.body);
+    if (time != 0) json.text("time", format_time(time));
     json.close('}');
 }
 
@@ -109,9 +131,9 @@ std::string_view event_name(const statemachine::EventBody& body) {
     return std::holds_alternative<LockEvent>(body) ? "lock" : "member";
 }
 
-void write_event(JsonWriter& json, const statemachine::Event& event) {
+void write_event(JsonWriter& json, const statemachine::Event& event, Values values) {
     json.open('{').text("event", event_name(event.body));
-    write_rest(json, event);
+    write_rest(json, event, values);
 }
 
 std::string stream_event(std::string_view name, std::string_view data, std::optional<Position> id) {
@@ -135,7 +157,7 @@ std::string stream_event(const statemachine::Event& event, HistoryId history,
 std::string snapshot_event(const statemachine::Event& event) {
     JsonWriter json;
     json.open('{');
-    write_rest(json, event, true);
+    write_rest(json, event, Values::with, true);
     return stream_event(event_name(event.body), json.take(), std::nullopt);
 }
 

@@ -17,7 +17,8 @@ void write_value(JsonWriter& json, const statemachine::KeyValue& value);
 // "put", "delete", "lock" or "member".
 std::string_view event_name(const statemachine::EventBody& body);
 // The data of an event, with its name as a field "event", for those who get many in one document.
-void write_event(JsonWriter& json, const statemachine::Event& event);
+enum class Values : bool { without, with };
+void write_event(JsonWriter& json, const statemachine::Event& event, Values values = Values::with);
 
 // Of a change; nothing where anonymous or the cluster made it.
 void write_identity(JsonWriter& json, const std::string& identity);

@@ -8,6 +8,7 @@
 #include "api/resources/key_response.h"
 #include "api/resources/resources.h"
 #include "api/watch/event_text.h"
+#include "api/watch/filter_asked_for.h"
 #include "api/watch/history_stream.h"
 #include "api/watch/snapshot_stream.h"
 #include "api/watch/watch_rights.h"
@@ -74,27 +75,12 @@ Start start_at(const Machine& state, const WatchRequest& asked, HistoryId histor
     return start;
 }
 
-std::optional<Problem> read_names(const Call& call, std::string_view parameter,
-                                  std::vector<std::string>& into) {
-    into = call.parameters.all(parameter);
-    for (const auto& name : into) {
-        const auto unfit = parameter == "key" ? check_name(name) : check_prefix(name);
-        if (unfit) return bad_parameter(parameter, unfit->why);
-    }
-    return std::nullopt;
-}
-
 Result<WatchRequest, Problem> parse_watch(const Call& call) {
     WatchRequest asked;
-    auto& filter = asked.filter;
-    if (auto problem = read_names(call, "prefix", filter.prefixes)) return *std::move(problem);
-    if (auto problem = read_names(call, "key", filter.keys)) return *std::move(problem);
-    if (auto problem = read_names(call, "locks", filter.locks)) return *std::move(problem);
-    const auto members = call.parameters.flag("members");
-    if (!members) return members.error();
-    filter.members = *members;
-    filter.tidy();
-    if (filter == WatchFilter{}) {
+    auto filter = filter_asked_for(call);
+    if (!filter) return filter.error();
+    asked.filter = *std::move(filter);
+    if (asked.filter == WatchFilter{}) {
         return bad_parameter("prefix",
                              "or key, locks or members is needed; prefix= watches every key");
     }

@@ -13,6 +13,9 @@ WatchFilter readable_part(const WatchFilter& filter, const statemachine::Rights&
     for (const auto& key : filter.keys) {
         if (rights.allows(Realm::config, read, key)) part.keys.push_back(key);
     }
+    for (const auto& lock : filter.lock_names) {
+        if (rights.allows(Realm::locks, read, lock)) part.lock_names.push_back(lock);
+    }
     for (const auto& prefix : filter.prefixes) {
         for (auto& range : rights.scope(Realm::config, read, prefix)) {
             (range.is_prefix ? part.prefixes : part.keys).push_back(std::move(range.text));
@@ -25,6 +28,12 @@ WatchFilter readable_part(const WatchFilter& filter, const statemachine::Rights&
     }
     part.tidy();
     return part;
+}
+
+WatchFilter all_there_is() { return {.prefixes = {""}, .locks = {""}, .members = true}; }
+
+bool may_read_something(const statemachine::Rights& rights) {
+    return readable_part(all_there_is(), rights) != WatchFilter{};
 }
 
 statemachine::Need first_need_of(const WatchFilter& filter) {

@@ -8,6 +8,8 @@ namespace gavel::api {
 
 // Of a tidy filter; the result is tidy, too.
 WatchFilter readable_part(const WatchFilter& filter, const statemachine::Rights& rights);
+WatchFilter all_there_is();
+bool may_read_something(const statemachine::Rights& rights);
 
 // What a caller lacks who may read nothing of the filter.
 statemachine::Need first_need_of(const WatchFilter& filter);

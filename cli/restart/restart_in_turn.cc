@@ -32,7 +32,7 @@ public:
             if (!keeps_turn_) end_session(session_);
             return code;
         } catch (const Ended& ended) {
-            if (ended.code == exit_error && !keeps_turn_ && !has_told_)
+            if (ended.code == exit_error && !keeps_turn_ && !has_told_ && !is_replaced_)
                 leave_note({.why = "its restart was broken off"});
             if (!keeps_turn_) end_session(session_);
             return ended.code;
@@ -44,8 +44,6 @@ private:
     using Seconds = std::chrono::seconds;
     static constexpr std::chrono::milliseconds poll_pause{250};
     static constexpr Seconds patience{3};  // An election takes less.
-    // A program that dies right after its start must not reach the next host.
-    static constexpr Seconds settling{5};
     static constexpr int exit_not_restarted = 1;
 
     // A signal, or a failure that no waiting mends.
@@ -79,8 +77,20 @@ private:
         if (code != exit_success || is_alone()) return code;
         if (!options_.goes_back)
             static_cast<void>(client_.call(delete_note_call(own_.status.name)));
-        end_earlier_runs(await_turns());
+        clear_turn();
         return code;
+    }
+
+    // A run that began after the member was back clears it by itself.
+    void clear_turn() {
+        const auto runs = await_turns().runs_of(own_.status.name);
+        const auto is_later = [this](const Turns::Place& run) { return run.number() > back_at_; };
+        if (runs.empty() || std::ranges::any_of(runs, is_later)) return;
+        enter();
+        for (Turns turns = await_turns(); !has_later_run(turns); turns = await_turns()) {
+            if (turns.has(session_)) return end_earlier_runs(turns, has_been_restarted(turns));
+            keep_place(turns);
+        }
     }
 
     bool is_alone() const { return own_.members.size() == 1; }
@@ -141,31 +151,46 @@ private:
         static_cast<void>(Client(context_.endpoints).call(end));  // No signal interrupts it.
     }
 
-    void end_earlier_runs(Turns turns) const {
-        if (turns.holder) turns.queue.push_back(*turns.holder);
-        for (const Turns::Place& place : turns.queue) {
-            if (place.member() == own_.status.name) end_session(place.session);
-        }
+    bool has_later_run(const Turns& turns) const {
+        return std::ranges::any_of(turns.runs_of(own_.status.name),
+                                   [this](const Turns::Place& run) {
+                                       return run.number() > Turns::Place{session_}.number();
+                                   });
     }
 
-    // An earlier run for this member keeps the others out while its command may still stop the
-    // member, and until the program that it started has proved itself.
-    bool awaits_earlier_run(const Turns& turns) {
-        if (!turns.restart || turns.holder->member() != own_.status.name) return false;
-        if (!options_.goes_back)
-            return !turns.overdue() || !comes_back(0, Steady::now() + patience);
-        return !turns.overdue() && (!look() || own_.status.boot == turns.restart->boot);
+    void yield_to_later_run(const Turns& turns) {
+        if (!has_later_run(turns)) return;
+        is_replaced_ = true;
+        throw Ended{context_.fail("a later run for this member has replaced this one")};
+    }
+
+    bool has_been_restarted(const Turns& turns) {
+        return turns.restart && look() && own_.status.boot != turns.restart->boot;
+    }
+
+    // An earlier run keeps the others out while its command may still stop the member, and until
+    // the program that it started has proved itself.
+    bool is_earlier_restart_over(const Turns& turns) {
+        if (options_.goes_back) return turns.overdue() || has_been_restarted(turns);
+        return turns.overdue() && comes_back(0, Steady::now() + patience);
+    }
+
+    // `turns` shows this run, and no later one. A run looks for later ones after it has announced
+    // its restart. So one that had announced nothing by then will never begin.
+    void end_earlier_runs(const Turns& turns, bool is_restart_over) const {
+        for (const Turns::Place& run : turns.runs_of(own_.status.name)) {
+            const bool has_begun = turns.restart && turns.holder->session == run.session;
+            if (run.session != session_ && (!has_begun || is_restart_over))
+                end_session(run.session);
+        }
     }
 
     void enter() {
-        Turns turns = await_turns();
-        for (; awaits_earlier_run(turns); turns = await_turns()) {
-            say_once("an earlier restart of this member is not over");
-            pause();
-        }
+        const Turns turns = await_turns();
         entered_at_ = turns.revision;
+        const auto note = turns.notes.find(own_.status.name);
+        own_note_ = note != turns.notes.end() ? note->second.revision : 0;
         if (turns.overdue() || has_left_its_turn(own_, turns)) earlier_failure_ = turns.token;
-        end_earlier_runs(turns);
         // The session outlives the restart, though nobody keeps it alive meanwhile.
         const auto ttl = std::max<std::chrono::milliseconds>(std::chrono::minutes(30),
                                                              2 * options_.ready_within);
@@ -185,8 +210,7 @@ private:
     // renewed.
     void keep_place(const Turns& turns) {
         const bool holds = turns.holder && turns.holder->session == session_;
-        const bool waits = std::ranges::count(turns.queue, session_, &Turns::Place::session) > 0;
-        if ((holds || waits) && Steady::now() < renew_at_) return;
+        if (turns.has(session_) && Steady::now() < renew_at_) return;
         const auto kept = client_.attempt(
             {.method = "POST", .target = "/v1/sessions/" + session_ + "/keepalive"});
         if (!kept) return bear(kept.error());
@@ -201,10 +225,12 @@ private:
     std::optional<std::string> end_of_turn(const Turns& turns) {
         if (options_.goes_back) return std::nullopt;
         for (const auto& [member, note] : turns.notes) {
-            if (note.ends_turn && note.revision > entered_at_) return member + ": " + note.why;
+            // A run that follows a failed one on the same member is its remedy.
+            if (note.ends_turn && note.revision > entered_at_ && member != own_.status.name)
+                return member + ": " + note.why;
         }
-        const bool is_news =
-            turns.holder && turns.holder->session != session_ && turns.token != earlier_failure_;
+        const bool is_news = turns.holder && turns.holder->member() != own_.status.name &&
+                             turns.token != earlier_failure_;
         // Its session was ended: by a later run there, by an operator, or by a lapse.
         while (watched_ && !(turns.restart && turns.holder->session == watched_->session)) {
             const auto is_well = has_ended_well(client_, *watched_);
@@ -227,12 +253,19 @@ private:
             // time.
             const bool was_calm = Steady::now() - troubled_at >= patience;
             const Turns turns = await_turns();
+            yield_to_later_run(turns);
             if (auto why = end_of_turn(turns)) return why;
             if (!look()) continue;
             const bool is_troubled = !obstacles_to_stop(own_, own_.status.id, 0).empty();
             if (is_troubled) troubled_at = Steady::now();
             keep_place(turns);
-            if (!turns.holder) continue;
+            if (!turns.has(session_)) continue;
+            const bool follows_own = turns.holder && turns.holder->session != session_ &&
+                                     turns.holder->member() == own_.status.name;
+            end_earlier_runs(turns, follows_own && turns.restart && is_earlier_restart_over(turns));
+            if (follows_own && turns.restart)
+                say_once("an earlier restart of this member is not over");
+            if (!turns.holder || follows_own) continue;
             if (turns.holder->session != session_) {
                 say_once("it is the turn of " + turns.holder->called());
                 if (!has_left_its_turn(own_, turns)) holder_troubled_at = Steady::now();
@@ -258,7 +291,12 @@ private:
         begin.attempt_limit = patience;
         const auto begun = client_.attempt(begin);
         if (!begun) bear(begun.error());
-        return begun.has_value();
+        if (!begun) return false;
+        const auto turns =
+            read_turns(client_, {.attempt_limit = patience, .patience = patience}, false, {});
+        if (turns && turns->has(session_) && !has_later_run(*turns)) return true;
+        static_cast<void>(client_.call(end_restart_call(own_.status.name, session_)));
+        return false;
     }
 
     // None: it has not ended in time.
@@ -291,6 +329,7 @@ private:
         std::uint64_t settling_boot = 0;
         for (Steady::time_point settled_at{};; pause()) {
             const bool runs_anew = look() && status.boot != old_boot;
+            if (runs_anew && status.ready && back_at_ == 0) back_at_ = status.applied;
             if (runs_anew && status.ready && options_.goes_back && !is_alone())
                 tell_of_going_back();
             const bool is_well = runs_anew && status.ready && status.compared != 0;
@@ -311,13 +350,16 @@ private:
         keeps_turn_ = true;
         const auto code = run_until(context_.command, end);
         // A member that never answered has no boot to be told by.
-        if (boot == 0 ? code.value_or(0) != 0 : code != 0 && look() && own_.status.boot == boot) {
+        if (code.value_or(0) != 0 && (boot == 0 || (look() && own_.status.boot == boot))) {
             keeps_turn_ = false;
             return keep_program("it has not restarted: its command failed");
         }
         if (!comes_back(boot, end)) {
-            return end_turn("it was not ready, with the state of the others, within " +
-                            format_duration(options_.ready_within) + " of its restart");
+            const int ended = end_turn("it was not ready, with the state of the others, within " +
+                                       format_duration(options_.ready_within) + " of its restart");
+            // A service manager may still carry out what the command has handed to it.
+            keeps_turn_ = keeps_turn_ || !code;
+            return ended;
         }
         if (!passes(options_.verify)) return end_turn("it is back, but not as it was restarted");
         keeps_turn_ = false;
@@ -347,7 +389,14 @@ private:
 
     // A lone member gets none: it would count as used, and could not begin anew.
     bool leave_note(const Turns::Note& note) {
-        return own_.members.size() > 1 && client_.call(put_note_call(own_.status.name, note));
+        Call put = put_note_call(own_.status.name, note);
+        // Another run's note may have yet to end the others' turn.
+        if (own_note_ && !note.ends_turn) {
+            put.headers.emplace_back(
+                *own_note_ != 0 ? "If-Match" : "If-None-Match",
+                *own_note_ != 0 ? '"' + std::to_string(*own_note_) + '"' : "*");
+        }
+        return own_.members.size() > 1 && client_.call(put);
     }
 
     const Context& context_;
@@ -356,10 +405,13 @@ private:
     Client client_;
     Asked own_{};  // Its latest answer.
     std::string session_{};
-    std::uint64_t entered_at_ = 0;           // A revision.
-    std::uint64_t earlier_failure_ = 0;      // The token of a restart that had failed by then.
-    std::optional<Turns::Place> watched_{};  // Another member that was seen restarting.
-    bool has_told_ = false;                  // Of going back.
+    std::uint64_t entered_at_ = 0;             // A revision.
+    std::uint64_t earlier_failure_ = 0;        // The token of a restart that had failed by then.
+    std::uint64_t back_at_ = 0;                // The revision at which its member was ready again.
+    std::optional<std::uint64_t> own_note_{};  // Its revision when this run entered; 0: none.
+    std::optional<Turns::Place> watched_{};    // Another member that was seen restarting.
+    bool has_told_ = false;                    // Of going back.
+    bool is_replaced_ = false;
     bool keeps_turn_ = false;  // The member may be down, so the lock stays when this run ends.
     Steady::time_point renew_at_{};
     std::string said_{};

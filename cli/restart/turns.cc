@@ -1,6 +1,7 @@
 #include "cli/restart/turns.h"
 
 #include <algorithm>
+#include <charconv>
 #include <nlohmann/json.hpp>
 
 #include "base/hex.h"
@@ -54,8 +55,29 @@ std::string Turns::Place::called() const {
     return "session " + session + (session_name.empty() ? "" : " (" + session_name + ")");
 }
 
+std::uint64_t Turns::Place::number() const {
+    std::uint64_t number = 0;
+    if (!session.empty())
+        std::from_chars(session.data() + 1, session.data() + session.size(), number);
+    return number;
+}
+
+bool Turns::has(const std::string& session) const {
+    return (holder && holder->session == session) ||
+           std::ranges::count(queue, session, &Place::session) > 0;
+}
+
+std::vector<Turns::Place> Turns::runs_of(const std::string& member) const {
+    std::vector<Place> runs = queue;
+    if (holder) runs.push_back(*holder);
+    std::erase_if(runs, [&](const Place& place) { return place.member() != member; });
+    return runs;
+}
+
 std::optional<std::string> Turns::overdue() const {
-    if (!holder || !restart || restart->lasts <= restart->ready_within) return std::nullopt;
+    // A member that was ready at the last moment settles, and its run has to notice that.
+    constexpr auto grace = settling + std::chrono::seconds(1);
+    if (!holder || !restart || restart->lasts <= restart->ready_within + grace) return std::nullopt;
     return holder->called() + " was not ready within " + format_duration(restart->ready_within) +
            " of its restart";
 }

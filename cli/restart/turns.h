@@ -9,6 +9,7 @@
 
 #include "base/result.h"
 #include "cli/client.h"
+#include "doctor/accounts.h"
 
 // What the cluster knows of restarts in turn (docs/install.md, "Restart in turn"). It stands in
 // ordinary locks and keys, so members need no rules for it:
@@ -17,10 +18,10 @@
 //   the key gavel/restart/NAME    why its last restart did not end well
 namespace gavel::cli {
 
-struct KnownMember;
-
 inline constexpr const char* turn_lock = "gavel/restart";
 inline constexpr std::chrono::minutes ready_within_default{5};
+// A program that dies right after its start must not reach the next host.
+inline constexpr std::chrono::seconds settling{5};
 
 struct Turns {
     struct Place {
@@ -30,6 +31,7 @@ struct Turns {
         // Empty: the session is no restart's, but that of somebody who holds restarts up.
         std::string member() const;
         std::string called() const;
+        std::uint64_t number() const;  // The revision that opened the session.
     };
     struct Restart {
         std::chrono::milliseconds lasts{};
@@ -49,13 +51,15 @@ struct Turns {
     std::vector<Place> queue{};
     std::map<std::string, Note> notes{};  // By member.
 
+    bool has(const std::string& session) const;  // It holds the lock, or waits.
+    std::vector<Place> runs_of(const std::string& member) const;
     // Why the holder's restart counts as failed; none: it does not.
     std::optional<std::string> overdue() const;
 };
 
 // `how` gives the patience. A stale look needs no leader. Only the notes of `members` are read.
 Result<Turns, Failure> read_turns(Client& client, Call how, bool stale,
-                                  const std::vector<KnownMember>& members);
+                                  const std::vector<doctor::KnownMember>& members);
 
 std::string session_name_of_restart(const std::string& member);
 Call queue_for_turn_call(const std::string& session);

@@ -76,9 +76,11 @@ void Node::Impl::tick() {
     serve_backups();
     note_others();
     tend_addresses();
-    if (options_.alive && Clock::now() - alive_at_ >= alive_interval) {
+    if (Clock::now() - alive_at_ >= alive_interval) {
         alive_at_ = Clock::now();
-        options_.alive(status());
+        const api::Status own = status();
+        if (options_.alive) options_.alive(own);
+        tell_condition(own);
     }
     timer_.expires_after(tick_interval);
     timer_.async_wait([this](const boost::system::error_code& error) {
@@ -393,6 +395,7 @@ api::Status Node::Impl::status() const {
     add_addresses_to(status);
     add_room_to(status);
     add_access_to(status);
+    conditions_.add_to(status, Clock::now());
     status.messages_dropped = peers_->dropped() + messages_refused_;
     status.commits = disk_.commits();
     status.snapshots_sent = source_.snapshots_sent();

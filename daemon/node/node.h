@@ -55,6 +55,8 @@ public:
         std::function<void()> on_removed{};
         // Called on the core thread, a few times per second for as long as the loop turns.
         std::function<void(const api::Status&)> alive{};
+        // Likewise: the alarms of TLS and audit, which it tells the other members with its own.
+        std::function<std::vector<std::string>()> other_alarms{};
         // Likewise, if this member has TLS: the names of those with which it speaks plain, and
         // what its own certificate has to name.
         std::function<void(std::vector<std::string> plain, RecordedNames own)> on_wires{};

@@ -24,6 +24,7 @@
 #include "core/snapshot_source.h"
 #include "daemon/node/backup.h"
 #include "daemon/node/clients.h"
+#include "daemon/node/conditions.h"
 #include "daemon/node/disk.h"
 #include "daemon/node/lobby.h"
 #include "daemon/node/node.h"
@@ -159,6 +160,8 @@ private:
     void tend_addresses();
     void add_addresses_to(api::Status& status) const;
 
+    void tell_condition(const api::Status& own);
+
     // Backups.
     class OpenBackup;
     struct WaitingBackup {
@@ -214,6 +217,7 @@ private:
     std::vector<WaitingBackup> waiting_backups_{};
     std::vector<std::weak_ptr<BackupWriter>> open_backups_{};
     core::Acquaintances others_;
+    Conditions conditions_{};
     boost::asio::steady_timer timer_;
 
     // Of members that the state does not know yet, to be noted once it does.

@@ -150,6 +150,8 @@ void Node::Impl::on_farewell(const proto::Farewell& farewell) {
 }
 
 void Node::Impl::receive(paxos::MemberId from, proto::PeerMessage message) {
+    if (auto* condition = std::get_if<proto::Condition>(&message))
+        return conditions_.hear(from.number, std::move(*condition), Clock::now());
     const auto* report = std::get_if<proto::MemberReport>(&message);
     if ((report != nullptr && hears_of_founding(from, *report)) || !core_) return;
     const auto* removal = report != nullptr ? core::find_removed(globals(), from.number) : nullptr;
@@ -163,6 +165,14 @@ void Node::Impl::receive(paxos::MemberId from, proto::PeerMessage message) {
         return;
     }
     core_->receive(from, std::move(message));
+}
+
+void Node::Impl::tell_condition(const api::Status& own) {
+    if (!core_ || own.members.size() < 2 || !conditions_.is_due(own, Clock::now())) return;
+    const proto::PeerMessage message = condition_of(
+        own, options_.other_alarms ? options_.other_alarms() : std::vector<std::string>());
+    for (const api::MemberView& view : own.members) peers_->send({view.member.id}, message);
+    peers_->flush();
 }
 
 // The number of one that joined was never used before, so nobody can have forgotten anything

@@ -75,7 +75,7 @@ async function drive() {
         for (const fault of faults) found(request, fault, endpoint, wire);
         if (schema && faults.length === 0) {
             memory.learn(schema.schema, schema.instance);
-            if (schema.instance.next_cursor) memory.addCursor(request, schema.instance.next_cursor);
+            if (schema.instance.next_cursor && !schema.instance.folders) memory.addCursor(request, schema.instance.next_cursor);
         }
         memory.applied = Math.max(memory.applied, Number(answer.headers['gavel-revision'] ?? 0));
         forget(memory, operation, request, answer.status);

@@ -82,7 +82,7 @@ export class Judge {
             faults.push(`Content-Type is ${type}, documented is ${types}`);
             return undefined;
         }
-        if (type === 'text/event-stream') return this.events(body.toString(), faults);
+        if (type === 'text/event-stream') return this.events(body.toString(), faults, media.schema.contentSchema.$ref.split('/').at(-1));
         if (!media.schema || !/json/.test(type)) return undefined;
         let parsed;
         try {
@@ -98,8 +98,8 @@ export class Judge {
     }
 
     // Whole events: each as the schema of its kind says, with nothing more, and what the ids promise.
-    events(text, faults) {
-        const {mapping} = this.document.content.components.schemas.StreamEvent.discriminator;
+    events(text, faults, kinds = 'StreamEvent') {
+        const {mapping} = this.document.content.components.schemas[kinds].discriminator;
         let last;
         for (const block of text.split('\n\n').slice(0, -1)) {
             const fields = Object.fromEntries(block.split('\n').map(line => line.split(/: (.*)/s)));
@@ -117,7 +117,8 @@ export class Judge {
             for (const name of Object.keys(event)) {
                 if (!(name in known)) faults.push(`${name} of a ${event.event} event is not documented`);
             }
-            this.position(event, fields.id, last, faults);
+            if (kinds === 'StreamEvent') this.position(event, fields.id, last, faults);
+            else if (fields.id !== undefined) faults.push(`a ${event.event} event has an id`);
             last = {...event, id: fields.id};
         }
         return undefined;

@@ -81,14 +81,14 @@ const rules = {
     listLocks: goOnInItsList,
     listKeys(request, values) {
         goOnInItsList(request, values);
-        if (has(request, 'cursor')) drop(request, 'revision');
+        if (has(request, 'cursor')) drop(request, 'delimiter');
+        if (has(request, 'cursor') || has(request, 'delimiter')) drop(request, 'revision');
     },
     getHistory(request, values) {
         goOnInItsList(request, values);
         if (has(request, 'to') && !has(request, 'from')) set(request, 'from', values.fit({$ref: '#/components/schemas/Revision'}));
         if (!has(request, 'from')) return;
-        drop(request, 'limit');
-        drop(request, 'cursor');
+        for (const name of ['limit', 'cursor', 'keys_only']) drop(request, name);
     },
     rollBack(request) {
         if ('reason' in JSON.parse(request.body)) delete request.headers['Gavel-Reason'];

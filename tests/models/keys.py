@@ -383,8 +383,9 @@ class Keys(Model):
 
 def event_of(key: str, change: Change) -> Event:
     """As a watch tells of it."""
+    note = {field: text for field, text in (('author', change.author), ('reason', change.reason)) if text}
     if change.value is None:
-        return {'event': 'delete', 'revision': change.revision, 'key': key}
+        return {'event': 'delete', 'revision': change.revision, 'key': key, **note}
     event = {'event': 'put', 'revision': change.revision, 'key': key, **shown(change.value),
-             'content_type': change.value.content_type, 'version': change.version}
+             'content_type': change.value.content_type, 'version': change.version, **note}
     return event | ({'session': change.session} if change.session else {})

@@ -159,7 +159,9 @@ class Watcher:
 
 
 def normal(plain: Event, raw: Any) -> Event:
-    """With the value as it was written."""
+    """With the value as it was written, and without the time, which no model knows."""
+    expect('time' in plain or 'snapshot' in plain, 'a time', plain, 'a change has its time')
+    plain = {field: value for field, value in plain.items() if field != 'time'}
     return plain | ({'value': member(raw, 'value')} if 'value' in plain else {})
 
 

@@ -26,12 +26,12 @@ def turn_lock(member: Member) -> Any:
 class Restart:
     """A `gavel restart` whose command only says that it ran."""
 
-    def __init__(self, member: Member, *options: str) -> None:
+    def __init__(self, member: Member, *options: str, then: str = 'true') -> None:
         folder = Path(tempfile.mkdtemp(dir=member.volume))
         self.member, self.sign, self.log = member, folder / 'ran', folder / 'log'
         with open(self.log, 'wb') as log:
-            self.process = subprocess.Popen(gavel(member, 'restart', *options, '--', 'touch', str(self.sign)),
-                                            stderr=log)
+            command = ['sh', '-c', f'touch {self.sign}; exec {then}']
+            self.process = subprocess.Popen(gavel(member, 'restart', *options, '--', *command), stderr=log)
 
     def __enter__(self) -> 'Restart':
         return self
@@ -125,6 +125,56 @@ def test_a_second_run_does_not_free_the_turn_of_one_whose_command_has_begun(run:
                 first.start()
                 assert begun.code() == 0
                 await_that('the next one restarts', waiting.sign.exists)
+
+
+def test_only_the_latest_run_of_a_member_goes_on_and_hears_of_going_back(run: Run) -> None:
+    with Cluster(run) as cluster:
+        cluster.start()
+        first, second, _ = cluster.members
+        with Restart(first) as begun:
+            await_that('the command runs', begun.sign.exists)
+            with Restart(first) as earlier:
+                earlier.await_words('an earlier restart of this member is not over')
+                with Restart(first) as later:
+                    assert earlier.code() == 125
+                    with Restart(second, '--going-back'):
+                        assert later.code() == 1 and not later.sign.exists() and not earlier.sign.exists()
+            assert turn_lock(second)['holders'][0]['session_name'] == 'restart of n1'
+
+
+def test_a_run_that_is_replaced_leaves_the_note_of_going_back(run: Run) -> None:
+    with Cluster(run) as cluster:
+        cluster.start()
+        first = cluster.members[0]
+        first.ask('PUT', '/v1/locks/gavel/restart?ttl=10m')
+        with Restart(first) as replaced:
+            replaced.await_words('it is the turn of')
+            with Restart(first, '--going-back'):
+                assert replaced.code() == 125
+                assert first.ask('GET', '/v1/config/gavel/restart/n1').json()['ends_turn']
+
+
+def test_a_rescue_leaves_the_turn_to_a_later_run(run: Run) -> None:
+    with Cluster(run) as cluster:
+        cluster.start()
+        first, second, _ = cluster.members
+        first.stop()
+        verify = f'--verify=until [ -e {first.volume}/go ]; do sleep 0.1; done'
+        with Restart(first, '--rescue', verify) as rescue:
+            rescue.stop_member()
+            cluster.start()
+            with Restart(first) as later:
+                await_that('the command runs', later.sign.exists)
+                (first.volume / 'go').touch()
+                assert rescue.code() == 0 and turn_lock(second)['held']
+
+
+def test_a_command_that_does_not_end_in_time_keeps_the_turn(run: Run) -> None:
+    with Cluster(run) as cluster:
+        cluster.start()
+        first = cluster.members[0]
+        with Restart(first, '--ready-within=1s', then='sleep 60') as hanging:
+            assert hanging.code() == 124 and turn_lock(first)['held']
 
 
 def test_a_lock_that_nobody_will_release_is_freed(run: Run) -> None:

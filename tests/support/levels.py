@@ -10,9 +10,10 @@ from checkout import ROOT
 
 # docs/storage.md names them, too.
 COMMITS = {1: '705a2b5cf90c5fa4f82aabcfa76594997e2759d2',
-           2: 'bbada881bbde20a6cc8826caa44227c2373f2f28'}
+           2: 'bbada881bbde20a6cc8826caa44227c2373f2f28',
+           3: 'ca575f4a78c06de16f2c58ca7069dba600d7e998'}
 # The last one has no commit while it may still change.
-LEVELS = [1, 2, 3]
+LEVELS = [1, 2, 3, 4]
 NEWEST = LEVELS[-1]
 GIT = ['git', '-C', str(ROOT)]
 

@@ -171,6 +171,16 @@ PeerMessage draw(std::size_t kind, Edges& edges) {
                 edges.number(),
                 {edges.number(), edges.number()},
                 std::vector<std::uint16_t>(edges.either() ? 0 : marked_too_max, 65'535)};
+        case 24:
+            return Condition{edges.either(),
+                             65'535,
+                             edges.number(),
+                             edges.number(),
+                             edges.number(),
+                             edges.number(),
+                             edges.number(),
+                             edges.number(),
+                             std::vector(edges.size(told_alarms_max), edges.text(alarm_bytes_max))};
         default:
             return HandOverAsk{edges.either() ? std::uint16_t{0} : std::uint16_t{65'535},
                                edges.either()};

@@ -21,8 +21,11 @@ public:
 
     template <class Kind>
     void operator()(Kind& command) {
-        if constexpr (requires { command.author; }) maybe(command.author, "ann");
-        if constexpr (requires { command.reason; }) maybe(command.reason, "für dich");
+        // Chance signs changes of members, at the level that allows it.
+        if constexpr (!std::is_same_v<Kind, ChangeMembers>) {
+            if constexpr (requires { command.author; }) maybe(command.author, "ann");
+            if constexpr (requires { command.reason; }) maybe(command.reason, "für dich");
+        }
         if constexpr (requires { command.content_type; }) maybe(command.content_type, "a/b");
         if constexpr (requires { command.guard; }) {
             if (command.guard) command.guard->session = holder_of(command.guard->lock);

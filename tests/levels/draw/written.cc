@@ -184,6 +184,25 @@ void print_what_level_2_changed(FormatLevel level) {
     Script::restart();
 }
 
+void print_what_level_4_changed(FormatLevel level) {
+    Script script("level-4", {}, 1, level);
+    const SessionId session = script.run(OpenSession{.name = std::string(256, 'n'), .ttl = 1'000});
+    script.run(AcquireLock{.name = "l", .session = session});
+    script.run(EndSession{session});
+    const Revision first = script.run(PutKey{.key = "app/a", .value = "1"});
+    const Revision seen = script.run(PutKey{.key = "app/a", .value = "2"});
+    script.run(PutKey{.key = "app/b"});
+    for (const Revision as_at : {seen, seen + 9, seen + 1})
+        script.run(RollBack{.target = "app/", .is_prefix = true, .to = first, .if_as_at = as_at});
+    script.run({.request = {3, 1, 1}, .command = DeletePrefix{.key = "app", .reason = "why"}});
+    for (const std::size_t size : {257U, 256U}) {
+        script.run(
+            ChangeMembers{1, {RemoveMember{3}}, std::string(size, 'a'), std::string(size, 'r')});
+    }
+    script.run(PutKey{.key = "after it"});
+    Script::restart();
+}
+
 void print_access_at_its_bounds(FormatLevel level) {
     Script script("access", {}, 8, level);
     std::cout << "access-limits\n";
@@ -228,6 +247,7 @@ void print_written_scripts(FormatLevel level) {
     print_json_compared(level);
     if (level > first_level) print_what_level_2_changed(level);
     if (level >= access_level) print_access_at_its_bounds(level);
+    if (level >= signature_level) print_what_level_4_changed(level);
 }
 
 }  // namespace gavel::levels

@@ -97,9 +97,9 @@ void Inspection::check_event(const std::string& name, const std::string& data) {
     auto event = json::parse(data, nullptr, false);
     if (!event.is_object()) return fault("the data of an event is no JSON object");
     event["event"] = name;
-    const auto& kinds =
-        Contract::document()["components"]["schemas"]["StreamEvent"]["discriminator"];
-    const auto& mapping = kinds["mapping"];
+    const auto& schemas = Contract::document()["components"]["schemas"];
+    json mapping = schemas["StreamEvent"]["discriminator"]["mapping"];
+    mapping.update(schemas["PulseEvent"]["discriminator"]["mapping"]);
     if (!mapping.contains(name)) return fault("the event " + name + " is not documented");
     check({{"$ref", mapping[name]}}, event, name);
 }

@@ -21,9 +21,9 @@ using testing::Desk;
 TEST(Router, KnowsWhatThereIs) {
     Desk desk;
     for (const auto* target :
-         {"/", "/v1", "/v2/config/a", "/v1/configs", "/v1/sessions/", "/v1/sessions/s1/x",
-          "/v1/sessions//keepalive", "//v1/config/a", "/v1/members/1/promote/x",
-          "/v1/transactions/a", "/v1/history/a", "/livez/"}) {
+         {"/page/", "/page/none.js", "/v1", "/v2/config/a", "/v1/configs", "/v1/sessions/",
+          "/v1/sessions/s1/x", "/v1/sessions//keepalive", "//v1/config/a",
+          "/v1/members/1/promote/x", "/v1/transactions/a", "/v1/history/a", "/livez/"}) {
         EXPECT_EQ(desk.get(target)->code(), "not-found") << target;
     }
 }
@@ -443,6 +443,10 @@ void see_history(Rounds& rounds) {
     rounds.see(desk, M::post, "/v1/rollback?dry_run", R"({"prefix":"","to_revision":0})");
     rounds.see_failures(desk, M::post, "/v1/rollback", a);
     rounds.see_keys(M::post, "/v1/rollback", a);
+    Desk newest;
+    newest.gateway.raise_level();
+    newest.put("/v1/config/a", "1");
+    rounds.see(newest, M::post, "/v1/rollback", R"({"key":"a","to_revision":0,"if_as_at":0})");
     // Nothing may come back where there is no room.
     const auto gone = desk.put("/v1/config/b", "1")->json().at("revision").get<int>();
     desk.remove("/v1/config/b");
@@ -505,11 +509,14 @@ void see_quotas(Rounds& rounds) {
 void see_operations(Rounds& rounds) {
     Desk desk;
     for (const auto* target : {"/v1/members", "/v1/status", "/livez", "/readyz", "/metrics",
-                               "/openapi.yaml", "/openapi.json", "/v1/backup"}) {
+                               "/openapi.yaml", "/openapi.json", "/v1/backup", "/v1/health",
+                               "/v1/pulse", "/v1/changes", "/", "/page/gavel.css"}) {
         rounds.see(desk, Method::get, target);
         rounds.see(desk, Method::get, std::string(target) + "?nonsense=1");
     }
     rounds.see_failures(desk, Method::get, "/v1/backup");
+    rounds.see_failures(desk, Method::get, "/v1/changes");
+    rounds.see(desk, Method::get, "/page/none.js");
     desk.gateway.edit_status().ready = false;
     rounds.see(desk, Method::get, "/readyz");
 }
@@ -690,6 +697,8 @@ TEST(OpenApi, HasEachHeaderFieldThatIsLookedAtAndNoOther) {
         std::set<std::string> documented, looked_at;
         for (const auto& given : Contract::operation(route).value("parameters", json::array())) {
             const auto& parameter = Contract::resolve(given);
+            // No note refuses a change of members: signatures_test.cc shows that they are read.
+            if (given.value("$ref", "").starts_with("#/components/parameters/Member")) continue;
             if (parameter["in"] == "header") documented.insert(parameter["name"]);
         }
         Desk desk;

@@ -118,15 +118,16 @@ TEST(WatchSnapshot, SendsWhatIsThereThenGoesOn) {
         "\"change\":\"added\",\"role\":\"voter\",\"peer_address\":\"127.0.0.1:7501\",\"epoch\":1,"
         "\"from_slot\":1}\n\n"
         "event: put\ndata: {\"revision\":2,\"snapshot\":true,\"key\":\"app/a\",\"value\":\"1\","
-        "\"content_type\":\"text/plain\",\"version\":1}\n\n"
+        "\"content_type\":\"text/plain\",\"version\":1,\"time\":\"2023-11-14T22:13:20.123Z\"}\n\n"
         "event: put\ndata: {\"revision\":4,\"snapshot\":true,\"key\":\"app/b\",\"value\":\"3\","
-        "\"content_type\":\"text/plain\",\"version\":2}\n\n"
+        "\"content_type\":\"text/plain\",\"version\":2,\"time\":\"2023-11-14T22:13:20.123Z\"}\n\n"
         "event: lock\ndata: {\"revision\":6,\"snapshot\":true,\"lock\":\"deploy/web\","
         "\"change\":\"acquired\",\"session\":\"s1\",\"token\":6,"
         "\"mode\":\"exclusive\"}\n\n"
         "event: bookmark\ndata: {\"revision\":8,\"snapshot\":true}\nid: 8.c1a2b3c4\n\n"
         "event: put\ndata: {\"revision\":9,\"key\":\"app/a\",\"value\":\"5\","
-        "\"content_type\":\"text/plain\",\"version\":2}\nid: 9.c1a2b3c4\n\n");
+        "\"content_type\":\"text/plain\",\"version\":2,\"time\":\"2023-11-14T22:13:20.123Z\"}\nid: "
+        "9.c1a2b3c4\n\n");
 }
 
 TEST(WatchSnapshot, IsClosedAlsoWhereNothingIs) {

@@ -12,6 +12,9 @@ using nlohmann::json;
 using std::chrono::milliseconds;
 using testing::Desk;
 
+// The end of an event's data, by the clock of the fake gateway.
+const std::string dated = ",\"time\":\"2023-11-14T22:13:20.123Z\"}\n";
+
 std::string id(std::uint64_t revision) {
     return "id: " + std::to_string(revision) + ".c1a2b3c4\n\n";
 }
@@ -19,7 +22,7 @@ std::string put_event(std::uint64_t revision, const std::string& key, const std:
                       int version = 1) {
     return "event: put\ndata: {\"revision\":" + std::to_string(revision) + ",\"key\":\"" + key +
            "\",\"value\":\"" + value +
-           "\",\"content_type\":\"text/plain\",\"version\":" + std::to_string(version) + "}\n" +
+           "\",\"content_type\":\"text/plain\",\"version\":" + std::to_string(version) + dated +
            id(revision);
 }
 std::string bookmark(std::uint64_t revision) {
@@ -87,8 +90,9 @@ TEST(Watch, ShowsOnlyWhatWasAskedFor) {
     EXPECT_EQ(call->stream,
               put_event(2, "a/1", "v") + put_event(4, "b/2", "v") + put_event(5, "c", "v") +
                   "event: lock\ndata: {\"revision\":8,\"lock\":\"l/1\",\"change\":\"acquired\","
-                  "\"session\":\"s1\",\"token\":8,\"mode\":\"exclusive\"}\n" +
-                  id(8) + "event: delete\ndata: {\"revision\":10,\"key\":\"c\"}\n" + id(10));
+                  "\"session\":\"s1\",\"token\":8,\"mode\":\"exclusive\"" +
+                  dated + id(8) + "event: delete\ndata: {\"revision\":10,\"key\":\"c\"" + dated +
+                  id(10));
 }
 
 TEST(Watch, PutsTheIdOnTheLastEventOfARevision) {
@@ -208,7 +212,8 @@ TEST(Watch, TellsOfChangesOfTheMembers) {
     }
     ASSERT_EQ(events.size(), 3U);
     EXPECT_EQ(events[0], json::parse(R"({"revision":2,"member_id":3,"name":"n3","change":"added",
-        "role":"learner","peer_address":"db3:7500","epoch":2,"from_slot":66})"));
+        "role":"learner","peer_address":"db3:7500","epoch":2,"from_slot":66,
+        "time":"2023-11-14T22:13:20.123Z"})"));
     EXPECT_EQ(events[1]["change"], "removed");
     EXPECT_EQ(events[1]["member_id"], 2);
     EXPECT_EQ(events[2]["change"], "promoted");
@@ -469,8 +474,10 @@ TEST(LongPoll, AnswersAtOnceWithWhatIsThere) {
     Desk desk;
     for (int i = 1; i <= 3; ++i) desk.gateway.put(i == 2 ? "b" : "a", "v");
     EXPECT_EQ(desk.get("/v1/watch?key=a&since=0&wait=30s")->json(), json::parse(R"({"events":[
-        {"event":"put","revision":1,"key":"a","value":"v","content_type":"text/plain","version":1},
-        {"event":"put","revision":3,"key":"a","value":"v","content_type":"text/plain","version":2}],
+        {"event":"put","revision":1,"key":"a","value":"v","content_type":"text/plain","version":1,
+         "time":"2023-11-14T22:13:20.123Z"},
+        {"event":"put","revision":3,"key":"a","value":"v","content_type":"text/plain","version":2,
+         "time":"2023-11-14T22:13:20.123Z"}],
         "since":3,"position":"3.c1a2b3c4"})"));
 }
 

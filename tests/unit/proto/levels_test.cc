@@ -43,6 +43,18 @@ TEST(CodecAtLevelTwo, NeitherWritesNorReadsWhatLevelThreeBrought) {
     }
 }
 
+TEST(CodecAtLevelThree, NeitherWritesNorReadsWhatLevelFourBrought) {
+    for (const Entry& entry : {Entry{.command = ChangeMembers{.author = "ann"}},
+                               Entry{.command = ChangeMembers{.reason = "why"}},
+                               Entry{.command = RollBack{.if_as_at = 0}}}) {
+        EXPECT_FALSE(encode_at(3, entry));
+        const std::string bytes = encode_at(4, entry).value();
+        EXPECT_FALSE(decode_entry(bytes, 3));
+        EXPECT_EQ(decode_entry(bytes, 4).value(), entry);
+    }
+    EXPECT_EQ(level_of(PeerMessage(Condition{})), 4U);
+}
+
 TEST(CodecAtLevelTwo, RefusesALevelThatThisProgramDoesNotKnow) {
     EXPECT_FALSE(decode_entry(encode(Entry{.command = RaiseLevel{newest_level + 1, 1}})));
     EXPECT_FALSE(decode_globals(encode(Globals{.level = newest_level + 1})));

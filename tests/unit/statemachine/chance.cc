@@ -16,6 +16,7 @@ Entry Chance::entry(const Machine& machine) {
     }
     if (level_ > first_level) add_level_2(machine, entry);
     if (level_ >= access_level) add_level_3(machine, entry);
+    if (machine.globals().level >= signature_level) add_level_4(machine, entry);
     if (prng_.chance(10) && !sent_.empty()) return sent_[prng_.below(sent_.size())];
     sent_.push_back(entry);
     if (sent_.size() > 20) sent_.pop_front();
@@ -28,6 +29,7 @@ void Chance::add_level_2(const Machine& machine, Entry& entry) {
         entry.command = RaiseLevel{level_, globals.epochs.back().number - prng_.below(2)};
         // Some clusters stop at the level between.
         if (level_ >= access_level && percent(25)) std::get<RaiseLevel>(entry.command).level = 2;
+        if (level_ >= signature_level && percent(20)) std::get<RaiseLevel>(entry.command).level = 3;
     }
     if (globals.level == first_level) return;
     // Leaders come and go, and some commands are those of the last one, or of level 1.
@@ -49,6 +51,17 @@ void Chance::add_level_2(const Machine& machine, Entry& entry) {
         members->changes.resize(prng_.below(2));
         members->changes.emplace_back(SetAddress{who, name("n", 9)});
     }
+}
+
+void Chance::add_level_4(const Machine& machine, Entry& entry) {
+    if (auto* members = std::get_if<ChangeMembers>(&entry.command)) {
+        if (percent(50)) members->author = "ann";
+        if (percent(50)) members->reason = "why";
+    }
+    auto* back = std::get_if<RollBack>(&entry.command);
+    if (back != nullptr && percent(50))
+        back->if_as_at =
+            machine.applied() + 1 - prng_.below(std::min<Revision>(machine.applied(), 30) + 1);
 }
 
 std::string Chance::name(const char* prefix, std::uint64_t count) {

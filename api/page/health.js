@@ -1,0 +1,90 @@
+// How the cluster is: one sentence, the findings, and the members.
+
+import {h} from './dom.js';
+import {link, name, subtitle, table} from './parts.js';
+import {to} from './places.js';
+import {steady} from './steady.js';
+import {count, listed, sentence, since} from './words.js';
+
+/** @import {Child, Finding, Health, Member} from './shapes.js' */
+
+/** @param {Health} health */
+export const ownOf = (health) => health.members.find((each) => each.member_id === health.member_id);
+
+/** @param {Health} health */
+const missingOf = (health) => health.members.filter((each) => !each.heard);
+
+/** @param {Member} member @param {Health} health */
+export const roleOf = (member, health) => member.member_id === health.leader_id ? 'leads' : member.role === 'voter' ? 'votes' : 'learns';
+
+/** A link to that member's own page. It tells its address itself. @param {Member} member @param {string} text */
+export const pageOf = (member, text) => /^https?:\/\//.test(member.client_address ?? '')
+    ? h('a', {class: 'name', href: member.client_address}, text) : name(text);
+
+/** @param {Health} health */
+export function summary(health) {
+    const leader = health.members.find((each) => each.member_id === health.leader_id);
+    const missing = missingOf(health).map((each) => each.name);
+    const spare = health.alive - health.quorum;
+    if (!health.leader_id) return 'Nobody leads. Nothing can be written.';
+    if (spare < 0) return 'This member hears no majority.';
+    if (missing.length) {
+        return `${listed(missing)} ${missing.length === 1 ? 'is' : 'are'} missing. The cluster works${spare === 0 ? '; one more loss stops it' : ''}.`;
+    }
+    if (health.findings.some((each) => each.level === 'problem')) return 'The cluster has a leader, and something needs you.';
+    if (health.members.length === 1) return 'It works. One member, on its own.';
+    return `All ${health.members.length} members are well. ${leader?.name ?? 'One'} leads, ${['none', 'one'][spare] ?? spare} may be lost.`;
+}
+
+/** @param {string} level @param {Child} what @param {Child} advice */
+const row = (level, what, advice) => h('li', {class: level}, h('b', {class: 'level'}, sentence(level).slice(0, -1)),
+    h('div', null, h('p', null, what), h('p', {class: 'advice'}, advice)));
+
+/** One row for all of it: who is missing, how many are needed, what to do first. @param {Health} health */
+function noMajority(health) {
+    const missing = missingOf(health);
+    const own = ownOf(health)?.name ?? 'this member';
+    return row('problem',
+        `${own} hears nothing from ${listed(missing.map((each) => each.name))}. ${health.quorum} voters of ${health.voters} are needed, ${health.alive} ${health.alive === 1 ? 'is' : 'are'} there.`,
+        [`Start what is down. If one answers you, the network to ${own} is cut instead: `, missing.map((each, i) => [i > 0 && ', ', pageOf(each, each.name)]),
+            '. Nothing is lost, and held locks stay held. Only if a majority of the disks is lost for good is there ', h('code', null, 'gaveld recover'), '.']);
+}
+
+/** @param {Finding} finding @param {Health} health */
+function findingRow({level, code, who, what, advice}, health) {
+    const member = health.members.find((each) => each.name === who);
+    const isLost = member?.role === 'voter' && ['member-unreachable', 'never-heard-from'].includes(code);
+    return row(level, who ? [member ? link('members', who) : name(who), `: ${what}.`] : sentence(what),
+        [advice, isLost && [' ', h('a', {href: to('members', who)}, `Replace ${who}`)]]);
+}
+
+/** @param {Health} health @param {boolean} isEmpty Nothing is stored, so nothing can be lost. */
+export function findings(health, isEmpty) {
+    const has = (/** @type {string} */ code) => health.findings.some((each) => each.code === code);
+    // The heading or another finding says that already.
+    const implied = [
+        ...has('no-quorum') ? ['no-quorum', 'no-leader', 'no-leader-known', 'member-unreachable', 'never-heard-from'] : [],
+        ...has('no-quorum') || has('no-leader') ? ['not-ready'] : [],
+        ...missingOf(health).length ? ['no-fault-tolerated'] : [], ...isEmpty ? ['single-voter'] : []];
+    const rows = health.findings.filter((each) => !implied.includes(each.code)).map((each) => findingRow(each, health));
+    if (has('no-quorum')) rows.unshift(noMajority(health));
+    return rows.length > 0 && h('section', {'aria-label': 'What is wrong'}, h('ul', {class: 'findings'}, rows));
+}
+
+/** @param {Member} member */
+export const absenceOf = (member) => member.last_heard ? `for ${since(member.last_heard)}` : 'from the start';
+
+/** @param {Health} health @param {boolean} isWide */
+export function membersTable(health, isWide) {
+    const {rows, button} = steady('members', health.members, (each) => String(each.member_id));
+    /** @param {Member} member */
+    const state = (member) => member.heard ? [roleOf(member, health), member.member_id === health.member_id && h('span', {class: 'quiet'}, ', this one')]
+        : [h('b', null, 'missing'), member.last_heard && ` ${since(member.last_heard)}`];
+    /** @type {[string, string?][]} */
+    const more = isWide ? [['Clients reach it at', 'wide'], ['Version', 'wide few']] : [];
+    return [subtitle(isWide ? 'Who they are' : 'Members', button), table([['Name', isWide ? '' : 'member'], ['Role'], ...more, ['Slots behind', 'number few']],
+        rows.map(({key, item, isGone}) => h('tr', {'data-key': key, class: isGone ? 'gone' : !item.heard && 'missing'},
+            h('td', null, link('members', item.name)), h('td', {class: 'line'}, isGone ? 'removed' : state(item)),
+            isWide && [h('td', {class: 'wide line name'}, item.client_address), h('td', {class: 'wide line'}, item.version)],
+            h('td', {class: 'number few'}, !isGone && item.heard && count(item.lag ?? 0)))))];
+}

@@ -1,0 +1,121 @@
+// #/config/KEY: the value, its versions, and the way back to one of them.
+
+import {asProblem, get, getIfAllowed, orNull} from './api.js';
+import {confirm} from './dialog.js';
+import {difference} from './difference.js';
+import {h} from './dom.js';
+import {beginDraft, editor} from './editor.js';
+import {keyTitle} from './folder.js';
+import {command, facts, lackOf, link, name, opener, signer, subtitle} from './parts.js';
+import {to} from './places.js';
+import {may} from './pulse.js';
+import {steady} from './steady.js';
+import {isPlain, putValue, readValue, shownValue} from './value.js';
+import {clock, gavel, sentence, size} from './words.js';
+
+/** @import {Version, View} from './shapes.js' */
+/** @import {Value} from './value.js' */
+/**
+ * `then` is what the address names: a value, or why there is none.
+ * @typedef {{key: string, present: Value | null, then: Value | string | null, schema: string | undefined, mayWrite: boolean,
+ *     past: {changes: Version[], next_cursor?: string} | null}} OneKey
+ */
+
+/** @param {Value} from @param {Value} into */
+function change(from, into) {
+    const types = from.type !== into.type && h('p', null, 'The type was ', name(from.type), ', and becomes ', name(into.type), '.');
+    if (isPlain(from) && isPlain(into)) return [types, difference(from.text, into.text)];
+    return [types, h('p', null, `It had ${size(from.bytes.length)}, and gets ${size(into.bytes.length)}. Such values are not compared here.`)];
+}
+
+/** @param {Value} then @param {Value | null} present */
+function goBack(then, present) {
+    const {key, version, revision} = then;
+    confirm({
+        title: `Bring ${key} back to version ${version}?`,
+        effects: [present ? change(present, then) : isPlain(then) && difference('', then.text),
+            `It becomes a new version, with the bytes of version ${version}. Whoever watches the key is told at once.`,
+            'Only this key changes, and only if nobody else changes it first.'],
+        button: `Put version ${version} back`,
+        same: (reason) => gavel('rollback', key, {to: revision, 'if-as-at': present?.revision ?? '', reason}),
+        outdated: (/** @type {OneKey} */ data) => data.present?.revision === present?.revision ? '' : 'The key has changed meanwhile. Close this, and look again.',
+        async carryOut(reason, fields) {
+            const made = await putValue(then, present, reason || `back to version ${version}`, fields);
+            return [name(key), ` is version ${made} now, as version ${version} was.`];
+        },
+    });
+}
+
+/** @param {Value} then @param {OneKey} data */
+function oldVersion(then, {key, present, past, mayWrite}) {
+    const time = past?.changes.find((each) => each.revision === then.revision)?.time;
+    return [
+        h('p', {class: 'notice'}, `This is version ${then.version}${time ? `, of ${clock(time)}` : ''}. `,
+            present ? [`It is version ${present.version} now. `, h('a', {href: to('config', key)}, 'Show what is there now')] : 'The key is deleted now.'),
+        shownValue(then),
+        h('p', {class: 'acts'}, !mayWrite ? h('span', {class: 'quiet'}, 'To go back, ', lackOf('write', 'this key'))
+            : then.session || present?.session ? h('span', {class: 'quiet'}, 'A value that goes with a session is not put here.')
+                : opener(`Back to version ${then.version}…`, () => goBack(then, present))),
+        present && h('section', null, subtitle(`What has changed since version ${then.version}`), change(then, present)),
+    ];
+}
+
+/** @param {Value} present @param {boolean} mayWrite */
+function presentVersion(present, mayWrite) {
+    const words = (/** @type {import('./shapes.js').Child} */ text) => h('p', {class: 'below'}, text);
+    const byCommand = [words('It cannot be changed here. In a terminal:'), command(gavel('put', present.key, {file: 'FILE', 'if-revision': present.revision}))];
+    return [shownValue(present), !mayWrite ? words(['To change it, ', lackOf('write', 'this key')])
+        : present.session ? words('It goes with a session, so only that client changes it.')
+            : isPlain(present) ? h('p', {class: 'acts'}, opener('Change…', () => beginDraft(present))) : byCommand];
+}
+
+/** @param {OneKey} data */
+function body(data) {
+    const {key, present, then, past, mayWrite} = data;
+    if (typeof then === 'object' && then && then.revision !== present?.revision) return oldVersion(then, data);
+    const deletion = past?.changes.find((each) => each.kind === 'delete');
+    return [typeof then === 'string' && h('p', {class: 'notice'}, `${then} This is how it is now.`),
+        present ? presentVersion(present, mayWrite) : deletion ? h('p', {class: 'lead'}, `It was deleted at ${clock(deletion.time)}. Each of its versions leads back.`)
+            : [h('p', {class: 'lead'}, 'There is no such key, and nothing is remembered of one. This makes it:'), command([...gavel('put', key), 'VALUE'])]];
+}
+
+/** @param {OneKey} data @param {URLSearchParams} query */
+function versions({key, present, then, past}, query) {
+    const shown = (typeof then === 'object' && then ? then : present)?.revision;
+    const {rows, button} = steady('versions', past?.changes ?? [], (each) => String(each.revision), {neverGo: true, growsFreely: true});
+    const cursor = query.get('cursor') ?? undefined;
+    return rows.length > 0 && [subtitle('Versions', button), h('ol', {class: 'versions'}, rows.map(({key: revision, item}) => h('li', {'data-key': revision},
+        item.kind === 'delete' ? h('span') : h('a', {href: to('config', key, {at: revision, cursor}), 'aria-current': item.revision === shown && 'true', 'aria-label': `Version ${item.version}`}, item.version),
+        h('span', null, h('time', null, clock(item.time)), item.kind === 'delete' && ' deleted', ' ', signer(item), item.reason && h('bdi', {class: 'why'}, item.reason))))),
+    past?.next_cursor && h('p', {class: 'below'}, h('a', {href: to('config', key, {at: query.get('at') ?? undefined, cursor: past.next_cursor})}, 'Older versions'))];
+}
+
+/** @param {string} key @param {string} revision */
+const readOld = (key, revision) => readValue(key, revision).catch((error) => {
+    const problem = asProblem(error);
+    if (problem.mayPass) throw problem;
+    return problem.status === 404 ? `The key was not there at revision ${revision}.` : `Revision ${revision} cannot be shown. ${sentence(problem.message)}`;
+});
+
+/** @type {View<OneKey>} */
+export const keyView = {
+    title: (place) => place.name,
+    watches: (place) => ({key: place.name}),
+    async load({name: key, query}) {
+        const at = query.get('at');
+        const present = await readValue(key).catch(orNull(404));
+        const [then, past, all, mayWrite] = await Promise.all([
+            at && at !== String(present?.revision) ? readOld(key, at) : null,
+            get('history', {key, keys_only: true, limit: 20, cursor: query.get('cursor') ?? undefined}).catch(orNull(403, 404)),
+            getIfAllowed('schemas'), may('config', 'write', key)]);
+        /** @type {string[]} By prefix, so the longest that fits comes last. */
+        const prefixes = all?.schemas.map((/** @type {{prefix: string}} */ each) => each.prefix) ?? [];
+        return {key, present, then, past, mayWrite, schema: prefixes.filter((each) => key.startsWith(each)).at(-1)};
+    },
+    draw({query}, data) {
+        const {key, present, schema} = data;
+        return [keyTitle(key), h('div', {class: 'beside'}, h('div', null, editor(key, present) ?? h('div', null, body(data))),
+            h('aside', null, h('div', null, versions(data, query)), present && facts([['Type', name(present.type)], ['Size', size(present.bytes.length)], ['Revision', present.revision],
+                schema !== undefined && ['Schema of', name(schema)], present.session ? ['Goes with', link('sessions', present.session)] : false], 'small')))];
+    },
+};

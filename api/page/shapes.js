@@ -1,0 +1,44 @@
+// Types only: the API's documents as far as the page reads them (docs/openapi.yaml), and its views.
+
+/**
+ * @typedef {Node | string | number | false | null | undefined} Leaf
+ * @typedef {Leaf | ArrayLike<any>} Child
+ * @typedef {{kind: string, name: string, query: URLSearchParams}} Place
+ *
+ * @typedef {{time: string, cluster_id: string, cluster_name?: string, leader_id: number, ready: boolean}} Beat
+ * @typedef {{level: string, code: string, who: string, what: string, advice: string}} Finding
+ * @typedef {{member_id: number, name: string, role: string, wants_vote: boolean, heard: boolean,
+ *     last_heard?: string, lag?: number, peer_address: string, client_address?: string, version?: string}} Member
+ * @typedef {{member_id: number, leader_id: number, newest_epoch: number, voters: number, alive: number,
+ *     quorum: number, members: Member[], findings: Finding[]}} Health
+ * @typedef {{id: string, ttl: string, expires_in?: string}} Lease
+ * @typedef {{enabled: boolean, identity: string, proof: string}} Access
+ *
+ * @typedef {{session: string, session_name: string, since: string, mode: string}} Claim
+ * @typedef {Claim & {token: number, metadata: object}} Holder
+ * @typedef {{name: string, held: boolean, limit?: number, holders: Holder[], holder_count: number,
+ *     queue_length: number, waited_since?: string}} ListedLock
+ * @typedef {{session: string, session_name?: string, token: number, at: string, reason: string,
+ *     author?: string, comment?: string, identity?: string}} Release
+ * @typedef {ListedLock & {queue: (Claim & {position: number})[], delay?: {until: string},
+ *     last_release?: Release}} Lock
+ * @typedef {{locks: ListedLock[], next_cursor?: string}} LockList
+ * @typedef {{id: string, name: string, ttl: string, metadata: Record<string, unknown>, identity?: string,
+ *     held: string[], held_count: number, waiting: string[], waiting_count: number, keys: number}} Session
+ *
+ * @typedef {{author?: string, reason?: string, identity?: string}} Note
+ * @typedef {Note & {key: string, modified_at: string, size: number}} Item
+ * @typedef {{items: Item[], folders?: {prefix: string, keys?: number}[], next_cursor?: string}} KeyList
+ * @typedef {Note & {kind: string, revision: number, version: number, time: string}} Version
+ * @typedef {Note & {event: string, revision: number, time?: string, key?: string, version?: number,
+ *     lock?: string, token?: number, session?: string, comment?: string, name?: string, change?: string}} Change
+ */
+
+/**
+ * `watches` gives the parameters of the pulse that tells when to load again.
+ * @template Data
+ * @typedef {{title: (place: Place) => string, watches: (place: Place) => Record<string, string>,
+ *     load: (place: Place) => Promise<Data>, draw: (place: Place, data: Data) => Child[]}} View
+ */
+
+export {};

@@ -1,0 +1,99 @@
+// A key's value. It stays bytes, and is never parsed and written again.
+
+import {field, getBytes, noteFields, pathOf, send, unfield} from './api.js';
+import {h} from './dom.js';
+import {redraw} from './signals.js';
+import {size} from './words.js';
+
+/**
+ * `text` is null unless it gives the same bytes again.
+ * @typedef {{key: string, revision: number, version: number, type: string, session: string, author: string,
+ *     bytes: Uint8Array<ArrayBuffer>, text: string | null}} Value
+ */
+
+const plainMax = 65536;
+const dumpedMax = 4096;
+
+/** @param {Uint8Array} bytes */
+function asText(bytes) {
+    try {
+        return bytes.includes(0) ? null : new TextDecoder('utf-8', {fatal: true, ignoreBOM: true}).decode(bytes);
+    } catch {
+        return null;
+    }
+}
+
+/** @param {string} key @param {string} [revision] @returns {Promise<Value>} */
+export async function readValue(key, revision) {
+    const {headers, bytes} = await getBytes(pathOf('config', key), {revision});
+    return {
+        key, bytes, text: asText(bytes), type: unfield(headers.get('Content-Type')), author: unfield(headers.get('Gavel-Author')),
+        // A proxy that compresses makes the tag a weak one.
+        revision: Number(headers.get('ETag')?.replace(/\D/g, '')), version: Number(headers.get('Gavel-Version')), session: headers.get('Gavel-Session') ?? '',
+    };
+}
+
+/**
+ * Only over what the writer has seen. Null: he saw no key. Gives the new version.
+ * @param {{key: string, type: string, bytes: Uint8Array<ArrayBuffer>}} value @param {Value | null} seen
+ * @param {string} reason @param {Record<string, string>} fields @returns {Promise<number>}
+ */
+export async function putValue({key, type, bytes}, seen, reason, fields) {
+    /** @type {Record<string, string>} */
+    const condition = seen ? {'If-Match': `"${seen.revision}"`} : {'If-None-Match': '*'};
+    return (await send('PUT', pathOf('config', key), {}, {...fields, ...condition, ...noteFields(reason), 'Content-Type': field(type)}, bytes)).version;
+}
+
+/** It is shown unasked, compared and edited. @param {Value} value @returns {value is Value & {text: string}} */
+export const isPlain = (value) => value.text !== null && value.bytes.length <= plainMax;
+
+/** @param {Uint8Array} bytes */
+const dump = (bytes) => Array.from({length: Math.ceil(bytes.length / 16)}, (_, i) => {
+    const row = [...bytes.subarray(i * 16, i * 16 + 16)];
+    const digits = row.map((byte) => byte.toString(16).padStart(2, '0')).join(' ');
+    return `${(i * 16).toString(16).padStart(4, '0')}  ${digits.padEnd(48)} ${row.map((byte) => byte > 31 && byte < 127 ? String.fromCharCode(byte) : '.').join('')}`;
+}).join('\n');
+
+/** Breaks JSON into lines and leaves its tokens, so numbers and repeated members stay. @param {string} text */
+function layOut(text) {
+    let depth = 0;
+    const newLine = () => `\n${'  '.repeat(Math.max(0, Math.min(depth, 16)))}`;
+    return text.replace(/"(?:[^"\\]|\\.)*"|\{ *\}|\[ *\]|[{}[\],:]|[ \t\r\n]+/g, (token) => {
+        if (token === '{' || token === '[') depth++;
+        if (token === '}' || token === ']') depth--;
+        if (token === '{' || token === '[' || token === ',') return token + newLine();
+        if (token === '}' || token === ']') return newLine() + token;
+        return token === ':' ? ': ' : token.trim();
+    });
+}
+
+/** A link could not send the token. @param {Value} value */
+function save({key, bytes}) {
+    const href = URL.createObjectURL(new Blob([bytes], {type: 'application/octet-stream'}));
+    h('a', {href, download: key.split('/').at(-1)}).click();
+    setTimeout(() => URL.revokeObjectURL(href), 60000);
+}
+
+/** @param {string} text */
+const stored = (text) => h('pre', {class: 'stored', tabindex: 0}, text.replaceAll('\r\n', '\n'));
+
+/** @type {Set<string>} */
+const opened = new Set();
+
+/** @param {Value} value */
+export function shownValue(value) {
+    const {key, text, type, bytes} = value;
+    if (text !== null && bytes.length <= plainMax) {
+        const isLaidOut = /^application\/([^;]*\+)?json/i.test(type) && !text.trim().includes('\n') && text.length > 60;
+        return h('div', null, stored(isLaidOut ? layOut(text) : text),
+            h('p', {class: 'quiet'}, isLaidOut ? 'Laid out to be read; stored on one line.' : text === '' ? 'The value is empty.' : text.includes('\r\n') && 'It has lines that end with CR LF.'));
+    }
+    const open = () => {
+        opened.add(key);
+        redraw();
+    };
+    return h('div', null,
+        h('p', null, `${size(bytes.length)} of `, h('bdi', null, type), text === null ? ', no text. ' : '. ',
+            h('button', {class: 'plain', onclick: () => save(value)}, 'Save it as a file'), !opened.has(key) && [' · ', h('button', {class: 'plain', onclick: open}, 'Show it here')]),
+        opened.has(key) && [stored(text ?? dump(bytes.subarray(0, dumpedMax))), text === null && bytes.length > dumpedMax && h('p', {class: 'quiet'}, `The first ${size(dumpedMax)}.`)]);
+}

@@ -1,0 +1,168 @@
+// How the cluster is, in the words of `gavel doctor`, as far as one member can tell.
+
+#include "api/resources/health.h"
+
+#include <algorithm>
+#include <deque>
+#include <utility>
+
+#include "api/access/ledger.h"
+#include "api/durations.h"
+#include "api/resources/resources.h"
+#include "doctor/examination.h"
+
+namespace gavel::api {
+namespace {
+
+using doctor::Finding;
+using doctor::KnownMember;
+using doctor::MemberStatus;
+
+bool will_vote(const Status& status, statemachine::MemberNumber id) {
+    const auto& members = status.epochs.back().members;
+    const auto member = std::ranges::find(members, id, &statemachine::Member::id);
+    return member != members.end() && member->wants_vote;
+}
+
+KnownMember as_known(const MemberView& view, const Status& status) {
+    const bool is_own = view.member.id == status.member_id;
+    return {.id = view.member.id,
+            .name = view.member.name,
+            .voter = view.member.role == statemachine::Role::voter,
+            .wants_vote = will_vote(status, view.member.id),
+            .client_address = view.client_address,
+            .lag = view.lag,
+            .last_contact = is_own ? std::chrono::milliseconds(0) : view.last_contact};
+}
+
+MemberStatus account_of(const MemberView& view, const Condition& condition) {
+    return {.id = view.member.id,
+            .name = view.member.name,
+            .leader = condition.leader_id,
+            .version = view.version,
+            .ready = condition.ready,
+            .log_bytes = condition.log_bytes,
+            .log_bytes_max = condition.log_bytes_max,
+            .state_bytes = condition.state_bytes,
+            .state_bytes_max = condition.state_bytes_max,
+            .alarms = condition.alarms,
+            .level = condition.format_level,
+            .newest_level = view.newest_level,
+            .marked_level = view.marked,
+            .compared = condition.compared,
+            .url = view.client_address};
+}
+
+MemberStatus own_account(const Call& call, const Status& status) {
+    const auto own = std::ranges::find(status.members, status.member_id,
+                                       [](const MemberView& each) { return each.member.id; });
+    const MemberView view{.member = {.id = status.member_id, .name = status.name},
+                          .client_address = own != status.members.end() ? own->client_address : "",
+                          .version = status.version,
+                          .newest_level = statemachine::newest_level,
+                          .marked = status.marked};
+    MemberStatus account =
+        account_of(view, {status.ready, status.leader_id, status.format_level, status.compared,
+                          status.log_bytes, status.log_bytes_max, status.state_bytes,
+                          status.state_bytes_max, status.alarms});
+    account.key_bytes = status.key_bytes;
+    const auto book = call.services.gateway.access();
+    if (book->is_on() && book != statemachine::closed_book() && !book->is_narrowed()) {
+        account.access = {.is_on = true,
+                          .anonymous_addresses = call.services.ledger.anonymous_addresses(
+                              std::chrono::steady_clock::now())};
+    }
+    return account;
+}
+
+// That a member is missing is found once, and not again in the alarms of all others.
+void drop_alarms_of_silence(MemberStatus& account, const KnownMember& missing) {
+    const std::string beginning =
+        "member " + std::to_string(missing.id) + " (" + missing.name + ") was ";
+    std::erase_if(account.alarms, [&](const std::string& alarm) {
+        return alarm.starts_with(beginning) && alarm.find("heard from") != std::string::npos;
+    });
+}
+
+// `accounts` keeps what the picture points to.
+doctor::Picture picture_of(const Call& call, const Status& status,
+                           std::deque<MemberStatus>& accounts) {
+    doctor::Picture picture{.best = &accounts.emplace_back(own_account(call, status)),
+                            .has_pending = status.epochs.size() > 1};
+    for (const MemberView& view : status.members) {
+        const KnownMember& known = picture.members.emplace_back(as_known(view, status));
+        if (view.member.id != status.member_id && view.condition && known.is_heard())
+            accounts.push_back(account_of(view, *view.condition));
+    }
+    for (MemberStatus& account : accounts) {
+        picture.told.push_back(&account);
+        for (const KnownMember& known : picture.members) {
+            if (!known.is_heard()) drop_alarms_of_silence(account, known);
+        }
+    }
+    std::ranges::sort(picture.told, {}, &MemberStatus::id);
+    return picture;
+}
+
+std::vector<Finding> findings_in(const doctor::Picture& picture) {
+    doctor::Examination examination(picture);
+    examination.majority();
+    for (const KnownMember& member : picture.members) {
+        if (member.is_heard() || !member.last_contact) continue;
+        examination.add({Finding::Level::problem, "member-unreachable", member.name,
+                         picture.best->name + " does not hear from it",
+                         doctor::advice_on_unreachable(member.name)});
+    }
+    examination.contact();
+    examination.members();
+    examination.pending_changes();
+    return examination.take();
+}
+
+void write_health_of(JsonWriter& json, const MemberView& view, const KnownMember& known,
+                     statemachine::TimeMs now) {
+    json.open('{').number("member_id", known.id).text("name", known.name);
+    json.text("role", to_string(view.member.role)).flag("wants_vote", known.wants_vote);
+    json.flag("heard", known.is_heard());
+    if (!known.is_heard() && known.last_contact) {
+        // Two clocks make it, and their difference trembles by a few milliseconds.
+        constexpr statemachine::TimeMs second = 1'000;
+        json.text("last_heard", format_time((now - known.last_contact->count()) / second * second));
+    }
+    if (known.is_heard() && known.lag) json.number("lag", *known.lag);
+    json.text("peer_address", view.member.peer_address);
+    if (!view.client_address.empty()) json.text("client_address", view.client_address);
+    if (!view.version.empty()) json.text("version", view.version);
+    json.close('}');
+}
+
+}  // namespace
+
+std::string health_json(const Call& call, const Status& status) {
+    std::deque<MemberStatus> accounts;
+    const doctor::Picture picture = picture_of(call, status, accounts);
+    const doctor::Margin margin = margin_of(picture);
+    JsonWriter json;
+    json.open('{').number("member_id", status.member_id).number("leader_id", status.leader_id);
+    json.number("newest_epoch", status.epochs.empty() ? 0 : status.epochs.back().number);
+    json.number("voters", margin.voters).number("alive", margin.alive);
+    json.number("quorum", margin.quorum).key("members").open('[');
+    for (std::size_t i = 0; i < status.members.size(); ++i)
+        write_health_of(json, status.members[i], picture.members[i], call.services.gateway.time());
+    json.close(']').key("findings").open('[');
+    for (const Finding& finding : findings_in(picture)) {
+        json.open('{').text("level", doctor::to_string(finding.level)).text("code", finding.code);
+        json.text("who", finding.who).text("what", finding.what).text("advice", finding.advice);
+        json.close('}');
+    }
+    return json.close(']').close('}').take();
+}
+
+void get_health(const CallPtr& call) {
+    with_status(call, [](const Call& back, const Status& status) {
+        if (status.lacks_state) return problem_response(back, lack_of_state());
+        return json_response(200, health_json(back, status));
+    });
+}
+
+}  // namespace gavel::api

@@ -1,0 +1,248 @@
+// GET /v1/pulse: a stream for those who show the state to people. It says that something has
+// changed and not what, so it costs the same few bytes however much is written.
+
+#include <algorithm>
+#include <chrono>
+#include <map>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "api/durations.h"
+#include "api/numbers.h"
+#include "api/resources/health.h"
+#include "api/resources/resources.h"
+#include "api/watch/event_text.h"
+#include "api/watch/filter_asked_for.h"
+#include "api/watch/watch_rights.h"
+#include "api/watch/watch_stream.h"
+#include "statemachine/digest.h"
+
+namespace gavel::api {
+namespace {
+
+using statemachine::Machine;
+using statemachine::Revision;
+using statemachine::SessionId;
+
+constexpr int looks_per_beat = 5;
+constexpr std::size_t leases_of_a_pulse_max = 16;
+// A look runs on the core thread, and may take 2,000 steps for each.
+constexpr std::size_t lock_ranges_looked_at_max = 16;
+
+// What a look finds, of which no event tells.
+struct Sighting {
+    std::uint64_t digest{};
+    std::map<SessionId, statemachine::DurationMs> ttls{};  // Of those whose leases are told.
+};
+
+bool may_see_session(const Machine& state, const Pass& pass, SessionId session) {
+    const auto [caller, rights] = identify(*state.access(), pass.shown);
+    return rights->allows_all(statemachine::Realm::locks, statemachine::verb::read, {}) ||
+           !state.denial_of_keep_alive(caller, session);
+}
+
+// On the core thread. `session` 0: none.
+Sighting sight(const Machine& state, const Pass& pass, const WatchFilter& filter,
+               SessionId session) {
+    Sighting sighting;
+    statemachine::Digest digest;
+    const auto add_queues = [&](const std::string& name, bool is_prefix) {
+        digest.number(state.digest_of_queues(name, is_prefix).value_or(state.applied()));
+    };
+    if (filter.locks.size() + filter.lock_names.size() > lock_ranges_looked_at_max) {
+        digest.number(state.applied());
+    } else {
+        for (const auto& prefix : filter.locks) add_queues(prefix, true);
+        for (const auto& name : filter.lock_names) add_queues(name, false);
+    }
+    const auto add_ttl = [&](SessionId id) {
+        if (const auto found = state.session(id)) sighting.ttls[id] = found->ttl;
+    };
+    if (session != 0 && may_see_session(state, pass, session)) {
+        constexpr std::size_t names_max = 1'000;
+        add_ttl(session);
+        digest.number(sighting.ttls.size()).number(state.key_count_of(session));
+        digest.number(state.held_count_of(session)).number(state.waited_for_count_of(session));
+        for (const auto& name : state.held_by(session, names_max)) digest.text(name);
+        for (const auto& name : state.waited_for_by(session, names_max)) digest.text(name);
+    }
+    sighting.digest = digest.value();
+    return sighting;
+}
+
+void add_holders(const Machine& state, const std::string& name, Sighting& sighting) {
+    const auto lock = state.lock(name, {.holders = leases_of_a_pulse_max, .waiters = 0});
+    if (!lock) return;
+    for (const auto& holder : lock->holders) {
+        if (const auto session = state.session(holder->session))
+            sighting.ttls[session->id] = session->ttl;
+    }
+}
+
+class Pulse final : public Stream {
+public:
+    // `lock`: whose holders' leases are told; empty: none.
+    Pulse(NewStream& given, std::string lock, SessionId session)
+        : Stream(given), lock_(std::move(lock)), session_(session) {}
+
+    void on_passed_over() override { has_news_ = true; }
+    void on_access_changed() override {
+        Stream::on_access_changed();
+        has_news_ = true;
+    }
+
+private:
+    // It has no position, so it never is sent events or bookmarks.
+    bool has_caught_up() const override { return false; }
+    void meanwhile(const Matched&) override { has_news_ = true; }
+    void on_drained() override {}
+    void begin() override { go_on(); }
+
+    std::shared_ptr<Pulse> self() { return std::static_pointer_cast<Pulse>(shared_from_this()); }
+    void tell(std::string_view name, std::string_view data) {
+        if (!gone()) send(stream_event(name, data, std::nullopt));
+    }
+
+    void go_on() {
+        if (gone()) return;
+        if (turns_++ % looks_per_beat == 0) {
+            beat();
+            ask_for_leases();
+        }
+        look();
+        timer_ =
+            call()->services.mailbox.after(call()->services.options.beat_interval / looks_per_beat,
+                                           [weak = std::weak_ptr(self())] {
+                                               if (const auto pulse = weak.lock()) pulse->go_on();
+                                           });
+    }
+
+    // It goes through the core thread, so a member whose core hangs falls silent.
+    void beat() {
+        if (std::exchange(awaits_status_, true)) return;
+        look_at_status(call(), [pulse = self()](const CallPtr&, const Status& status) {
+            pulse->awaits_status_ = false;
+            pulse->tell_status(status);
+        });
+    }
+
+    void tell_status(const Status& status) {
+        if (gone()) return;
+        if (filter().members && !status.lacks_state) {
+            std::string health = health_json(*call(), status);
+            if (health != health_) tell("health", health_ = std::move(health));
+        }
+        const Services& services = call()->services;
+        JsonWriter json;
+        json.open('{').text("time", format_time(services.gateway.time()));
+        json.text("cluster_id", status.cluster_id);
+        if (const auto& name = services.options.cluster_name; !name.empty())
+            json.text("cluster_name", name);
+        json.number("leader_id", status.leader_id).flag("ready", status.ready);
+        tell("beat", json.close('}').take());
+    }
+
+    void look() {
+        const bool has_moved = call()->services.gateway.applied() != looked_at_;
+        if ((!has_news_ && !has_moved) || std::exchange(awaits_look_, true)) return;
+        query(
+            call(), {.stale = true, .timeout = call()->services.options.request_timeout},
+            [pulse = self()](const Machine& state) {
+                Sighting found =
+                    sight(state, pulse->call()->pass, pulse->filter(), pulse->session_);
+                add_holders(state, pulse->lock_, found);
+                return found;
+            },
+            [pulse = self()](const CallPtr&, const Sighting& found, Revision applied) {
+                pulse->on_sighting(found, applied);
+            },
+            [pulse = self()](const CallPtr&, Failure) { pulse->awaits_look_ = false; });
+    }
+
+    void on_sighting(const Sighting& found, Revision applied) {
+        awaits_look_ = false;
+        looked_at_ = applied;
+        const Sighting before = std::exchange(last_, found);
+        if (std::exchange(has_news_, false) || before.digest != found.digest)
+            tell("changed", position_data(applied));
+        if (before.ttls != found.ttls) ask_for_leases();
+    }
+
+    void ask_for_leases() {
+        if (gone() || last_.ttls.empty() || std::exchange(awaits_leases_, true)) return;
+        std::vector<SessionId> sessions;
+        sessions.reserve(last_.ttls.size());
+        for (const auto& [session, ttl] : last_.ttls) sessions.push_back(session);
+        with_leases(call(), std::move(sessions),
+                    [pulse = self(), ttls = last_.ttls](const Leases& leases) {
+                        pulse->awaits_leases_ = false;
+                        JsonWriter json;
+                        json.open('{').key("sessions").open('[');
+                        for (const auto& [session, ttl] : ttls) {
+                            json.open('{').text("id", session_id(session));
+                            json.text("ttl", format_duration(std::chrono::milliseconds(ttl)));
+                            write_expires_in(json, leases, session);
+                            json.close('}');
+                        }
+                        pulse->tell("leases", json.close(']').close('}').take());
+                    });
+    }
+
+    const std::string lock_;
+    const SessionId session_;
+    Timer timer_{};
+    std::uint64_t turns_{};
+    Revision looked_at_{};
+    Sighting last_{};
+    std::string health_{};
+    bool has_news_ = true;  // Whoever reads after the first `changed` misses nothing.
+    bool awaits_status_{};
+    bool awaits_look_{};
+    bool awaits_leases_{};
+};
+
+// Its filter may be empty, and a beat is still not for everybody.
+void bind_pulse_to_rights(Call& call, const WatchFilter& asked, const WatchFilter& part) {
+    bind_to_rights(call, asked, part);
+    call.pass.still_fits =
+        [fits = std::move(call.pass.still_fits)](const statemachine::Rights& rights) {
+            return fits(rights) && may_read_something(rights);
+        };
+}
+
+}  // namespace
+
+void get_pulse(const CallPtr& call) {
+    const auto asked = filter_asked_for(*call);
+    if (!asked) return respond(call, asked.error());
+    const auto* named = call->parameters.find("session");
+    const auto session = named != nullptr ? parse_session_id(*named) : std::optional<SessionId>(0);
+    if (!session)
+        return respond(call, bad_parameter("session", "is not a session id such as s123"));
+    // A second look may find a right, and then it begins again.
+    if (!may_read_something(*call->pass.who.rights))
+        return require(call, {first_need_of(all_there_is())}, get_pulse);
+
+    const WatchFilter part = readable_part(*asked, *call->pass.who.rights);
+    bind_pulse_to_rights(*call, *asked, part);
+    if (call->request.method == Method::head) return call->respond(stream_head());
+    WatchHub& hub = call->services.hub;
+    if (hub.stopped())
+        return respond(call,
+                       {ProblemCode::shutting_down, "the member is stopping; ask another member"});
+    NewStream stream{.call = call,
+                     .filter = part,
+                     .place = call->services.watches.take(),
+                     .attention = hub.attend(),
+                     .revision = call->revision};
+    if (stream.place == nullptr || !hub.has_room_for(part))
+        return respond(call, {ProblemCode::overloaded, "as many streams are open here as may"});
+    const auto* lock = call->parameters.find("lock");
+    const bool tells_holders =
+        lock != nullptr && part.matches(statemachine::LockEvent{.lock = *lock});
+    const auto pulse = std::make_shared<Pulse>(stream, tells_holders ? *lock : "", *session);
+    pulse->start(std::move(stream));
+}
+
+}  // namespace gavel::api

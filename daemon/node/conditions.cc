@@ -1,0 +1,74 @@
+#include "daemon/node/conditions.h"
+
+#include "base/utf8.h"
+#include "base/words.h"
+
+namespace gavel::daemon {
+namespace {
+
+constexpr std::chrono::seconds condition_interval{1};
+constexpr std::chrono::seconds condition_lasts{3};
+
+}  // namespace
+
+proto::Condition condition_of(const api::Status& own,
+                              const std::vector<std::string>& other_alarms) {
+    proto::Condition condition{.ready = own.ready,
+                               .leader = own.leader_id,
+                               .level = own.format_level,
+                               .compared = own.compared,
+                               .log_bytes = own.log_bytes,
+                               .log_bytes_max = own.log_bytes_max,
+                               .state_bytes = own.state_bytes,
+                               .state_bytes_max = own.state_bytes_max};
+    constexpr std::size_t character_bytes_max = 4;
+    for (const auto* alarms : {&own.alarms, &other_alarms}) {
+        for (const std::string& alarm : *alarms) {
+            if (condition.alarms.size() == proto::told_alarms_max) break;
+            // An alarm may name a file, whose name is any bytes.
+            if (!valid_utf8(alarm)) {
+                condition.alarms.emplace_back(
+                    "it has an alarm that only gavel status there can show");
+            } else if (alarm.size() > proto::alarm_bytes_max) {
+                condition.alarms.push_back(
+                    shorten(alarm, proto::alarm_bytes_max / character_bytes_max));
+            } else {
+                condition.alarms.push_back(alarm);
+            }
+        }
+    }
+    return condition;
+}
+
+void Conditions::hear(std::uint16_t member, proto::Condition condition, Time now) {
+    std::erase_if(heard_, [now](const auto& one) { return now - one.second.at > condition_lasts; });
+    std::erase_if(condition.alarms, [](const std::string& alarm) { return !valid_utf8(alarm); });
+    heard_[member] = {std::move(condition), now};
+}
+
+void Conditions::add_to(api::Status& status, Time now) const {
+    for (api::MemberView& view : status.members) {
+        const auto heard = heard_.find(view.member.id);
+        if (heard == heard_.end() || !view.is_connected || now - heard->second.at > condition_lasts)
+            continue;
+        const proto::Condition& told = heard->second.condition;
+        view.condition = {.ready = told.ready,
+                          .leader_id = told.leader,
+                          .format_level = told.level,
+                          .compared = told.compared,
+                          .log_bytes = told.log_bytes,
+                          .log_bytes_max = told.log_bytes_max,
+                          .state_bytes = told.state_bytes,
+                          .state_bytes_max = told.state_bytes_max,
+                          .alarms = told.alarms};
+    }
+}
+
+bool Conditions::is_due(const api::Status& own, Time now) {
+    const std::pair news{own.ready, own.leader_id};
+    if (std::exchange(told_, news) == news && now - told_at_ < condition_interval) return false;
+    told_at_ = now;
+    return true;
+}
+
+}  // namespace gavel::daemon

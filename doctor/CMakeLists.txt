@@ -1,0 +1,1 @@
+gavel_room(doctor gavel-base)

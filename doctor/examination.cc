@@ -1,0 +1,316 @@
+#include "doctor/examination.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "base/invariant.h"
+#include "base/words.h"
+
+namespace gavel::doctor {
+namespace {
+
+using Level = Finding::Level;
+
+constexpr std::uint64_t key_bytes_limit = 4ULL << 30;
+
+std::string name_of(const auto& member) { return called(member.name, member.id); }
+
+std::string count(std::size_t number, const std::string& one) {
+    return std::to_string(number) + ' ' + one + (number == 1 ? "" : "s");
+}
+
+}  // namespace
+
+const char* to_string(Level level) {
+    switch (level) {
+        case Level::problem:
+            return "problem";
+        case Level::warning:
+            return "warning";
+        case Level::note:
+            return "note";
+    }
+    return "";
+}
+
+std::string called(const std::string& name, std::uint64_t id) {
+    return name.empty() ? "member " + std::to_string(id) : name;
+}
+
+bool is_alarm_of_plain(const std::string& alarm) {
+    return alarm.starts_with("--tls is prefer") || alarm.starts_with("--peer-tls is prefer");
+}
+
+const MemberStatus* Picture::find(std::uint64_t member) const {
+    const auto found = std::ranges::find(told, member, &MemberStatus::id);
+    return found == told.end() ? nullptr : *found;
+}
+
+Margin margin_of(const Picture& picture) {
+    Margin margin;
+    for (const auto& member : picture.members) {
+        if (!member.voter) continue;
+        ++margin.voters;
+        const bool answers =
+            picture.find(member.id) != nullptr || picture.out_of_reach.contains(member.id);
+        if (answers || member.is_heard()) ++margin.alive;
+    }
+    margin.quorum = margin.voters / 2 + 1;
+    return margin;
+}
+
+Examination::Examination(Picture picture) : picture_(std::move(picture)) {
+    invariant(picture_.best != nullptr, "somebody answered");
+}
+
+void Examination::majority() {
+    leader();
+    margin();
+}
+
+void Examination::members() {
+    lag();
+    for (const MemberStatus* told : picture_.told) one_member(*told);
+    alarms();
+    anonymous();
+    versions();
+    levels();
+}
+
+void Examination::add(Finding finding) { found_.push_back(std::move(finding)); }
+
+void Examination::add(Level level, const std::string& code, const std::string& who,
+                      const std::string& what, const std::string& advice) {
+    add({level, code, who, what, advice});
+}
+
+std::vector<Finding> Examination::take() {
+    std::ranges::stable_sort(found_, {}, &Finding::level);
+    return std::move(found_);
+}
+
+void Examination::contact() {
+    for (const auto& member : picture_.members) {
+        if (picture_.find(member.id) != nullptr || member.last_contact) continue;
+        add(Level::problem, "never-heard-from", name_of(member),
+            name_of(*picture_.best) + " never heard from it",
+            "If it is new, start it: gaveld --join. If it will not come: gavel member rm " +
+                name_of(member) + ".");
+    }
+}
+
+void Examination::leader() {
+    std::set<std::uint64_t> leaders;
+    std::string without;
+    for (const MemberStatus* told : picture_.told) {
+        leaders.insert(told->leader);
+        if (told->leader == 0) {
+            without += (without.empty() ? "" : ", ") + name_of(*told);
+        }
+    }
+    if (leaders == std::set<std::uint64_t>{0} && !picture_.is_partial) {
+        add(Level::problem, "no-leader", "", "nobody leads: no writes, no linearizable reads",
+            "An election takes a second. If it does not end, a majority of the voters is down "
+            "or cut off: bring them back. If they are lost for good: gaveld recover.");
+    } else if (leaders.contains(0)) {
+        add(Level::problem, "no-leader-known", without, "knows of no leader",
+            "Look whether it reaches the other members' peer addresses.");
+    } else if (leaders.size() > 1) {
+        add(Level::warning, "leaders-differ", "", "members follow different leaders",
+            "This passes with an election. If it stays, the network between members is cut.");
+    }
+}
+
+void Examination::margin() {
+    const Margin margin = margin_of(picture_);
+    const std::string state =
+        count(margin.alive, "voter") + " of " + std::to_string(margin.voters) +
+        (margin.alive == 1 ? " answers or is heard from, " : " answer or are heard from, ") +
+        std::to_string(margin.quorum) + (margin.quorum == 1 ? " is needed" : " are needed");
+    if (margin.tolerated() < 0) {
+        add(Level::problem, "no-quorum", "", state,
+            "Start members that are down. If a majority is lost for good: gaveld recover.");
+    } else if (margin.voters == 1) {
+        add(Level::note, "single-voter", "",
+            "there is one voter: the loss of its disk is the loss of everything",
+            "Let two more join: gaveld --join. Until then take backups: gavel backup.");
+    } else if (margin.tolerated() == 0) {
+        add(Level::problem, "no-fault-tolerated", "",
+            state + ": the loss of one more stops the cluster",
+            margin.alive < margin.voters
+                ? "Start the members that are down, or replace them: gavel member rm, then "
+                  "gaveld --join."
+                : "Let another one join: gaveld --join.");
+    }
+    if (margin.voters > 1 && margin.voters % 2 == 0) {
+        add(Level::warning, "even-voters", "",
+            count(margin.voters, "voter") + " tolerate no more faults than " +
+                std::to_string(margin.voters - 1),
+            "Add a voter (gavel member promote) or remove one (gavel member rm).");
+    }
+}
+
+void Examination::lag() {
+    for (const auto& member : picture_.members) {
+        if (member.id == picture_.best->id || !member.lag || *member.lag <= KnownMember::lag_limit)
+            continue;
+        if (picture_.find(member.id) == nullptr) continue;  // It is said that it is away.
+        add(Level::warning, "lagging", name_of(member),
+            std::to_string(*member.lag) + " slots behind " + name_of(*picture_.best),
+            "It catches up by itself. If that number grows, look at its disk and network.");
+    }
+}
+
+void Examination::one_member(const MemberStatus& status) {
+    const std::string who = name_of(status);
+    if (!status.ready) {
+        add(Level::problem, "not-ready", who, "it does not serve",
+            "Look at " + status.url + "/readyz?verbose and at its log.");
+    }
+    if (status.log_bytes_max > 0 && status.log_bytes > status.log_bytes_max / 4 * 3) {
+        add(Level::problem, "log-filling", who,
+            "its log has " + size_text(status.log_bytes) + " of " + size_text(status.log_bytes_max),
+            "Look whether its disk keeps up; start it with a larger --log-map-size.");
+    }
+    if (status.state_bytes_max > 0 && status.state_bytes > status.state_bytes_max / 2) {
+        add(Level::problem, "state-filling", who,
+            "its state has " + size_text(status.state_bytes) + " of " +
+                size_text(status.state_bytes_max) + ", and a snapshot needs room beside it",
+            "Start it with a larger --state-map-size, or delete keys.");
+    }
+    if (&status == picture_.best && status.key_bytes > key_bytes_limit / 10 * 9) {
+        add(Level::problem, "keys-filling", "",
+            "keys and values have " + size_text(status.key_bytes) + " of " +
+                size_text(key_bytes_limit),
+            "Delete keys: no more can be put soon.");
+    }
+}
+
+// What is of the state, as a quota is, every member tells alike.
+void Examination::alarms() {
+    std::map<std::string, std::string> who;
+    for (const MemberStatus* told : picture_.told) {
+        for (const auto& alarm : told->alarms) {
+            if (alarm.ends_with("run gavel upgrade")) continue;  // No problem: see levels().
+            if (is_alarm_of_plain(alarm) || alarm.starts_with("anonymous may still")) continue;
+            auto& members = who[alarm];
+            members += (members.empty() ? "" : ", ") + name_of(*told);
+        }
+    }
+    for (const auto& [alarm, members] : who) {
+        add(Level::problem, "alarm", members, alarm,
+            "Look for this alarm in docs/operating.md, and at the log.");
+    }
+}
+
+void Examination::anonymous() {
+    if (!picture_.best->access.is_on || picture_.best->access.is_narrowed) return;
+    std::set<std::string> addresses;
+    for (const MemberStatus* told : picture_.told) {
+        const auto& own = told->access.anonymous_addresses;
+        addresses.insert(own.begin(), own.end());
+    }
+    std::string callers;
+    for (const auto& address : addresses) callers += (callers.empty() ? "" : ", ") + address;
+    add(Level::warning, "anonymous-open", "",
+        "anonymous may still do everything; " +
+            (callers.empty() ? "nobody" : shorten(callers, 200)) +
+            " came without an identity in the last 10 minutes",
+        "Give each client a token or certificate, then: gavel identity set anonymous "
+        "--no-policies");
+}
+
+void Examination::versions() {
+    std::set<std::string> versions;
+    for (const MemberStatus* told : picture_.told) {
+        versions.insert(told->version);
+    }
+    if (versions.size() < 2) return;
+    std::string all;
+    for (const auto& version : versions) all += (all.empty() ? "" : ", ") + version;
+    add(Level::warning, "versions-differ", "", "members run different versions: " + all,
+        "Bring all to the newest, one after the other.");
+}
+
+// What comes next in an upgrade.
+void Examination::levels() {
+    MemberStatus highest;
+    std::string away;
+    std::string unasked;
+    bool has_begun = false;
+    bool differ = false;
+    for (const auto& member : picture_.members) {
+        const MemberStatus* asked = picture_.find(member.id);
+        if (asked == nullptr) {
+            std::string& list = member.is_heard() ? unasked : away;
+            list += (list.empty() ? "" : ", ") + name_of(member);
+            continue;
+        }
+        for (const auto& alarm : asked->alarms) {
+            has_begun = has_begun || alarm.starts_with("the rise to format level");
+            differ = differ || alarm.starts_with("the state differs");
+        }
+        highest.level = std::max(highest.level, asked->level);
+        highest.marked_level = std::max(highest.marked_level, asked->marked_level);
+        highest.newest_level = std::max(highest.newest_level, asked->newest_level);
+    }
+    if (highest.level >= highest.newest_level) return;
+    std::string older;
+    std::string uncompared;
+    for (const auto& member : picture_.members) {
+        const MemberStatus* asked = picture_.find(member.id);
+        if (asked == nullptr) continue;
+        const bool is_older = asked->newest_level < highest.newest_level;
+        if (!is_older && asked->compared != 0) continue;
+        std::string& list = is_older ? older : uncompared;
+        list += (list.empty() ? "" : ", ") + name_of(member);
+    }
+    const std::string named = "format level " + std::to_string(highest.newest_level);
+    if (has_begun || highest.marked_level > highest.level) {
+        add(Level::warning, "upgrade-due", "", "the rise to " + named + " has begun",
+            "Start every member with the new gaveld: gavel upgrade names those that lack.");
+    } else if (differ) {
+        add(Level::warning, "not-compared", "", "the members' states differ",
+            "Do not go on with the upgrade: the old program is still a way back.");
+    } else if (!away.empty()) {
+        add(Level::note, "upgrade-next", away, "the upgrade to " + named + " waits for it",
+            "Start it first, or remove it.");
+    } else if (!unasked.empty()) {
+        add(Level::note, "upgrade-next", unasked,
+            "it runs, but could not be asked how far its upgrade is",
+            "Run gavel doctor where it reaches every member.");
+    } else if (!uncompared.empty()) {
+        add(Level::warning, "not-compared", uncompared,
+            "its state was not yet found equal to the others'",
+            "Wait some seconds before you go on with the upgrade.");
+    } else if (older.empty()) {
+        add(Level::warning, "upgrade-due", "",
+            "the cluster is at format level " + std::to_string(highest.level) +
+                ", and all members know " + named,
+            "Run gavel upgrade. After that no member can go back to its old program.");
+    } else {
+        add(Level::note, "upgrade-next", older, "its program does not know " + named,
+            "Upgrade one member, the leader last, then ask again.");
+    }
+}
+
+void Examination::pending_changes() {
+    if (picture_.has_pending) {
+        add(Level::note, "members-change", "",
+            "a set of members is decided that does not govern yet",
+            "It will, by itself: gavel member ls.");
+    }
+    for (const auto& member : picture_.members) {
+        if (!member.wants_vote || member.voter) continue;
+        add(Level::note, "waits-for-vote", name_of(member),
+            "a learner that gets a vote once it has caught up", "Wait: gavel member ls.");
+    }
+}
+
+std::string advice_on_unreachable(const std::string& member) {
+    return "Start it, or mend the network to it. If its disk is lost: gavel member rm " + member +
+           ", then gaveld --join with an empty directory.";
+}
+
+}  // namespace gavel::doctor

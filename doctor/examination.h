@@ -1,0 +1,87 @@
+#pragma once
+
+#include <cstdint>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "doctor/accounts.h"
+
+namespace gavel::doctor {
+
+// What is wrong with a cluster, and what to do about it.
+struct Finding {
+    enum class Level {
+        problem,  // Something is broken, or the next fault breaks it.
+        warning,  // It works, and there is a better way.
+        note,     // To know.
+    };
+    Level level = Level::note;
+    std::string code{};  // For programs; never changes its meaning.
+    std::string who{};   // A member or an endpoint; empty: the cluster.
+    std::string what{};
+    std::string advice{};
+
+    friend bool operator==(const Finding&, const Finding&) = default;
+};
+
+const char* to_string(Finding::Level level);
+
+// Voters, by who may be lost.
+struct Margin {
+    std::size_t voters = 0;
+    std::size_t alive = 0;  // They answer, or the member asked heard from them lately.
+    std::size_t quorum = 0;
+
+    // Voters that may be lost now; less than nothing: as many are missing.
+    long tolerated() const { return static_cast<long>(alive) - static_cast<long>(quorum); }
+};
+
+// What is known of one cluster. It points into what the caller keeps.
+struct Picture {
+    const MemberStatus* best{};  // Of the member whose list `members` is.
+    std::vector<KnownMember> members{};
+    bool has_pending{};
+    std::vector<const MemberStatus*> told{};  // Of each member that has told of itself, once.
+    std::set<std::uint64_t> out_of_reach{};   // They may be well, but cannot be asked.
+    bool is_partial{};                        // Such a one may lead.
+
+    const MemberStatus* find(std::uint64_t member) const;
+};
+Margin margin_of(const Picture& picture);
+
+std::string called(const std::string& name, std::uint64_t id);
+std::string advice_on_unreachable(const std::string& member);
+// It tells of a step on the way to TLS, which `gavel doctor` explains.
+bool is_alarm_of_plain(const std::string& alarm);
+
+// The findings that need no more than a picture, so `gavel doctor` and a member word them alike.
+// Pure. Each caller puts its own findings between the steps.
+class Examination {
+public:
+    explicit Examination(Picture picture);
+
+    void majority();
+    void contact();
+    void members();
+    void pending_changes();
+    void add(Finding finding);
+    std::vector<Finding> take();  // The worst first.
+
+private:
+    void add(Finding::Level level, const std::string& code, const std::string& who,
+             const std::string& what, const std::string& advice);
+    void leader();
+    void margin();
+    void lag();
+    void one_member(const MemberStatus& status);
+    void alarms();
+    void anonymous();
+    void versions();
+    void levels();
+
+    Picture picture_;
+    std::vector<Finding> found_;
+};
+
+}  // namespace gavel::doctor

@@ -1,0 +1,172 @@
+"""docs/page.md: somebody changes a value."""
+import select
+import socket
+import socketserver
+import threading
+
+from clients import call, hold, open_session, put, value_of, wait_for
+from parts import Run
+from rig import Cluster
+from selenium.webdriver import Keys
+from tab import Tab
+
+JSON = 'application/json'
+
+
+def test_a_value_is_changed_against_a_schema_and_a_faster_writer_and_back(run: Run) -> None:
+    with Cluster(run) as cluster, Tab(cluster.members[0]) as tab:
+        cluster.start()
+        member, key = cluster.members[1], 'app/web/limits'
+        call(member, 'PUT', 'schemas/app/', {'properties': {'rate': {'type': 'integer'}}})
+        first = b'{\n  "rate": 100,\n  "id": 12345678901234567890.10\n}\n'
+        revision = put(member, key, first, JSON, 'deploy-bot', 'release 4.11')
+        put(member, 'app/db/pool', b'{}', JSON)
+        tab.go('config', '2 keys')
+        tab.press('app/')
+        tab.press('web/')
+        tab.sees('deploy-bot', 'release 4.11', f'{len(first)} bytes')
+        tab.examine('folder')
+        tab.press('limits')
+        tab.sees('12345678901234567890.10', 'Schema of')
+        tab.examine('key')
+
+        tab.press('Change…')
+        tab.type_over(first.decode().replace('100', '"many"'))
+        tab.press('See what changes')
+        tab.sees('"rate": 100', '"rate": "many"', within='.diff')
+        assert not tab.writes()
+        tab.press('Put version 2')
+        tab.sees('Nothing was written', '/rate')
+
+        tab.press('Go on writing')
+        tab.type_over(first.decode().replace('100', '250'))
+        tab.press('See what changes')
+        put(member, key, first.replace(b'100', b'120'), JSON, 'bob')
+        tab.sees('bob has changed it meanwhile, to version 2', '"rate": 250', '"rate": 120')
+        assert tab.is_dead('Put version 2')
+        tab.examine('faster')
+        tab.press('See yours against version 2')
+        tab.enter('[name=reason]')
+        tab.type('für die Spitzen', Keys.TAB, 'ada')
+        tab.examine('change')
+        tab.press('Put version 3')
+        tab.sees('is version 3 now', 'für die Spitzen')
+        assert value_of(member, key) == first.replace(b'100', b'250')
+        assert call(member, 'GET', f'history?key={key}')['changes'][0]['author'] == 'ada'
+
+        tab.go(f'config/{key}?at={revision}', 'This is version 1', 'It is version 3 now')
+        tab.examine('old-version')
+        tab.press('Back to version 1…')
+        tab.press('Put version 1 back')
+        tab.sees('is version 4 now')
+        assert value_of(member, key) == first
+
+        call(member, 'DELETE', f'config/{key}')
+        tab.sees('The key is deleted now')
+        tab.press('Back to version 1…')
+        tab.press('Put version 1 back')
+        tab.sees('is version 1 now')
+        assert value_of(member, key) == first
+
+
+def test_bytes_stay(run: Run) -> None:
+    with Cluster(run) as cluster, Tab(cluster.members[0]) as tab:
+        cluster.start()
+        member = cluster.members[0]
+        put(member, 'saved', '\ufeff\r\nä = 1\r\nb = 2\nc'.encode(), 'text/plain; charset=utf-8')
+        tab.go('config/saved', 'U+FEFF', 'CR LF')
+        tab.press('Change…')
+        tab.type_over('\nä = 1\nnew\nb = 2\nc')
+        tab.press('See what changes')
+        tab.press('Put version 2')
+        tab.sees('is version 2 now', 'text/plain; charset=utf-8')
+        assert value_of(member, 'saved') == '\ufeff\r\nä = 1\r\nnew\r\nb = 2\nc'.encode()
+
+        for key, value, shown in (('latin', b'gr\xfc\xdf', '67 72 fc df'), ('large', b'x' * 65537, 'xxxx')):
+            put(member, key, value)
+            tab.go(f'config/{key}', f'gavel put {key} --file FILE')
+            assert shown not in tab.text() and 'Change…' not in tab.text()
+            tab.press('Show it here')
+            tab.sees(shown)
+
+
+class LosingProxy(socketserver.ThreadingTCPServer):
+    """Passes everything on but the answers to puts, while `loses` is set."""
+
+    daemon_threads = True
+
+    def __init__(self, port: int) -> None:
+        super().__init__(('127.0.0.1', 0), socketserver.BaseRequestHandler)
+        self.port, self.loses = port, True
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+
+    def finish_request(self, request: object, _: object) -> None:
+        assert isinstance(request, socket.socket)
+        is_lost = False
+        with socket.create_connection(('127.0.0.1', self.port)) as member:
+            while True:
+                source = select.select([request, member], [], [])[0][0]
+                piece = source.recv(65536)
+                if not piece or (is_lost and source is member):
+                    return
+                is_lost = is_lost or (self.loses and piece.startswith(b'PUT '))
+                (member if source is request else request).sendall(piece)
+
+    def handle_error(self, *_: object) -> None:
+        """The browser resets the streams that it is done with."""
+
+
+def test_an_answer_that_did_not_come_is_asked_for_again(run: Run) -> None:
+    with Cluster(run) as cluster, LosingProxy(cluster.members[0].port) as proxy:
+        cluster.start()
+        member = cluster.members[0]
+        put(member, 'a', b'one')
+        with Tab(member, proxy.server_address[1]) as tab:
+            tab.go('config/a', 'one')
+            tab.press('Change…')
+            tab.type_over('two')
+            tab.press('See what changes')
+            tab.press('Put version 2')
+            tab.sees('it may have been written', '1 new')
+            proxy.loses = False
+            tab.press('Put version 2')
+            tab.sees('is version 2 now')
+        proxy.shutdown()
+        assert len(call(member, 'GET', 'history?key=a')['changes']) == 2
+
+
+def test_users_text_is_text_on_every_view(run: Run) -> None:
+    markup = '<img src=x onerror=alert(1)>'
+    name = f'{markup} #?%41&+"\u202egnp.exe שלום'
+    shown = name.replace('\u202e', 'U+202E')
+    with Cluster(run) as cluster, Tab(cluster.members[0]) as tab:
+        cluster.start()
+        member = cluster.members[0]
+        put(member, f'{name}/{name}', f'</pre>{markup}\x1b[31m\x07'.encode(), 'text/html', name, name)
+        holder = call(member, 'POST', 'sessions', {'name': name, 'ttl': '9m', 'metadata': {name: name}})['id']
+        hold(member, name, holder)
+        wait_for(member, name, open_session(member, name))
+
+        def arrives(view: str, *words: str) -> None:
+            tab.sees(shown, *words, within='main')
+            assert not tab.script('return document.querySelector("img")') and '\u202e' not in tab.text()
+            assert '\u202e' not in tab.driver.title
+            tab.examine(f'hostile-{view}')
+
+        tab.go('', 'What changed lately')
+        arrives('overview')
+        tab.press(shown)
+        arrives('lock', 'One waits')
+        tab.press('Release by force…')
+        tab.sees("$'\\x3cimg", within='dialog')
+        arrives('release')
+        tab.type(Keys.ESCAPE)
+        tab.press(holder)
+        arrives('session', 'What it holds')
+        tab.press('Configuration')
+        tab.press(f'{shown}/')
+        arrives('folder', 'bytes')
+        tab.press(shown)
+        arrives('key', f'</pre>{markup}U+001B[31mU+0007')
+        tab.type('/', markup, Keys.ENTER)
+        arrives('search', 'What begins with')

@@ -1,0 +1,139 @@
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "tests/unit/api/desk.h"
+
+namespace gavel::api {
+namespace {
+
+using nlohmann::json;
+using testing::Desk;
+using ::testing::HasSubstr;
+using ::testing::Not;
+
+// What a pulse has told within the next so many looks.
+std::string told_within(Desk& desk, testing::FakeCall& pulse, int looks) {
+    desk.take_mail();
+    for (int i = 0; i < looks; ++i) desk.pass(std::chrono::milliseconds(200));
+    return std::exchange(pulse.stream, {});
+}
+
+bool tells_of_a_change(Desk& desk, testing::FakeCall& pulse) {
+    return told_within(desk, pulse, 1).find("event: changed") != std::string::npos;
+}
+
+TEST(PulseStream, TellsOnceOfAllChangesBetweenTwoLooksAndOfNoOthers) {
+    Desk desk;
+    const auto pulse = desk.get("/v1/pulse?prefix=app/");
+    EXPECT_TRUE(tells_of_a_change(desk, *pulse));
+
+    desk.gateway.put("other", "v");
+    EXPECT_FALSE(tells_of_a_change(desk, *pulse));
+
+    for (int i = 0; i < 50; ++i) desk.gateway.put("app/a", "secret");
+    EXPECT_EQ(told_within(desk, *pulse, 1), "event: changed\ndata: {\"revision\":51}\n\n");
+}
+
+TEST(PulseStream, TellsOfTheQueueOfItsLockAndOfTheHoldersLeases) {
+    using statemachine::AcquireLock;
+    Desk desk;
+    desk.gateway.lease = std::chrono::seconds(7);
+    const auto holder = desk.gateway.open_session();
+    const auto one = desk.gateway.open_session();
+    const auto other = desk.gateway.open_session();
+    for (const char* name : {"a", "ab"})
+        desk.gateway.run(AcquireLock{.name = name, .session = holder});
+    const auto pulse = desk.get("/v1/pulse?lock=a");
+    EXPECT_THAT(told_within(desk, *pulse, 0), HasSubstr(R"("expires_in":"7s")"));
+
+    desk.gateway.run(AcquireLock{.name = "ab", .session = one, .wait = 9'000});
+    EXPECT_FALSE(tells_of_a_change(desk, *pulse));
+    desk.gateway.run(AcquireLock{.name = "a", .session = one, .wait = 9'000});
+    EXPECT_TRUE(tells_of_a_change(desk, *pulse));
+
+    desk.gateway.run(statemachine::EndSession{one});
+    desk.gateway.run(AcquireLock{.name = "a", .session = other, .wait = 9'000});
+    EXPECT_TRUE(tells_of_a_change(desk, *pulse)) << "the queue is as long as it was";
+    const json waited = desk.get("/v1/locks?waited")->json().at("locks");
+    ASSERT_EQ(waited.size(), 1U);
+    EXPECT_EQ(waited[0].at("name"), "a");
+    EXPECT_TRUE(waited[0].contains("waited_since"));
+}
+
+TEST(PulseStream, TellsOfTheEndOfItsSession) {
+    Desk desk;
+    const auto session = desk.gateway.open_session();
+    const auto pulse = desk.get("/v1/pulse?session=s1");
+    told_within(desk, *pulse, 1);
+
+    desk.gateway.run(statemachine::EndSession{session});
+
+    EXPECT_TRUE(tells_of_a_change(desk, *pulse));
+}
+
+TEST(PulseStream, BeatsEachSecondAndTellsHealthWhenItDiffers) {
+    Desk desk({.cluster_name = "production"});
+    const auto pulse = desk.get("/v1/pulse?members");
+    EXPECT_THAT(told_within(desk, *pulse, 0), HasSubstr("event: health"));
+    const std::string quiet = told_within(desk, *pulse, 5);
+    EXPECT_THAT(quiet, HasSubstr(R"("cluster_name":"production")"));
+    EXPECT_THAT(quiet, Not(HasSubstr("event: health")));
+
+    desk.gateway.edit_status().leader_id = 0;
+
+    EXPECT_THAT(told_within(desk, *pulse, 5), HasSubstr(R"("code":"no-leader")"));
+}
+
+TEST(PulseStream, TellsNothingOfWhatItsCallerMayNotReadAndEndsWithHisRights) {
+    Desk desk;
+    desk.gateway.lease = std::chrono::seconds(7);
+    const auto holder = desk.gateway.open_session();
+    desk.gateway.run(statemachine::AcquireLock{.name = "a", .session = holder});
+    desk.change_access(statemachine::EnableAccess{});
+    const auto app = desk.enrol(
+        "app", {.rules = {{statemachine::Realm::config, "app/", statemachine::verb::read}}});
+    const auto pulse = desk.get("/v1/pulse?key=secret&lock=a&session=s1&members", {app});
+    const std::string first = told_within(desk, *pulse, 6);
+    EXPECT_THAT(first, HasSubstr("event: beat"));
+    EXPECT_THAT(first, Not(HasSubstr("event: health")));
+    EXPECT_THAT(first, Not(HasSubstr("event: leases")));
+
+    desk.gateway.put("secret", "v");
+    desk.gateway.run(statemachine::EndSession{holder});
+    EXPECT_FALSE(tells_of_a_change(desk, *pulse));
+
+    desk.change_access(statemachine::SetPolicy{{.name = "app"}});
+    EXPECT_THAT(told_within(desk, *pulse, 1), HasSubstr("event: access"));
+    EXPECT_TRUE(pulse->ended);
+    EXPECT_EQ(desk.watches.taken(), 0U);
+}
+
+TEST(Health, HasTheAlarmsOfOthersAndNamesAMissingMemberOnce) {
+    using namespace std::chrono_literals;
+    Desk desk({}, {}, {testing::a_member(1), testing::a_member(2), testing::a_member(3)});
+    const auto& own = desk.gateway.edit_status();
+    desk.gateway.views[2] = {
+        .last_contact = 100ms,
+        .version = own.version,
+        .newest_level = statemachine::newest_level,
+        .condition = Condition{.ready = true,
+                               .leader_id = own.leader_id,
+                               .alarms = {"the volume is full",
+                                          "member 3 (n3) was not heard from for 10 s or longer"}}};
+    desk.gateway.views[3] = {.last_contact = 20s};
+
+    const json health = desk.get("/v1/health")->json();
+
+    std::vector<std::string> problems;
+    for (const json& finding : health.at("findings")) {
+        if (finding.at("level") == "problem")
+            problems.push_back(finding.at("code").get<std::string>() + ' ' +
+                               finding.at("who").get<std::string>());
+    }
+    EXPECT_THAT(problems,
+                ::testing::ElementsAre("no-fault-tolerated ", "member-unreachable n3", "alarm n2"));
+    EXPECT_EQ(health.at("alive"), 2);
+}
+
+}  // namespace
+}  // namespace gavel::api
