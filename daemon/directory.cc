@@ -133,6 +133,8 @@ Result<Remedy, StorageError> remedy_for(const Options& options, const Misfit& mi
         misfit.is_alone || (misfit.objection && is_lone_despite_join(options, misfit.kept));
     const bool has_rival = is_lone && cluster_runs(options);
     const bool is_awaited = is_lone && !has_rival && is_first_in_join(options);
+    // A probe that was cut short has told nothing, and no new directory would follow.
+    if (is_asked_to_stop()) return StorageError{"--join: ended before the cluster answered"};
     if ((!is_awaited || misfit.objection) && may_give_way(options, misfit.kept)) {
         const auto discarded = discard_if_unused(options.data_dir);
         if (!discarded) return discarded.error();

@@ -238,6 +238,7 @@ paths:
                           items: {$ref: '#/components/schemas/Holder'}
                         holder_count: {type: integer}
                         queue_length: {type: integer}
+                        delay: {$ref: '#/components/schemas/LockDelay'}
                         waited_since: {description: By the first in the queue., type: string, format: date-time}
                   next_cursor: {$ref: '#/components/schemas/Cursor'}
         '400': {$ref: '#/components/responses/Problem'}
@@ -2999,6 +3000,17 @@ components:
         token: {$ref: '#/components/schemas/Token'}
         session: {$ref: '#/components/schemas/SessionId'}
         since: {type: string, format: date-time}
+    LockDelay:
+      description: |
+        Nobody new is granted the lock, for whose holder lapsed. It may last beyond `until` when another
+        leader takes over; an operator ends it by a release by force.
+      type: object
+      required: [remaining, since, until]
+      properties:
+        remaining: {$ref: '#/components/schemas/Duration'}
+        since: {type: string, format: date-time}
+        until: {type: string, format: date-time}
+
     Holder:
       type: object
       required: [session, token]
@@ -3037,16 +3049,7 @@ components:
               mode: {$ref: '#/components/schemas/LockMode'}
               since: {type: string, format: date-time}
               metadata: {$ref: '#/components/schemas/Metadata'}
-        delay:
-          description: |
-            Nobody new is granted the lock, for whose holder lapsed. It may last beyond `until` when another
-            leader takes over; an operator ends it by a release by force.
-          type: object
-          required: [remaining, since, until]
-          properties:
-            remaining: {$ref: '#/components/schemas/Duration'}
-            since: {type: string, format: date-time}
-            until: {type: string, format: date-time}
+        delay: {$ref: '#/components/schemas/LockDelay'}
         last_release:
           type: object
           required: [session, token, at, reason]

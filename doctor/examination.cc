@@ -213,10 +213,11 @@ void Examination::anonymous() {
     }
     std::string callers;
     for (const auto& address : addresses) callers += (callers.empty() ? "" : ", ") + address;
-    add(Level::warning, "anonymous-open", "",
-        "anonymous may still do everything; " +
-            (callers.empty() ? "nobody" : shorten(callers, 200)) +
-            " came without an identity in the last 10 minutes",
+    const std::string who_came = picture_.knows_callers
+                                     ? (callers.empty() ? "nobody" : shorten(callers, 200)) +
+                                           " came without an identity in the last 10 minutes"
+                                     : "gavel access status tells who comes without an identity";
+    add(Level::warning, "anonymous-open", "", "anonymous may still do everything; " + who_came,
         "Give each client a token or certificate, then: gavel identity set anonymous "
         "--no-policies");
 }

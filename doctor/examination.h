@@ -45,6 +45,7 @@ struct Picture {
     std::vector<const MemberStatus*> told{};  // Of each member that has told of itself, once.
     std::set<std::uint64_t> out_of_reach{};   // They may be well, but cannot be asked.
     bool is_partial{};                        // Such a one may lead.
+    bool knows_callers = true;                // Of every member that has told.
 
     const MemberStatus* find(std::uint64_t member) const;
 };

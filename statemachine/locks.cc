@@ -199,6 +199,7 @@ Outcome Locks::ask_again(Step& step, Revision place, const Asked& asked) {
     for (const auto part : parts_of(first, place)) {
         Entry& entry = part->second;
         position = std::max(position, entry.queue.position_of(place));
+        if (entry.queue.at(place)->details != asked.details) entry.details_changed = step.revision;
         Ptr<Waiter>& present = entry.queue[place];
         RowKey row = waiter_row(*present);
         const std::uint64_t replaced = row_hash(row, present);

@@ -102,8 +102,9 @@ private:
         std::uint64_t hash{};
         Holders holders{};
         WaitQueue queue{};
-        std::size_t sharing{};  // Who share it or wait to.
-        std::uint64_t limit{};  // Theirs.
+        std::size_t sharing{};       // Who share it or wait to.
+        std::uint64_t limit{};       // Theirs.
+        Revision details_changed{};  // Of a waiter. No part of the state: for digest_of_queues().
     };
     using Table = std::map<std::string, Entry, std::less<>>;
     struct Asked {  // An acquire.

@@ -163,6 +163,7 @@ std::optional<std::uint64_t> Locks::digest_of_queues(std::string_view name, bool
         if (++looked_at > looked_at_max) return std::nullopt;
         const WaitQueue& queue = at->second->second.queue;
         digest.text(at->first).number(queue.size()).number(queue.rbegin()->first);
+        digest.number(at->second->second.details_changed);
     }
     for (auto at = delayed_.lower_bound(name); at != delayed_.end() && is_meant(*at); ++at) {
         if (++looked_at > looked_at_max) return std::nullopt;

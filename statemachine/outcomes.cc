@@ -2,7 +2,18 @@
 
 namespace gavel::statemachine {
 
+namespace {
+
+// It is kept, as any failed precondition is.
+bool is_changed_since(const Outcome& outcome) {
+    const auto* refused = std::get_if<RollBackRefused>(&outcome);
+    return refused != nullptr && refused->reason == RollBackRefused::Reason::changed;
+}
+
+}  // namespace
+
 bool lacks_room(const Outcome& outcome) {
+    if (is_changed_since(outcome)) return false;
     return std::visit([]<class T>(const T&) { return LackOfRoom<T>; }, outcome);
 }
 
@@ -12,7 +23,7 @@ bool is_passing(const Outcome& outcome) {
                       "an outcome stands in one list of outcomes.h");
         return LackOfRoom<T> || Outdated<T>;
     };
-    return std::visit(passes, outcome);
+    return std::visit(passes, outcome) && !is_changed_since(outcome);
 }
 
 }  // namespace gavel::statemachine

@@ -34,10 +34,11 @@ struct Step {
     std::vector<Ptr<KeyValue>> got{};    // By the gets of a transaction.
     std::vector<SessionId> unclaimed{};  // Let go of the last lock they had or waited for.
     std::size_t granted{};               // Locks handed on to those who waited.
-    std::string signer{};                // identity_name() of the command, for its events.
+    std::string signer{};  // identity_name() of the command, for what follows from it.
 
     IdentityId owner() const { return identity != nullptr ? identity->id : anonymous_id; }
     std::string identity_name() const {
+        if (identity == nullptr && level >= signature_level) return signer;
         return owner() != anonymous_id ? identity->name : std::string();
     }
     Allowance allowance() const { return identity != nullptr ? identity->allowance : Allowance{}; }

@@ -111,19 +111,14 @@ RollBackPlan Timeline::plan(const RollBack& command, Revision applied, FormatLev
     if (looked_at.size() > limits_.rolled_back_looked_at) {
         return refuse(refusal(Reason::too_many_keys));
     }
-    if (command.is_prefix && command.to < versions_.floor()) {
+    if (command.is_prefix &&
+        std::min(command.to, command.if_as_at.value_or(command.to)) < versions_.floor()) {
         return refuse(refusal(Reason::compacted, {}, versions_.floor()));
     }
     std::uint64_t bytes = 0;
     for (const Name& one : looked_at) {
-        if (command.if_as_at) {
-            const KeyAt seen = versions_.at(one.present, one.past, *command.if_as_at);
-            // Ephemeral keys change often, and their past is soon forgotten.
-            const bool is_as_seen =
-                seen.known ? lasting_revision(seen.value) == lasting_revision(one.present)
-                           : is_ephemeral(one.present);
-            if (!is_as_seen) return refuse(refusal(Reason::changed, one.key));
-        }
+        if (auto changed = command.if_as_at ? change_since(one, *command.if_as_at) : std::nullopt)
+            return refuse(*std::move(changed));
         if (is_ephemeral(one.present) && !level_1::needs_the_past_of_ephemeral_keys(level))
             continue;
         const KeyAt then = versions_.at(one.present, one.past, command.to);
@@ -142,6 +137,15 @@ RollBackPlan Timeline::plan(const RollBack& command, Revision applied, FormatLev
         if (bytes > limits_.rolled_back_bytes) return refuse(refusal(Reason::too_large));
     }
     return plan;
+}
+
+std::optional<RollBackRefused> Timeline::change_since(const Name& one, Revision revision) const {
+    using Reason = RollBackRefused::Reason;
+    const KeyAt seen = versions_.at(one.present, one.past, revision);
+    if (!seen.known)
+        return refusal(Reason::compacted, one.key, versions_.known_from(one.present, one.past));
+    if (lasting_revision(seen.value) == lasting_revision(one.present)) return std::nullopt;
+    return refusal(Reason::changed, one.key);
 }
 
 std::vector<Timeline::Name> Timeline::names(std::string_view prefix, std::string_view after,

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <string_view>
 #include <vector>
 
@@ -37,6 +38,7 @@ private:
     std::vector<Name> names(std::string_view prefix, std::string_view after,
                             std::size_t limit) const;
     Name name(std::string_view key) const;
+    std::optional<RollBackRefused> change_since(const Name& one, Revision revision) const;
 
     const Limits& limits_;
     const Keys& keys_;

@@ -1,6 +1,7 @@
 // Requests to the member that serves the page. Addresses are relative, so a proxy may put it under a path.
 
 import {escaped, queryOf} from './places.js';
+import {sentence} from './words.js';
 
 /** @typedef {Record<string, string | number | boolean | undefined>} Parameters */
 
@@ -15,6 +16,9 @@ export class Problem extends Error {
         this.code = code;
         this.violations = violations;
     }
+
+    // A refusal begins with the identity's name, whose case counts.
+    get inWords() { return this.code === 'forbidden' ? `${this.message}.` : sentence(this.message); }
 
     // The same request may have another end.
     get mayPass() { return this.status === 0 || this.status === 429 || this.status >= 500; }

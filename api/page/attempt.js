@@ -2,7 +2,6 @@
 
 import {asProblem} from './api.js';
 import {h} from './dom.js';
-import {sentence} from './words.js';
 
 /** @import {Problem} from './api.js' */
 
@@ -45,7 +44,7 @@ export class Attempt {
         if (this.isUnsure) return h('p', null, 'No answer came, and it may have been written. Press again: it is never written twice.');
         /** @type {Record<string, string>} */
         const own = {'no-leader': 'Nobody leads.', 'precondition-failed': 'Somebody else was faster.'};
-        const why = own[problem.code] ?? sentence(problem.message.replace(/; nothing was done$/, ''));
+        const why = own[problem.code] ?? problem.inWords.replace(/; nothing was done\.$/, '.');
         return [h('p', null, `${why} Nothing was written.`), problem.violations.length > 0 && h('ul', null,
             problem.violations.map((each) => h('li', null, h('code', null, each.pointer || 'The value'), ` ${each.reason}`)))];
     }

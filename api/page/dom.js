@@ -5,12 +5,11 @@
 const handlers = /** @type {const} */ (['onclick', 'oninput', 'onsubmit', 'onkeydown']);
 
 // They show nothing, or turn the text around them, so one name could pass for another.
-// eslint-disable-next-line no-control-regex
-const unseen = /([\0-\x08\x0b-\x1f\x7f-\x9f\xad\u061c\u200b\u200e\u200f\u2028-\u202e\u2060-\u2069\ufeff])/;
+const unseen = /((?![\t\n])[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}])/u;
 const markedMax = 1000;
 
 /** @param {string} character */
-const codePoint = (character) => `U+${character.charCodeAt(0).toString(16).toUpperCase().padStart(4, '0')}`;
+const codePoint = (character) => `U+${character.codePointAt(0)?.toString(16).toUpperCase().padStart(4, '0')}`;
 
 /** For titles and announcements. @param {string} text */
 export const spelled = (text) => text.split(unseen).map((part, i) => i % 2 ? `‹${codePoint(part)}›` : part).join('');

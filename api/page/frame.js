@@ -6,7 +6,7 @@ import {otherCluster, to} from './places.js';
 import {isSilent, line} from './pulse.js';
 import {caller} from './sign_in.js';
 import {redraw} from './signals.js';
-import {changeZone, clock, clockNow, now, sentence, zone} from './words.js';
+import {changeZone, clock, clockNow, now, zone} from './words.js';
 
 /** @import {Problem} from './api.js' */
 /** @import {Child, Place} from './shapes.js' */
@@ -38,7 +38,7 @@ export function trouble(place, unread) {
     const {beat} = line;
     const asOf = beat ? `You see how things were at ${clock(now())}.` : '';
     if (isSilent()) return problem(`${location.host} does not answer.`, `${asOf} It is asked again each second.`);
-    if (line.trouble?.mayPass) return problem(`${location.host} tells no news.`, `${sentence(line.trouble.message)} ${asOf}`);
+    if (line.trouble?.mayPass) return problem(`${location.host} tells no news.`, `${line.trouble.inWords} ${asOf}`);
     if (!beat || line.trouble) return null;
     const meant = otherCluster(beat.cluster_id);
     if (meant) {
@@ -48,5 +48,5 @@ export function trouble(place, unread) {
     const way = place.kind !== '' && h('a', {href: to('')}, 'What to do');
     if (!beat.leader_id) return problem('Nobody leads.', 'Nothing can be changed now, and what you see may be old. ', way);
     if (!beat.ready) return problem('This member does not serve.', 'What you see may be old. ', way);
-    return unread && problem('This view could not be read again.', `${sentence(unread.message)} What you see may be old.`);
+    return unread && problem('This view could not be read again.', `${unread.inWords} What you see may be old.`);
 }

@@ -47,7 +47,7 @@ function noMajority(health) {
     return row('problem',
         `${own} hears nothing from ${listed(missing.map((each) => each.name))}. ${health.quorum} voters of ${health.voters} are needed, ${health.alive} ${health.alive === 1 ? 'is' : 'are'} there.`,
         [`Start what is down. If one answers you, the network to ${own} is cut instead: `, missing.map((each, i) => [i > 0 && ', ', pageOf(each, each.name)]),
-            '. Nothing is lost, and held locks stay held. Only if a majority of the disks is lost for good is there ', h('code', null, 'gaveld recover'), '.']);
+            '. The others may then have gone on. While no majority runs, nothing is lost and no session lapses. Only if a majority of the disks is lost for good is there ', h('code', null, 'gaveld recover'), '.']);
 }
 
 /** @param {Finding} finding @param {Health} health */
@@ -64,7 +64,7 @@ export function findings(health, isEmpty) {
     // The heading or another finding says that already.
     const implied = [
         ...has('no-quorum') ? ['no-quorum', 'no-leader', 'no-leader-known', 'member-unreachable', 'never-heard-from'] : [],
-        ...has('no-quorum') || has('no-leader') ? ['not-ready'] : [],
+        ...!health.leader_id || has('no-quorum') ? ['not-ready'] : [],
         ...missingOf(health).length ? ['no-fault-tolerated'] : [], ...isEmpty ? ['single-voter'] : []];
     const rows = health.findings.filter((each) => !implied.includes(each.code)).map((each) => findingRow(each, health));
     if (has('no-quorum')) rows.unshift(noMajority(health));

@@ -11,14 +11,14 @@ import {to} from './places.js';
 import {may} from './pulse.js';
 import {steady} from './steady.js';
 import {isPlain, putValue, readValue, shownValue} from './value.js';
-import {clock, gavel, sentence, size} from './words.js';
+import {clock, gavel, size} from './words.js';
 
 /** @import {Version, View} from './shapes.js' */
 /** @import {Value} from './value.js' */
 /**
  * `then` is what the address names: a value, or why there is none.
  * @typedef {{key: string, present: Value | null, then: Value | string | null, schema: string | undefined, mayWrite: boolean,
- *     past: {changes: Version[], next_cursor?: string} | null}} OneKey
+ *     past: {changes: Version[], next_cursor?: string} | null, deletion: Version | undefined}} OneKey
  */
 
 /** @param {Value} from @param {Value} into */
@@ -28,8 +28,8 @@ function change(from, into) {
     return [types, h('p', null, `It had ${size(from.bytes.length)}, and gets ${size(into.bytes.length)}. Such values are not compared here.`)];
 }
 
-/** @param {Value} then @param {Value | null} present */
-function goBack(then, present) {
+/** @param {Value} then @param {OneKey} data */
+function goBack(then, {present, deletion}) {
     const {key, version, revision} = then;
     confirm({
         title: `Bring ${key} back to version ${version}?`,
@@ -37,7 +37,7 @@ function goBack(then, present) {
             `It becomes a new version, with the bytes of version ${version}. Whoever watches the key is told at once.`,
             'Only this key changes, and only if nobody else changes it first.'],
         button: `Put version ${version} back`,
-        same: (reason) => gavel('rollback', key, {to: revision, 'if-as-at': present?.revision ?? '', reason}),
+        same: (reason) => gavel('rollback', key, {to: revision, 'if-as-at': (present ?? deletion)?.revision ?? '', reason}),
         outdated: (/** @type {OneKey} */ data) => data.present?.revision === present?.revision ? '' : 'The key has changed meanwhile. Close this, and look again.',
         async carryOut(reason, fields) {
             const made = await putValue(then, present, reason || `back to version ${version}`, fields);
@@ -47,7 +47,9 @@ function goBack(then, present) {
 }
 
 /** @param {Value} then @param {OneKey} data */
-function oldVersion(then, {key, present, past, mayWrite}) {
+function oldVersion(then, data) {
+    const {key, present, past, mayWrite} = data;
+    const isSame = present?.type === then.type && present.bytes.length === then.bytes.length && present.bytes.every((byte, i) => byte === then.bytes[i]);
     const time = past?.changes.find((each) => each.revision === then.revision)?.time;
     return [
         h('p', {class: 'notice'}, `This is version ${then.version}${time ? `, of ${clock(time)}` : ''}. `,
@@ -55,7 +57,7 @@ function oldVersion(then, {key, present, past, mayWrite}) {
         shownValue(then),
         h('p', {class: 'acts'}, !mayWrite ? h('span', {class: 'quiet'}, 'To go back, ', lackOf('write', 'this key'))
             : then.session || present?.session ? h('span', {class: 'quiet'}, 'A value that goes with a session is not put here.')
-                : opener(`Back to version ${then.version}…`, () => goBack(then, present))),
+                : isSame ? h('span', {class: 'quiet'}, 'The key has this value now, too.') : opener(`Back to version ${then.version}…`, () => goBack(then, data))),
         present && h('section', null, subtitle(`What has changed since version ${then.version}`), change(then, present)),
     ];
 }
@@ -63,7 +65,7 @@ function oldVersion(then, {key, present, past, mayWrite}) {
 /** @param {Value} present @param {boolean} mayWrite */
 function presentVersion(present, mayWrite) {
     const words = (/** @type {import('./shapes.js').Child} */ text) => h('p', {class: 'below'}, text);
-    const byCommand = [words('It cannot be changed here. In a terminal:'), command(gavel('put', present.key, {file: 'FILE', 'if-revision': present.revision}))];
+    const byCommand = [words('It cannot be changed here. In a terminal:'), command(gavel('put', present.key, {file: 'FILE', 'content-type': present.type, 'if-revision': present.revision}))];
     return [shownValue(present), !mayWrite ? words(['To change it, ', lackOf('write', 'this key')])
         : present.session ? words('It goes with a session, so only that client changes it.')
             : isPlain(present) ? h('p', {class: 'acts'}, opener('Change…', () => beginDraft(present))) : byCommand];
@@ -71,12 +73,11 @@ function presentVersion(present, mayWrite) {
 
 /** @param {OneKey} data */
 function body(data) {
-    const {key, present, then, past, mayWrite} = data;
-    if (typeof then === 'object' && then && then.revision !== present?.revision) return oldVersion(then, data);
-    const deletion = past?.changes.find((each) => each.kind === 'delete');
-    return [typeof then === 'string' && h('p', {class: 'notice'}, `${then} This is how it is now.`),
+    const {key, present, then, deletion, mayWrite} = data;
+    if (typeof then === 'object' && then && then.revision !== present?.revision) return h('div', null, oldVersion(then, data));
+    return [typeof then === 'string' && h('p', {class: 'notice'}, `${then} This is how it is now.`), editor(key, present) ?? h('div', null,
         present ? presentVersion(present, mayWrite) : deletion ? h('p', {class: 'lead'}, `It was deleted at ${clock(deletion.time)}. Each of its versions leads back.`)
-            : [h('p', {class: 'lead'}, 'There is no such key, and nothing is remembered of one. This makes it:'), command([...gavel('put', key), 'VALUE'])]];
+            : [h('p', {class: 'lead'}, 'There is no such key, and you see no past of one. This makes it:'), command([...gavel('put', key), 'VALUE'])])];
 }
 
 /** @param {OneKey} data @param {URLSearchParams} query */
@@ -94,7 +95,7 @@ function versions({key, present, then, past}, query) {
 const readOld = (key, revision) => readValue(key, revision).catch((error) => {
     const problem = asProblem(error);
     if (problem.mayPass) throw problem;
-    return problem.status === 404 ? `The key was not there at revision ${revision}.` : `Revision ${revision} cannot be shown. ${sentence(problem.message)}`;
+    return problem.status === 404 ? `The key was not there at revision ${revision}.` : `Revision ${revision} cannot be shown. ${problem.inWords}`;
 });
 
 /** @type {View<OneKey>} */
@@ -104,17 +105,21 @@ export const keyView = {
     async load({name: key, query}) {
         const at = query.get('at');
         const present = await readValue(key).catch(orNull(404));
+        const readPast = (/** @type {string | undefined} */ cursor) => get('history', {key, keys_only: true, limit: 20, cursor}).catch(orNull(403, 404));
         const [then, past, all, mayWrite] = await Promise.all([
             at && at !== String(present?.revision) ? readOld(key, at) : null,
-            get('history', {key, keys_only: true, limit: 20, cursor: query.get('cursor') ?? undefined}).catch(orNull(403, 404)),
+            readPast(query.get('cursor') ?? undefined),
             getIfAllowed('schemas'), may('config', 'write', key)]);
         /** @type {string[]} By prefix, so the longest that fits comes last. */
         const prefixes = all?.schemas.map((/** @type {{prefix: string}} */ each) => each.prefix) ?? [];
-        return {key, present, then, past, mayWrite, schema: prefixes.filter((each) => key.startsWith(each)).at(-1)};
+        /** @type {Version[] | undefined} */
+        const newest = (!present && query.has('cursor') ? await readPast(undefined) : past)?.changes;
+        const deletion = newest?.find((each) => each.kind === 'delete');
+        return {key, present, then, past, deletion, mayWrite, schema: prefixes.filter((each) => key.startsWith(each)).at(-1)};
     },
     draw({query}, data) {
         const {key, present, schema} = data;
-        return [keyTitle(key), h('div', {class: 'beside'}, h('div', null, editor(key, present) ?? h('div', null, body(data))),
+        return [keyTitle(key), h('div', {class: 'beside'}, h('div', null, body(data)),
             h('aside', null, h('div', null, versions(data, query)), present && facts([['Type', name(present.type)], ['Size', size(present.bytes.length)], ['Revision', present.revision],
                 schema !== undefined && ['Schema of', name(schema)], present.session ? ['Goes with', link('sessions', present.session)] : false], 'small')))];
     },

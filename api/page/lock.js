@@ -29,15 +29,19 @@ function whoComesNext({queue: [next], holder_count, delay}) {
     return [strong(next), ' gets the lock in the same moment and begins, unless it waits for other locks, too.'];
 }
 
+/** All that the effects of a release rest on. @param {Lock} lock */
+const outlookOf = (lock) => [lock.queue[0]?.session, lock.holder_count > 1, Boolean(lock.delay)].join();
+
 /** @param {Lock} lock @param {Holder} holder */
 function force(lock, holder) {
     const {token, session} = holder;
+    const isShared = (/** @type {Lock} */ one) => one.holders.filter((each) => each.token === token).length > 1;
     confirm({
         title: `Take ${lock.name} from ${whose(holder)}?`,
         effects: [
             [strong(holder), ' loses the lock at once. ', h('b', null, 'This does not stop its process'), ', which may go on working: stop it first if you can.'],
             whoComesNext(lock),
-            lock.holders.filter((each) => each.token === token).length > 1 ? `Others share the token ${token}, so writes that name only the token are still taken.`
+            isShared(lock) ? `Others share the token ${token}, so writes that name only the token are still taken.`
                 : `Writes that carry the old token ${token} are refused. What does not check tokens may be written by both.`,
             'It cannot be undone.',
         ],
@@ -46,7 +50,7 @@ function force(lock, holder) {
         same: (reason) => gavel('locks break', lock.name, {token, session, reason: reason || 'WHY'}),
         outdated(/** @type {OneLock} */ {lock: present}) {
             if (!present.holders.some((each) => grantOf(each) === grantOf(holder))) return `${whose(holder)} does not hold it any more. There is nothing to do here.`;
-            return present.queue[0]?.session === lock.queue[0]?.session ? '' : 'Who comes next has changed meanwhile. Close this, and look again.';
+            return outlookOf(present) === outlookOf(lock) && isShared(present) === isShared(lock) ? '' : 'Who else holds it, or comes next, has changed meanwhile. Close this, and look again.';
         },
         async carryOut(reason, fields) {
             await send('DELETE', pathOf('locks', lock.name), {force: true, token, session, reason, author: author.get() || undefined}, fields);
@@ -60,18 +64,18 @@ const sessionLink = (session, data) => data.seesSessions ? link('sessions', sess
 
 /**
  * Holders come and go in its place, so it has the same lines for each, and for none.
- * @param {OneLock} data @param {Holder | undefined} holder @param {boolean} isNamed
+ * @param {OneLock} data @param {Holder | undefined} holder @param {Holder} [named] Of a list of them; without `holder` he has let go.
  */
-function holding(data, holder, isNamed) {
+function holding(data, holder, named) {
     const {lock} = data;
     const said = {...data.sessions.get(holder?.session ?? '')?.metadata, ...holder?.metadata};
     const process = /^([\w.-]+):(\d+)$/.exec(holder?.session_name ?? '');  // So `gavel lock` names its sessions.
-    const none = h('span', {class: 'quiet'}, 'Nobody holds it.');
-    return h('div', {class: 'holder'},
+    const none = h('span', {class: 'quiet'}, named ? 'It has let go of the lock.' : 'Nobody holds it.');
+    return h('div', {class: named && !holder ? 'holder gone' : 'holder'},
         facts([
-            isNamed && ['Holder', holder && strong(holder)],
+            named && ['Holder', strong(named)],
             ['Is it alive', h('div', {class: 'life'}, holder ? lifeOf(holder.session) : none)],
-            ['By its name', process ? `process ${process[2]} on ${process[1]}` : holder?.session_name],
+            ['By its name', h('div', {class: 'line'}, process ? `process ${process[2]} on ${process[1]}` : holder?.session_name)],
             ['Session', holder && sessionLink(holder.session, data)],
             ['Held since', holder && [clock(holder.since), holder.mode === 'shared' && `, shared${lock.limit ? ` by ${lock.limit} at most` : ''}`]],
             ['Fencing token', holder && h('a', {href: to('locks', lock.name, {token: holder.token})}, holder.token)],
@@ -84,20 +88,20 @@ function holding(data, holder, isNamed) {
 function holders(data) {
     const {lock} = data;
     const {rows, button} = steady('holders', lock.holders, grantOf, {most: holdersMax});
-    if (rows.length <= 1 && lock.holder_count <= 1) return h('section', null, holding(data, lock.holders[0], false));
-    return h('section', null, subtitle('Who holds it', button), rows.map(({item, isLive}) => holding(data, isLive ? item : undefined, true)),
+    if (rows.length <= 1 && lock.holder_count <= 1) return h('section', null, holding(data, lock.holders[0]));
+    return h('section', null, subtitle('Who holds it', button), rows.map(({item, isLive}) => holding(data, isLive ? item : undefined, item)),
         lock.holder_count > holdersMax && h('p', {class: 'below'}, `These are the first ${holdersMax} of ${count(lock.holder_count)}.`));
 }
 
 /** @param {OneLock} data */
 function queue(data) {
     const {lock} = data;
-    const {rows, button} = steady('queue', lock.queue, (each) => each.session, {most: 200, growsFreely: true});
+    const {rows, button} = steady('queue', lock.queue, (each) => `${each.session} ${each.since}`, {most: 200, growsFreely: true});
     return rows.length > 0 && h('section', null, subtitle('Who waits, in this order', button),
         table([['Place', 'place'], ['Client'], ['Session', 'wide'], ['Waits for', 'number'], ['Since', 'number wide']], rows.map(({key, item, isGone}) =>
             h('tr', {'data-key': key, class: isGone && 'gone'}, h('td', null, !isGone && item.position), h('td', null, h('span', {class: 'name'}, whose(item))),
-                h('td', {class: 'wide'}, sessionLink(key, data)),
-                h('td', {class: 'number'}, !isGone ? since(item.since) : lock.holders.some((each) => each.session === key) ? 'has it now' : 'has left'),
+                h('td', {class: 'wide'}, sessionLink(item.session, data)),
+                h('td', {class: 'number'}, !isGone ? since(item.since) : lock.holders.some((each) => each.session === item.session) ? 'has it now' : 'has left'),
                 h('td', {class: 'number wide'}, clock(item.since))))),
         lock.queue_length > 200 && h('p', {class: 'below'}, `These are the first 200 of ${count(lock.queue_length)}.`));
 }
@@ -114,7 +118,7 @@ const lastRelease = (last) => [subtitle('How it was last let go'), h('p', null, 
 function lead(lock) {
     const [first] = lock.queue;
     const waiting = !first ? 'Nobody waits.' : `${lock.queue_length === 1 ? 'One waits, for' : `${count(lock.queue_length)} wait, the first for`} ${since(first.since)}.`;
-    if (lock.held) return ['Held by ', h('b', {class: 'name'}, holdersOf(lock)), ` for ${since(lock.holders[0].since)}. ${waiting}`];
+    if (lock.held) return ['Held by ', h('b', {class: 'name line who'}, holdersOf(lock)), ` for ${since(lock.holders[0].since)}. ${waiting}`];
     if (lock.delay) return `Nobody gets it before ${clock(lock.delay.until)}, because its last holder lapsed. ${waiting}`;
     return first ? `Nobody holds it, and the first in its queue needs other locks, too. ${waiting}` : 'Free. Whoever asks gets it.';
 }
@@ -122,7 +126,7 @@ function lead(lock) {
 /** @param {Lock} lock @param {string} token */
 function aboutGrant(lock, token) {
     if (lock.holders.some((each) => String(each.token) === token)) return `The link that you opened is about the grant ${token}. It still holds.`;
-    return `The link that you opened is about the grant ${token}. It has ended, and this is how the lock is now.`;
+    return `The link that you opened is about the grant ${token}. It has ended, if there was one, and this is how the lock is now.`;
 }
 
 /** @type {View<OneLock>} */

@@ -18,7 +18,6 @@ import {sessionView} from './session.js';
 import {leaveSignIn, signIn} from './sign_in.js';
 import {announce, focusHeading, signals} from './signals.js';
 import {renewAll, underThePointer} from './steady.js';
-import {sentence} from './words.js';
 
 /** @import {Problem} from './api.js' */
 /** @import {Place, View} from './shapes.js' */
@@ -50,12 +49,14 @@ function content() {
     const {place, view, data, unread} = visit;
     const refusal = unread ?? (line.trouble?.mayPass ? null : line.trouble);
     if (data && line.beat) return view.draw(place, data);
-    return refusal && [title(view.title(place)), h('p', {class: 'lead'}, sentence(refusal.message))];
+    return refusal && [title(view.title(place)), h('p', {class: 'lead'}, refusal.inWords)];
 }
 
 function draw() {
     const {place, view, data, unread, outcome} = visit;
-    const shown = signIn(unread) ?? content();
+    const form = signIn(unread);
+    if (form) closeDialog();
+    const shown = form ?? content();
     underThePointer(() => {
         show(byId('header'), header(place));
         show(byId('band'), [trouble(place, data ? unread : null), outcome?.cloneNode(true)]);
@@ -138,6 +139,8 @@ document.addEventListener('visibilitychange', () => {
     listen();
 });
 addEventListener('keydown', (event) => {
+    // A key that is held would go on to whatever gets the focus.
+    if (event.key === 'Enter' && event.repeat && !(event.target instanceof HTMLTextAreaElement)) event.preventDefault();
     const isTyping = event.target instanceof HTMLInputElement || event.target instanceof HTMLTextAreaElement;
     if (event.key !== '/' || event.ctrlKey || event.metaKey || isTyping) return;
     event.preventDefault();

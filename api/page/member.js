@@ -7,7 +7,7 @@ import {absenceOf, findings, membersTable, ownOf, pageOf, roleOf, summary} from 
 import {command, facts, lackOf, name, opener, subtitle, title, wayUp} from './parts.js';
 import {line, may} from './pulse.js';
 import {done} from './signals.js';
-import {count, gavel, listed, sentence} from './words.js';
+import {count, gavel, listed} from './words.js';
 
 /** @import {Health, Member, View} from './shapes.js' */
 /** @typedef {{voters: number[], live: number, quorum: number}} Voters */
@@ -38,7 +38,7 @@ async function swap(health, old, newcomer) {
     /** @param {boolean} isDry @param {Record<string, string>} fields */
     const ask = (isDry, fields) => send('PUT', 'members', {epoch, dry_run: isDry || undefined}, {...fields, 'Content-Type': 'application/json'}, JSON.stringify({voters}));
     const from = location.hash;
-    const plan = await ask(true, {}).catch((error) => void done(`No plan could be made. ${sentence(asProblem(error).message)}`));
+    const plan = await ask(true, {}).catch((error) => void done(`No plan could be made. ${asProblem(error).inWords}`));
     if (!plan || location.hash !== from) return;
     /** @type {{level: string, detail: string}[]} */
     const reasons = plan.reasons;
@@ -100,7 +100,8 @@ function one(health, member, mayWrite) {
     const address = member.client_address;
     return [
         h('p', {class: 'lead'}, !member.heard ? `Missing ${absenceOf(member)}.`
-            : `It ${roleOf(member, health)}${member.lag ? ` and is ${count(member.lag)} slots behind` : ' and is up to date'}.`),
+            : `It ${roleOf(member, health)}${!line.beat?.ready || !health.leader_id ? '. Whether it is up to date is not known here'
+                : member.lag ? ` and is ${count(member.lag)} slots behind` : ' and is up to date'}.`),
         facts([['Clients reach it at', address ? pageOf(member, address) : 'not known'], ['Members reach it at', name(member.peer_address)], ['Version', member.version ?? 'not known']]),
         member.role === 'voter' && replacement(health, member, mayWrite)];
 }

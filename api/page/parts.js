@@ -43,7 +43,7 @@ export const whose = (claim) => claim.session_name || claim.session;
 
 /** @param {ListedLock} lock */
 export function holdersOf(lock) {
-    if (lock.holders.length === 0) return lock.queue_length ? 'nobody yet' : 'free';
+    if (lock.holders.length === 0) return lock.delay ? 'nobody, under a delay' : lock.queue_length ? 'nobody yet' : 'free';
     return whose(lock.holders[0]) + (lock.holder_count > 1 ? ` and ${lock.holder_count - 1} more` : '');
 }
 
@@ -93,7 +93,8 @@ export function noteInputs(note, isNeeded, isFixed) {
         keep(target.value);
         redraw();
     };
-    return h('p', {class: 'pair'},
+    // Enter opened the form, so it must not carry out the act as well.
+    return h('p', {class: 'pair', onkeydown: (/** @type {KeyboardEvent} */ event) => event.key === 'Enter' && event.preventDefault()},
         h('label', null, isNeeded ? 'Why' : 'Why (others will see it)', h('input', {
             name: 'reason', value: note.reason, required: isNeeded, readonly: isFixed, autocomplete: 'off', oninput: typing((text) => { note.reason = text; })})),
         h('label', {class: 'short'}, 'Your name', h('input', {

@@ -12,7 +12,7 @@ import {count, lasting, milliseconds, now} from './words.js';
 /** It decides whether to wait, to call somebody, or to act. @param {string} session */
 export function lifeOf(session) {
     const lease = line.leases.get(session);
-    if (!line.beat?.leader_id || (lease && !lease.expires_in)) return 'Not known: only a leader can tell. It does not lapse until there is one.';
+    if (!line.beat?.leader_id || (lease && !lease.expires_in)) return 'Not known: only a leader can tell, and this member reaches none.';
     if (!lease?.expires_in) return 'The leader is being asked.';
     const ttl = milliseconds(lease.ttl);
     const left = milliseconds(lease.expires_in) - Math.max(0, now() - lease.at);

@@ -17,10 +17,10 @@
  * @typedef {{session: string, session_name: string, since: string, mode: string}} Claim
  * @typedef {Claim & {token: number, metadata: object}} Holder
  * @typedef {{name: string, held: boolean, limit?: number, holders: Holder[], holder_count: number,
- *     queue_length: number, waited_since?: string}} ListedLock
+ *     queue_length: number, waited_since?: string, delay?: {until: string}}} ListedLock
  * @typedef {{session: string, session_name?: string, token: number, at: string, reason: string,
  *     author?: string, comment?: string, identity?: string}} Release
- * @typedef {ListedLock & {queue: (Claim & {position: number})[], delay?: {until: string},
+ * @typedef {ListedLock & {queue: (Claim & {position: number})[],
  *     last_release?: Release}} Lock
  * @typedef {{locks: ListedLock[], next_cursor?: string}} LockList
  * @typedef {{id: string, name: string, ttl: string, metadata: Record<string, unknown>, identity?: string,

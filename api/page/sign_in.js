@@ -4,8 +4,7 @@ import {token} from './api.js';
 import {h} from './dom.js';
 import {command, title} from './parts.js';
 import {isSilent, line} from './pulse.js';
-import {redraw, signals} from './signals.js';
-import {sentence} from './words.js';
+import {focusHeading, redraw, signals} from './signals.js';
 
 /** @import {Problem} from './api.js' */
 
@@ -38,7 +37,7 @@ function whyAsked(unread) {
     // Until anonymous is narrowed, a member takes a wrong token for none.
     const isIgnored = line.access?.enabled && line.access.identity === 'anonymous';
     if (token.get() && (refusal?.status === 401 || isIgnored)) return 'This cluster does not know that token. It may be mistyped, revoked or expired.';
-    if (refusal && token.get()) return `That token may read nothing here. ${sentence(refusal.message)}`;
+    if (refusal && token.get()) return `That token may read nothing here. ${refusal.inWords}`;
     return refusal || (isWanted && !isSilent()) ? 'This cluster has access control. The page shows what your token may see.' : '';
 }
 
@@ -53,10 +52,15 @@ export function signIn(unread) {
         input.value = '';
         use(given);
     };
-    return h('div', {'data-key': 'sign in'}, title('A token is needed'), h('p', {class: 'lead', role: 'alert'}, why),
+    const goOn = () => {
+        leaveSignIn();
+        redraw();
+        focusHeading();
+    };
+    return h('div', {'data-key': 'sign in', onkeydown: (/** @type {KeyboardEvent} */ event) => event.key === 'Escape' && goOn()}, title('A token is needed'), h('p', {class: 'lead', role: 'alert'}, why),
         h('form', {class: 'filter', onsubmit}, h('label', {for: 'token'}, 'Token'),
             h('input', {id: 'token', type: 'password', required: true, autocomplete: 'off', pattern: '\\s*[!-~]+\\s*', title: 'One word, as gavel token create prints it'}),
-            h('button', {class: 'main'}, 'Use it')),
+            h('button', {class: 'main'}, 'Use it'), isWanted && h('button', {type: 'button', onclick: goOn}, 'Go on without')),
         h('p', {class: 'quiet'}, 'This tab keeps it until it is closed. ', !isSecureContext && 'This connection has no TLS, so others on the way can read it. ', 'An operator makes one so:'),
         command(['gavel', 'token', 'create', 'IDENTITY']));
 }

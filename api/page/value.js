@@ -84,7 +84,7 @@ const opened = new Set();
 export function shownValue(value) {
     const {key, text, type, bytes} = value;
     if (text !== null && bytes.length <= plainMax) {
-        const isLaidOut = /^application\/([^;]*\+)?json/i.test(type) && !text.trim().includes('\n') && text.length > 60;
+        const isLaidOut = /^application\/([^;]*\+)?json *(;|$)/i.test(type) && !text.trim().includes('\n') && text.length > 60;
         return h('div', null, stored(isLaidOut ? layOut(text) : text),
             h('p', {class: 'quiet'}, isLaidOut ? 'Laid out to be read; stored on one line.' : text === '' ? 'The value is empty.' : text.includes('\r\n') && 'It has lines that end with CR LF.'));
     }

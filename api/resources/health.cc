@@ -6,7 +6,6 @@
 #include <deque>
 #include <utility>
 
-#include "api/access/ledger.h"
 #include "api/durations.h"
 #include "api/resources/resources.h"
 #include "doctor/examination.h"
@@ -67,11 +66,8 @@ MemberStatus own_account(const Call& call, const Status& status) {
                           status.state_bytes_max, status.alarms});
     account.key_bytes = status.key_bytes;
     const auto book = call.services.gateway.access();
-    if (book->is_on() && book != statemachine::closed_book() && !book->is_narrowed()) {
-        account.access = {.is_on = true,
-                          .anonymous_addresses = call.services.ledger.anonymous_addresses(
-                              std::chrono::steady_clock::now())};
-    }
+    account.access = {.is_on = book->is_on() && book != statemachine::closed_book(),
+                      .is_narrowed = book->is_narrowed()};
     return account;
 }
 
@@ -88,9 +84,12 @@ void drop_alarms_of_silence(MemberStatus& account, const KnownMember& missing) {
 doctor::Picture picture_of(const Call& call, const Status& status,
                            std::deque<MemberStatus>& accounts) {
     doctor::Picture picture{.best = &accounts.emplace_back(own_account(call, status)),
-                            .has_pending = status.epochs.size() > 1};
+                            .has_pending = status.epochs.size() > 1,
+                            .knows_callers = false};
     for (const MemberView& view : status.members) {
         const KnownMember& known = picture.members.emplace_back(as_known(view, status));
+        // It may lead, beyond a cut.
+        picture.is_partial = picture.is_partial || (known.voter && !known.is_heard());
         if (view.member.id != status.member_id && view.condition && known.is_heard())
             accounts.push_back(account_of(view, *view.condition));
     }

@@ -269,6 +269,8 @@ Response locks_listed(const Call& call, const LockList& list, const Leases& leas
         write_head(json, views[count], leases);
         const Machine::LockView& lock = views[count].lock;
         json.number("queue_length", lock.queue_length);
+        if (lock.lock != nullptr && lock.lock->delay > 0)
+            write_delay(json, *lock.lock, views[count]);
         if (!lock.queue.empty()) json.text("waited_since", format_time(lock.queue.front()->since));
         json.close('}');
     }

@@ -128,6 +128,8 @@ Response foreseen(const Planned& planned) {
 }
 
 void plan(const CallPtr& call, const RollBack& command) {
+    if (command.if_as_at && call->services.gateway.level() < statemachine::signature_level)
+        return respond(call, to_problem(Failure{Failure::Kind::needs_level}, false));
     auto options = read_options(*call);
     if (!options) return respond(call, options.error());
     options->large = true;

@@ -28,7 +28,7 @@ using statemachine::SessionId;
 constexpr int looks_per_beat = 5;
 constexpr std::size_t leases_of_a_pulse_max = 16;
 // A look runs on the core thread, and may take 2,000 steps for each.
-constexpr std::size_t lock_ranges_looked_at_max = 16;
+constexpr std::size_t ranges_looked_at_max = 16;
 
 // What a look finds, of which no event tells.
 struct Sighting {
@@ -36,10 +36,54 @@ struct Sighting {
     std::map<SessionId, statemachine::DurationMs> ttls{};  // Of those whose leases are told.
 };
 
-bool may_see_session(const Machine& state, const Pass& pass, SessionId session) {
+void add_queues(const Machine& state, const WatchFilter& filter, statemachine::Digest& digest) {
+    if (filter.locks.size() + filter.lock_names.size() > ranges_looked_at_max) {
+        digest.number(state.applied());
+        return;
+    }
+    for (const auto& prefix : filter.locks)
+        digest.number(state.digest_of_queues(prefix, true).value_or(state.applied()));
+    for (const auto& name : filter.lock_names)
+        digest.number(state.digest_of_queues(name, false).value_or(state.applied()));
+}
+
+// What governs the keys, and how much of their past is kept.
+void add_surroundings(const Machine& state, const std::vector<std::string>& keys,
+                      statemachine::Digest& digest) {
+    if (keys.empty() || keys.size() > ranges_looked_at_max) return;
+    const auto schemas = state.schemas();
+    for (const std::string& key : keys) {
+        digest.number(state.key_changes(key, state.applied() + 1, SIZE_MAX).changes.size());
+        for (const auto& schema : schemas) {
+            if (key.starts_with(schema->prefix)) digest.number(schema->revision);
+        }
+    }
+}
+
+// As much as GET /v1/sessions/{id} would tell. False: nothing.
+bool add_session(const Machine& state, const Pass& pass, SessionId id,
+                 statemachine::Digest& digest) {
+    using statemachine::Realm;
+    namespace verb = statemachine::verb;
+    constexpr std::size_t names_max = 1'000;
     const auto [caller, rights] = identify(*state.access(), pass.shown);
-    return rights->allows_all(statemachine::Realm::locks, statemachine::verb::read, {}) ||
-           !state.denial_of_keep_alive(caller, session);
+    const bool sees_all = rights->allows_all(Realm::locks, verb::read, {});
+    const auto session = state.session(id);
+    if (session == nullptr || (!sees_all && state.denial_of_keep_alive(caller, id))) return false;
+    // Others may use a session of anonymous, for names that this caller may not know.
+    const bool is_whole = sees_all || session->owner != statemachine::anonymous_id;
+    if (is_whole) {
+        digest.number(state.key_count_of(id)).number(state.held_count_of(id));
+        digest.number(state.waited_for_count_of(id));
+    }
+    for (const auto& names : {state.held_by(id, names_max), state.waited_for_by(id, names_max)}) {
+        for (const std::string& name : names) {
+            if (is_whole || rights->allows(Realm::locks, verb::read | verb::acquire, name))
+                digest.text(name);
+        }
+        digest.number(0);
+    }
+    return true;
 }
 
 // On the core thread. `session` 0: none.
@@ -47,26 +91,10 @@ Sighting sight(const Machine& state, const Pass& pass, const WatchFilter& filter
                SessionId session) {
     Sighting sighting;
     statemachine::Digest digest;
-    const auto add_queues = [&](const std::string& name, bool is_prefix) {
-        digest.number(state.digest_of_queues(name, is_prefix).value_or(state.applied()));
-    };
-    if (filter.locks.size() + filter.lock_names.size() > lock_ranges_looked_at_max) {
-        digest.number(state.applied());
-    } else {
-        for (const auto& prefix : filter.locks) add_queues(prefix, true);
-        for (const auto& name : filter.lock_names) add_queues(name, false);
-    }
-    const auto add_ttl = [&](SessionId id) {
-        if (const auto found = state.session(id)) sighting.ttls[id] = found->ttl;
-    };
-    if (session != 0 && may_see_session(state, pass, session)) {
-        constexpr std::size_t names_max = 1'000;
-        add_ttl(session);
-        digest.number(sighting.ttls.size()).number(state.key_count_of(session));
-        digest.number(state.held_count_of(session)).number(state.waited_for_count_of(session));
-        for (const auto& name : state.held_by(session, names_max)) digest.text(name);
-        for (const auto& name : state.waited_for_by(session, names_max)) digest.text(name);
-    }
+    add_queues(state, filter, digest);
+    add_surroundings(state, filter.keys, digest);
+    if (session != 0 && add_session(state, pass, session, digest))
+        sighting.ttls[session] = state.session(session)->ttl;
     sighting.digest = digest.value();
     return sighting;
 }

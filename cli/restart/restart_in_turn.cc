@@ -45,6 +45,7 @@ private:
     static constexpr std::chrono::milliseconds poll_pause{250};
     static constexpr Seconds patience{3};  // An election takes less.
     static constexpr int exit_not_restarted = 1;
+    static constexpr const char* sent_back = "it was sent back to its previous program";
 
     // A signal, or a failure that no waiting mends.
     struct Ended {
@@ -64,9 +65,9 @@ private:
         const int code = restart();
         if (code != exit_timed_out)
             static_cast<void>(client_.call(end_restart_call(own_.status.name, session_)));
-        if (code == exit_success && !options_.goes_back) {
-            static_cast<void>(client_.call(delete_note_call(own_.status.name)));
-        }
+        if (code == exit_success && !options_.goes_back)
+            static_cast<void>(
+                client_.call(unless_note_changed(delete_note_call(own_.status.name))));
         return code;
     }
 
@@ -84,11 +85,14 @@ private:
     // A run that began after the member was back clears it by itself.
     void clear_turn() {
         const auto runs = await_turns().runs_of(own_.status.name);
-        const auto is_later = [this](const Turns::Place& run) { return run.number() > back_at_; };
+        const auto is_later = [this](const Turns::Place& run) {
+            return run.number() > back_.applied;
+        };
         if (runs.empty() || std::ranges::any_of(runs, is_later)) return;
         enter();
         for (Turns turns = await_turns(); !has_later_run(turns); turns = await_turns()) {
-            if (turns.has(session_)) return end_earlier_runs(turns, has_been_restarted(turns));
+            if (turns.has(session_))
+                return end_earlier_runs(turns, turns.restart && turns.restart->boot < back_.boot);
             keep_place(turns);
         }
     }
@@ -148,7 +152,11 @@ private:
         if (session.empty()) return;
         Call end = end_session_call(session);
         end.patience = patience;
-        static_cast<void>(Client(context_.endpoints).call(end));  // No signal interrupts it.
+        const auto ended = Client(context_.endpoints).call(end);  // No signal interrupts it.
+        if (ended || ended.error().status == 404 || session != session_) return;
+        context_.say(
+            "its place stays, and holds other restarts up, until: gavel session end " + session,
+            Tone::bad);
     }
 
     bool has_later_run(const Turns& turns) const {
@@ -190,7 +198,8 @@ private:
         entered_at_ = turns.revision;
         const auto note = turns.notes.find(own_.status.name);
         own_note_ = note != turns.notes.end() ? note->second.revision : 0;
-        if (turns.overdue() || has_left_its_turn(own_, turns)) earlier_failure_ = turns.token;
+        const bool is_late = turns.restart && turns.restart->lasts > turns.restart->ready_within;
+        if (is_late || has_left_its_turn(own_, turns)) earlier_failure_ = turns.token;
         // The session outlives the restart, though nobody keeps it alive meanwhile.
         const auto ttl = std::max<std::chrono::milliseconds>(std::chrono::minutes(30),
                                                              2 * options_.ready_within);
@@ -226,7 +235,8 @@ private:
         if (options_.goes_back) return std::nullopt;
         for (const auto& [member, note] : turns.notes) {
             // A run that follows a failed one on the same member is its remedy.
-            if (note.ends_turn && note.revision > entered_at_ && member != own_.status.name)
+            const bool is_heeded = member != own_.status.name || note.why == sent_back;
+            if (note.ends_turn && note.revision > entered_at_ && is_heeded)
                 return member + ": " + note.why;
         }
         const bool is_news = turns.holder && turns.holder->member() != own_.status.name &&
@@ -329,7 +339,7 @@ private:
         std::uint64_t settling_boot = 0;
         for (Steady::time_point settled_at{};; pause()) {
             const bool runs_anew = look() && status.boot != old_boot;
-            if (runs_anew && status.ready && back_at_ == 0) back_at_ = status.applied;
+            if (runs_anew && status.ready && back_.boot == 0) back_ = status;
             if (runs_anew && status.ready && options_.goes_back && !is_alone())
                 tell_of_going_back();
             const bool is_well = runs_anew && status.ready && status.compared != 0;
@@ -382,21 +392,24 @@ private:
 
     void tell_of_going_back() {
         if (std::exchange(has_told_, true)) return;
-        if (!leave_note({.why = "it was sent back to its previous program", .ends_turn = true})) {
+        if (!leave_note({.why = sent_back, .ends_turn = true})) {
             context_.say("the other members cannot be told, so their restarts go on", Tone::bad);
         }
     }
 
     // A lone member gets none: it would count as used, and could not begin anew.
     bool leave_note(const Turns::Note& note) {
-        Call put = put_note_call(own_.status.name, note);
-        // Another run's note may have yet to end the others' turn.
-        if (own_note_ && !note.ends_turn) {
-            put.headers.emplace_back(
-                *own_note_ != 0 ? "If-Match" : "If-None-Match",
-                *own_note_ != 0 ? '"' + std::to_string(*own_note_) + '"' : "*");
-        }
-        return own_.members.size() > 1 && client_.call(put);
+        const Call put = put_note_call(own_.status.name, note);
+        return own_.members.size() > 1 &&
+               client_.call(note.ends_turn ? put : unless_note_changed(put));
+    }
+
+    // Another run's note may have yet to end the others' turn.
+    Call unless_note_changed(Call call) const {
+        if (own_note_ == 0U) call.headers.emplace_back("If-None-Match", "*");
+        if (own_note_ > 0U)
+            call.headers.emplace_back("If-Match", '"' + std::to_string(*own_note_) + '"');
+        return call;
     }
 
     const Context& context_;
@@ -407,7 +420,7 @@ private:
     std::string session_{};
     std::uint64_t entered_at_ = 0;             // A revision.
     std::uint64_t earlier_failure_ = 0;        // The token of a restart that had failed by then.
-    std::uint64_t back_at_ = 0;                // The revision at which its member was ready again.
+    MemberStatus back_{};                      // When its member was first ready again.
     std::optional<std::uint64_t> own_note_{};  // Its revision when this run entered; 0: none.
     std::optional<Turns::Place> watched_{};    // Another member that was seen restarting.
     bool has_told_ = false;                    // Of going back.

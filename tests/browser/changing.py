@@ -57,13 +57,18 @@ def test_a_value_is_changed_against_a_schema_and_a_faster_writer_and_back(run: R
         tab.go(f'config/{key}?at={revision}', 'This is version 1', 'It is version 3 now')
         tab.examine('old-version')
         tab.press('Back to version 1…')
+        tab.type(Keys.ENTER, Keys.ENTER)
+        tab.press('Leave it as it is')
+        assert tab.writes() == ['PUT', 'PUT']
+        tab.press('Back to version 1…')
         tab.press('Put version 1 back')
         tab.sees('is version 4 now')
         assert value_of(member, key) == first
 
-        call(member, 'DELETE', f'config/{key}')
+        deleted = call(member, 'DELETE', f'config/{key}')['revision']
         tab.sees('The key is deleted now')
         tab.press('Back to version 1…')
+        tab.sees(f'gavel rollback {key} --to {revision} --if-as-at {deleted}')
         tab.press('Put version 1 back')
         tab.sees('is version 1 now')
         assert value_of(member, key) == first
@@ -82,9 +87,23 @@ def test_bytes_stay(run: Run) -> None:
         tab.sees('is version 2 now', 'text/plain; charset=utf-8')
         assert value_of(member, 'saved') == '\ufeff\r\nä = 1\r\nnew\r\nb = 2\nc'.encode()
 
+        loose = "{command: 'rm -rf /tmp/a /tmp/b', greeting: 'Good morning, all', n: 1}"
+        put(member, 'loose', loose.replace('n: 1', 'n\u200d\U000e0041').encode(), 'application/json5')
+        tab.go('config/loose', loose.replace('n: 1', 'nU+200DU+E0041'))
+        call(member, 'PUT', 'schemas/loose?force=true', {})
+        tab.sees('Schema of')
+
+        for number in range(22):
+            put(member, 'old', b'%d' % number)
+        call(member, 'DELETE', 'config/old')
+        tab.go('config/old', 'It was deleted at')
+        tab.press('Older versions')
+        tab.misses('Older versions')
+        tab.sees('It was deleted at')
+
         for key, value, shown in (('latin', b'gr\xfc\xdf', '67 72 fc df'), ('large', b'x' * 65537, 'xxxx')):
             put(member, key, value)
-            tab.go(f'config/{key}', f'gavel put {key} --file FILE')
+            tab.go(f'config/{key}', f'gavel put {key} --file FILE --content-type text/plain')
             assert shown not in tab.text() and 'Change…' not in tab.text()
             tab.press('Show it here')
             tab.sees(shown)

@@ -87,7 +87,7 @@ def test_no_link_moves_in_30_seconds_of_changes(run: Run) -> None:
                 while time.monotonic() < end:
                     sessions, turn = stir(member, sessions, turn + 1), turn + 1
                 tab.sees(' new')
-                assert tab.script('return [...moved, ...gone()]') == [], (place, width)
+                assert not (moved := tab.script('return [...moved, ...gone()]')), (place, width, moved)
         tab.go('config/app/', 'Last changed')
         call(member, 'DELETE', 'config/app/value')
         put(member, 'app/zero', b'v')

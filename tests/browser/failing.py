@@ -76,9 +76,8 @@ def test_behind_a_silent_member_ages_stand_still(run: Run) -> None:
         first = cluster.members[0]
         hold(first, 'l', open_session(first, 'holder'))
         tab.go('locks/l', 'Held by holder', 'renewed')
-        for end, begin in ((lambda: first.send(signal.SIGSTOP), lambda: first.send(signal.SIGCONT)),
-                           (first.kill, first.start)):
-            end()
+        for number in (signal.SIGSTOP, signal.SIGKILL):
+            first.send(number)
             tab.sees('does not answer.', 'You see how things were at', within='#band')
             view, times = tab.text('main'), set()
 
@@ -89,7 +88,8 @@ def test_behind_a_silent_member_ages_stand_still(run: Run) -> None:
             await_that('the clock goes on', have_seconds_passed)
             assert tab.text('main') == view and tab.is_dead('Release by force…')
             tab.examine('silent')
-            begin()
+            first.send(signal.SIGCONT)
+            cluster.start()
             await_that('it answers', lambda: tab.text('#band') == '')
 
 

@@ -64,11 +64,30 @@ def test_a_hanging_lock_is_found_and_released_by_force(run: Run) -> None:
         tab.sees('it has ended')
 
 
+def test_those_who_share_a_lock_stay_named_and_a_delay_is_no_freedom(run: Run) -> None:
+    with Cluster(run) as cluster, Tab(cluster.members[0]) as tab:
+        cluster.start()
+        member = cluster.members[0]
+        ann, bob = open_session(member, 'ann'), open_session(member, 'bob')
+        for session in (ann, bob):
+            call(member, 'PUT', 'locks/shared', {'session': session, 'mode': 'shared'})
+        tab.go('locks/shared', 'Who holds it')
+        tab.press('Release by force…')
+        tab.sees('The other holders keep it')
+        call(member, 'DELETE', f'sessions/{bob}')
+        tab.sees('has changed meanwhile', 'It has let go of the lock.')
+        assert tab.is_dead('Release from ann') and 'bob' in tab.text('.gone')
+
+        brief = call(member, 'POST', 'sessions', {'ttl': '2s', 'lock_delay': '60s'})['id']
+        hold(member, 'delayed', brief)
+        tab.go('locks', 'nobody, under a delay')
+
+
 def test_a_holder_that_falls_silent_is_told_without_a_request(run: Run) -> None:
     with Cluster(run) as cluster, Tab(cluster.members[0]) as tab:
         cluster.start()
-        command = [run.programs / 'gavel', f'--endpoint=127.0.0.1:{cluster.members[0].port}', 'lock', 'job',
-                   '--ttl=15s', '--', 'head', '-c', '4711']
+        command = [f'{run.programs}/gavel', f'--endpoint=127.0.0.1:{cluster.members[0].port}', 'lock',
+                   'job', '--ttl=15s', '--', 'head', '-c', '4711']
         with subprocess.Popen(command, stdin=subprocess.PIPE, start_new_session=True) as holder:
             try:
                 tab.go('locks/job', 'program head', 'Its session was renewed', f'process {holder.pid} on')

@@ -154,6 +154,21 @@ def test_a_run_that_is_replaced_leaves_the_note_of_going_back(run: Run) -> None:
                 assert first.ask('GET', '/v1/config/gavel/restart/n1').json()['ends_turn']
 
 
+def test_a_run_that_waits_gives_up_when_its_own_member_goes_back(run: Run) -> None:
+    with Cluster(run) as cluster:
+        cluster.start()
+        first, second, _ = cluster.members
+        token = second.ask('PUT', '/v1/locks/gavel/restart?ttl=10m').json()['token']
+        with Restart(first) as waiting:
+            await_that('it waits', lambda: turn_lock(second)['queue_length'] == 1)
+            first.stop()
+            second.ask('DELETE', f'/v1/locks/gavel/restart?token={token}')
+            with Restart(first, '--going-back') as back:
+                back.stop_member()
+                first.start()
+                assert (back.code(), waiting.code()) == (0, 1) and not waiting.sign.exists()
+
+
 def test_a_rescue_leaves_the_turn_to_a_later_run(run: Run) -> None:
     with Cluster(run) as cluster:
         cluster.start()

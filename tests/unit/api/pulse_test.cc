@@ -54,10 +54,40 @@ TEST(PulseStream, TellsOfTheQueueOfItsLockAndOfTheHoldersLeases) {
     desk.gateway.run(statemachine::EndSession{one});
     desk.gateway.run(AcquireLock{.name = "a", .session = other, .wait = 9'000});
     EXPECT_TRUE(tells_of_a_change(desk, *pulse)) << "the queue is as long as it was";
+    desk.gateway.run(AcquireLock{.name = "a", .session = other, .details = {"{}"}, .wait = 9'000});
+    EXPECT_TRUE(tells_of_a_change(desk, *pulse)) << "only its metadata is another";
     const json waited = desk.get("/v1/locks?waited")->json().at("locks");
     ASSERT_EQ(waited.size(), 1U);
     EXPECT_EQ(waited[0].at("name"), "a");
     EXPECT_TRUE(waited[0].contains("waited_since"));
+}
+
+TEST(PulseStream, TellsThatAKeysPastWasErased) {
+    Desk desk;
+    desk.gateway.raise_level();
+    for (const char* value : {"1", "2"}) desk.gateway.put("k", value);
+    const auto pulse = desk.get("/v1/pulse?key=k");
+    told_within(desk, *pulse, 1);
+
+    desk.gateway.run(statemachine::ErasePast{"k"});
+
+    EXPECT_TRUE(tells_of_a_change(desk, *pulse));
+}
+
+TEST(PulseStream, HidesWhatOthersHoldByASessionOfAnonymous) {
+    namespace verb = statemachine::verb;
+    Desk desk;
+    const auto session = desk.gateway.open_session();
+    desk.change_access(statemachine::EnableAccess{});
+    const auto some = desk.enrol(
+        "some", {.rules = {{statemachine::Realm::locks, "pub/", verb::read | verb::acquire}}});
+    const auto pulse = desk.get("/v1/pulse?session=s1", {some});
+    told_within(desk, *pulse, 1);
+
+    desk.gateway.run(statemachine::AcquireLock{.name = "secret", .session = session});
+    EXPECT_FALSE(tells_of_a_change(desk, *pulse));
+    desk.gateway.run(statemachine::AcquireLock{.name = "pub/a", .session = session});
+    EXPECT_TRUE(tells_of_a_change(desk, *pulse));
 }
 
 TEST(PulseStream, TellsOfTheEndOfItsSession) {
@@ -81,7 +111,7 @@ TEST(PulseStream, BeatsEachSecondAndTellsHealthWhenItDiffers) {
 
     desk.gateway.edit_status().leader_id = 0;
 
-    EXPECT_THAT(told_within(desk, *pulse, 5), HasSubstr(R"("code":"no-leader")"));
+    EXPECT_THAT(told_within(desk, *pulse, 5), HasSubstr(R"("code":"no-leader-known")"));
 }
 
 TEST(PulseStream, TellsNothingOfWhatItsCallerMayNotReadAndEndsWithHisRights) {

@@ -101,5 +101,33 @@ TEST(RollBackIfAsAt, IsRefusedAfterAnyLastingChangeSinceTheDryRun) {
     }
 }
 
+TEST(RollBackIfAsAt, TakesNothingForGrantedThatIsForgotten) {
+    Desk desk({}, {.versions_per_key = 2});
+    desk.gateway.raise_level();
+    const auto to = desk.gateway.put("a/x", "1");
+    const json body{
+        {"prefix", "a/"}, {"to_revision", to}, {"if_as_at", desk.gateway.put("a/k", "1")}};
+    const std::string ephemeral =
+        "/v1/config/a/k?session=s" + std::to_string(desk.gateway.open_session());
+    for (int i = 0; i < 5; ++i) desk.put(ephemeral, "2");
+
+    EXPECT_EQ(desk.post("/v1/rollback", body.dump())->code(), "compacted");
+}
+
+TEST(RollBackIfAsAt, KeepsItsRefusalUnderAnIdempotencyKeyAndNeedsItsLevel) {
+    Desk desk;
+    const auto first = desk.gateway.put("a/x", "1");
+    const std::string body = json{{"prefix", "a/"}, {"to_revision", 0}, {"if_as_at", first}}.dump();
+    EXPECT_EQ(desk.post("/v1/rollback?dry_run", body)->code(), "needs-level");
+    desk.gateway.raise_level();
+    desk.gateway.put("a/new", "1");
+    const Desk::Headers key{{"idempotency-key", "k"}};
+    EXPECT_EQ(desk.post("/v1/rollback", body, key)->status(), 412U);
+
+    desk.remove("/v1/config/a/new");
+
+    EXPECT_EQ(desk.post("/v1/rollback", body, key)->status(), 412U);
+}
+
 }  // namespace
 }  // namespace gavel::api
