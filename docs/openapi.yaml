@@ -2583,7 +2583,7 @@ paths:
           in: path
           required: true
           description: Its name.
-          schema: {type: string, pattern: '^[a-z_]+\.[a-z]+$'}
+          schema: {type: string, minLength: 1, examples: [gavel.css, main.js]}
           example: gavel.css
       responses:
         '200':

@@ -3,7 +3,7 @@
 import {h} from './dom.js';
 import {search} from './find.js';
 import {otherCluster, to} from './places.js';
-import {isSilent, line} from './pulse.js';
+import {isSilent, line, noLeader} from './pulse.js';
 import {caller} from './sign_in.js';
 import {redraw} from './signals.js';
 import {changeZone, clock, clockNow, now, zone} from './words.js';
@@ -46,7 +46,7 @@ export function trouble(place, unread) {
             h('a', {href: to('')}, 'Go on with this one'));
     }
     const way = place.kind !== '' && h('a', {href: to('')}, 'What to do');
-    if (!beat.leader_id) return problem('Nobody leads.', 'Nothing can be changed now, and what you see may be old. ', way);
+    if (!beat.leader_id) return way ? problem(noLeader, 'Nothing can be changed here, and what you see may be old. ', way) : problem('What you see may be old.');
     if (!beat.ready) return problem('This member does not serve.', 'What you see may be old. ', way);
     return unread && problem('This view could not be read again.', `${unread.inWords} What you see may be old.`);
 }

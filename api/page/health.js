@@ -3,6 +3,7 @@
 import {h} from './dom.js';
 import {link, name, subtitle, table} from './parts.js';
 import {to} from './places.js';
+import {noLeader} from './pulse.js';
 import {steady} from './steady.js';
 import {count, listed, sentence, since} from './words.js';
 
@@ -26,7 +27,7 @@ export function summary(health) {
     const leader = health.members.find((each) => each.member_id === health.leader_id);
     const missing = missingOf(health).map((each) => each.name);
     const spare = health.alive - health.quorum;
-    if (!health.leader_id) return 'Nobody leads. Nothing can be written.';
+    if (!health.leader_id) return `${noLeader} Nothing can be written here.`;
     if (spare < 0) return 'This member hears no majority.';
     if (missing.length) {
         return `${listed(missing)} ${missing.length === 1 ? 'is' : 'are'} missing. The cluster works${spare === 0 ? '; one more loss stops it' : ''}.`;

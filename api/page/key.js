@@ -38,7 +38,7 @@ function goBack(then, {present, deletion}) {
             'Only this key changes, and only if nobody else changes it first.'],
         button: `Put version ${version} back`,
         same: (reason) => gavel('rollback', key, {to: revision, 'if-as-at': (present ?? deletion)?.revision ?? '', reason}),
-        outdated: (/** @type {OneKey} */ data) => data.present?.revision === present?.revision ? '' : 'The key has changed meanwhile. Close this, and look again.',
+        outdated: (/** @type {OneKey} */ data) => (data.present ?? data.deletion)?.revision === (present ?? deletion)?.revision ? '' : 'The key has changed meanwhile. Close this, and look again.',
         async carryOut(reason, fields) {
             const made = await putValue(then, present, reason || `back to version ${version}`, fields);
             return [name(key), ` is version ${made} now, as version ${version} was.`];

@@ -24,7 +24,8 @@ const strong = (claim) => h('b', {class: 'name'}, whose(claim));
 
 /** @param {Lock} lock */
 function whoComesNext({queue: [next], holder_count, delay}) {
-    if (!next) return holder_count > 1 ? 'Nobody waits. The other holders keep it.' : 'Nobody waits: the lock is free afterwards.';
+    if (!next && holder_count > 1) return 'Nobody waits. The other holders keep it.';
+    if (!next) return delay ? `Nobody waits. Nobody gets it before ${clock(delay.until)}, because another holder lapsed.` : 'Nobody waits: the lock is free afterwards.';
     if (holder_count > 1 || delay) return [strong(next), ' waits first, and gets the lock as soon as nothing else is in its way.'];
     return [strong(next), ' gets the lock in the same moment and begins, unless it waits for other locks, too.'];
 }
@@ -126,6 +127,7 @@ function lead(lock) {
 /** @param {Lock} lock @param {string} token */
 function aboutGrant(lock, token) {
     if (lock.holders.some((each) => String(each.token) === token)) return `The link that you opened is about the grant ${token}. It still holds.`;
+    if (lock.holder_count > lock.holders.length) return `The link that you opened is about the grant ${token}. It is not among the first ${count(lock.holders.length)}.`;
     return `The link that you opened is about the grant ${token}. It has ended, if there was one, and this is how the lock is now.`;
 }
 

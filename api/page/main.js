@@ -127,6 +127,7 @@ signals.addEventListener('caller', () => {
 });
 signals.addEventListener('redraw', draw);
 signals.addEventListener('reload', load);
+signals.addEventListener('rights', () => { visit.wantsRenewal = true; });
 signals.addEventListener('done', (event) => {
     const outcome = h('p', {class: 'done'}, /** @type {CustomEvent} */ (event).detail);
     announce(outcome.textContent ?? '');

@@ -5,7 +5,7 @@ import {h} from './dom.js';
 import {findings, membersTable, summary} from './health.js';
 import {command, holdersOf, lackOf, link, signature, subtitle, table, title} from './parts.js';
 import {to} from './places.js';
-import {line} from './pulse.js';
+import {line, noLeader} from './pulse.js';
 import {steady} from './steady.js';
 import {clock, count, many, since} from './words.js';
 
@@ -77,7 +77,7 @@ export const overview = {
     },
     draw(place, {waited, changes, isEmpty}) {
         const {health, beat} = line;
-        const plain = !beat?.leader_id ? 'Nobody leads. Nothing can be written.' : beat.ready ? 'The cluster works.' : 'This member does not serve yet.';
+        const plain = !beat?.leader_id ? `${noLeader} Nothing can be written here.` : beat.ready ? 'The cluster works.' : 'This member does not serve yet.';
         return [
             title(health ? summary(health) : plain),
             health && findings(health, isEmpty),

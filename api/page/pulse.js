@@ -2,7 +2,7 @@
 
 import {asProblem, ask, forgetRefusals, get, Problem} from './api.js';
 import {nameCluster, otherCluster} from './places.js';
-import {announce, redraw, reload} from './signals.js';
+import {announce, redraw, reload, rightsMayHaveChanged} from './signals.js';
 import {clockNow, holdAges, setClock} from './words.js';
 
 /** @import {Access, Beat, Health, Lease} from './shapes.js' */
@@ -18,13 +18,16 @@ export const line = {
     /** @type {Problem | null} Why there is no stream. */ trouble: null,
 };
 
+// A member that is cut off cannot tell whether the others have one.
+export const noLeader = 'No leader is in reach.';
+
 export const isSilent = () => line.trouble?.code === 'no-answer';
 
 /** Empty: a button that writes may be pressed. */
 export function whyNoWrites() {
     if (line.trouble || !line.beat) return `${location.host} ${isSilent() ? 'does not answer' : 'tells no news'}, so nothing can be changed here.`;
     if (otherCluster(line.beat.cluster_id)) return 'This is another cluster than the link means, so nothing can be changed here.';
-    return line.beat.leader_id ? '' : 'Nobody leads, so nothing can be changed now.';
+    return line.beat.leader_id ? '' : `${noLeader} Nothing can be changed here.`;
 }
 
 /** @param {string} realm @param {string} verb @param {string} [name] @returns {Promise<boolean>} */
@@ -42,7 +45,7 @@ function setTrouble(trouble) {
 function hearBeat(beat) {
     setTrouble(null);
     if (line.beat && !line.beat.leader_id !== !beat.leader_id) {
-        announce(beat.leader_id ? 'There is a leader again.' : 'Nobody leads. Nothing can be changed.');
+        announce(beat.leader_id ? 'There is a leader again.' : `${noLeader} Nothing can be changed here.`);
     }
     line.beat = beat;
     setClock(beat.time);
@@ -110,6 +113,7 @@ export async function follow(watches) {
         const trouble = await listen(watches, signal).then(() => null, asProblem);
         if (signal.aborted) return;
         if (trouble) setTrouble(trouble);
+        rightsMayHaveChanged();
         redraw();
         if (trouble && !trouble.mayPass) return;
         await new Promise((resolve) => setTimeout(resolve, began + retryMs - performance.now()));

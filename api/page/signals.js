@@ -9,6 +9,9 @@ export const signals = new EventTarget();
 export const redraw = () => signals.dispatchEvent(new Event('redraw'));
 export const reload = () => signals.dispatchEvent(new Event('reload'));
 
+// A row that is missing may now be hidden and not gone, so lists begin anew.
+export const rightsMayHaveChanged = () => signals.dispatchEvent(new Event('rights'));
+
 /** An act is over. @param {Child} words */
 export const done = (words) => signals.dispatchEvent(new CustomEvent('done', {detail: words}));
 

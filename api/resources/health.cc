@@ -88,10 +88,12 @@ doctor::Picture picture_of(const Call& call, const Status& status,
                             .knows_callers = false};
     for (const MemberView& view : status.members) {
         const KnownMember& known = picture.members.emplace_back(as_known(view, status));
-        // It may lead, beyond a cut.
-        picture.is_partial = picture.is_partial || (known.voter && !known.is_heard());
-        if (view.member.id != status.member_id && view.condition && known.is_heard())
+        if (view.member.id == status.member_id) continue;
+        if (view.condition && known.is_heard()) {
             accounts.push_back(account_of(view, *view.condition));
+        } else if (known.voter) {
+            picture.is_partial = true;  // It may lead.
+        }
     }
     for (MemberStatus& account : accounts) {
         picture.told.push_back(&account);

@@ -30,6 +30,13 @@ constexpr std::size_t leases_of_a_pulse_max = 16;
 // A look runs on the core thread, and may take 2,000 steps for each.
 constexpr std::size_t ranges_looked_at_max = 16;
 
+// What was named one by one, and may be read.
+struct Singled {
+    std::vector<std::string> keys{};
+    std::string lock{};   // Empty: none.
+    SessionId session{};  // 0: none. Each look judges the right to it.
+};
+
 // What a look finds, of which no event tells.
 struct Sighting {
     std::uint64_t digest{};
@@ -86,19 +93,6 @@ bool add_session(const Machine& state, const Pass& pass, SessionId id,
     return true;
 }
 
-// On the core thread. `session` 0: none.
-Sighting sight(const Machine& state, const Pass& pass, const WatchFilter& filter,
-               SessionId session) {
-    Sighting sighting;
-    statemachine::Digest digest;
-    add_queues(state, filter, digest);
-    add_surroundings(state, filter.keys, digest);
-    if (session != 0 && add_session(state, pass, session, digest))
-        sighting.ttls[session] = state.session(session)->ttl;
-    sighting.digest = digest.value();
-    return sighting;
-}
-
 void add_holders(const Machine& state, const std::string& name, Sighting& sighting) {
     const auto lock = state.lock(name, {.holders = leases_of_a_pulse_max, .waiters = 0});
     if (!lock) return;
@@ -108,11 +102,23 @@ void add_holders(const Machine& state, const std::string& name, Sighting& sighti
     }
 }
 
+// On the core thread.
+Sighting sight(const Machine& state, const Pass& pass, const WatchFilter& filter,
+               const Singled& singled) {
+    Sighting sighting;
+    statemachine::Digest digest;
+    add_queues(state, filter, digest);
+    add_surroundings(state, singled.keys, digest);
+    if (singled.session != 0 && add_session(state, pass, singled.session, digest))
+        sighting.ttls[singled.session] = state.session(singled.session)->ttl;
+    add_holders(state, singled.lock, sighting);
+    sighting.digest = digest.value();
+    return sighting;
+}
+
 class Pulse final : public Stream {
 public:
-    // `lock`: whose holders' leases are told; empty: none.
-    Pulse(NewStream& given, std::string lock, SessionId session)
-        : Stream(given), lock_(std::move(lock)), session_(session) {}
+    Pulse(NewStream& given, Singled singled) : Stream(given), singled_(std::move(singled)) {}
 
     void on_passed_over() override { has_news_ = true; }
     void on_access_changed() override {
@@ -177,10 +183,7 @@ private:
         query(
             call(), {.stale = true, .timeout = call()->services.options.request_timeout},
             [pulse = self()](const Machine& state) {
-                Sighting found =
-                    sight(state, pulse->call()->pass, pulse->filter(), pulse->session_);
-                add_holders(state, pulse->lock_, found);
-                return found;
+                return sight(state, pulse->call()->pass, pulse->filter(), pulse->singled_);
             },
             [pulse = self()](const CallPtr&, const Sighting& found, Revision applied) {
                 pulse->on_sighting(found, applied);
@@ -217,8 +220,7 @@ private:
                     });
     }
 
-    const std::string lock_;
-    const SessionId session_;
+    const Singled singled_;
     Timer timer_{};
     std::uint64_t turns_{};
     Revision looked_at_{};
@@ -229,6 +231,18 @@ private:
     bool awaits_look_{};
     bool awaits_leases_{};
 };
+
+// A tidy filter has lost the names that a prefix covers.
+Singled singled_out(const Call& call, const WatchFilter& readable, SessionId session) {
+    Singled singled{.keys = call.parameters.all("key"), .session = session};
+    std::erase_if(singled.keys, [&](const std::string& key) {
+        return !readable.matches(statemachine::KeyDeletedEvent{.key = key});
+    });
+    const auto* lock = call.parameters.find("lock");
+    if (lock != nullptr && readable.matches(statemachine::LockEvent{.lock = *lock}))
+        singled.lock = *lock;
+    return singled;
+}
 
 // Its filter may be empty, and a beat is still not for everybody.
 void bind_pulse_to_rights(Call& call, const WatchFilter& asked, const WatchFilter& part) {
@@ -266,10 +280,7 @@ void get_pulse(const CallPtr& call) {
                      .revision = call->revision};
     if (stream.place == nullptr || !hub.has_room_for(part))
         return respond(call, {ProblemCode::overloaded, "as many streams are open here as may"});
-    const auto* lock = call->parameters.find("lock");
-    const bool tells_holders =
-        lock != nullptr && part.matches(statemachine::LockEvent{.lock = *lock});
-    const auto pulse = std::make_shared<Pulse>(stream, tells_holders ? *lock : "", *session);
+    const auto pulse = std::make_shared<Pulse>(stream, singled_out(*call, part, *session));
     pulse->start(std::move(stream));
 }
 

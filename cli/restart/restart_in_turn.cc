@@ -193,11 +193,15 @@ private:
         }
     }
 
+    void remember_own_note(const Turns& turns) {
+        const auto note = turns.notes.find(own_.status.name);
+        own_note_ = note != turns.notes.end() ? note->second.revision : 0;
+    }
+
     void enter() {
         const Turns turns = await_turns();
         entered_at_ = turns.revision;
-        const auto note = turns.notes.find(own_.status.name);
-        own_note_ = note != turns.notes.end() ? note->second.revision : 0;
+        remember_own_note(turns);
         const bool is_late = turns.restart && turns.restart->lasts > turns.restart->ready_within;
         if (is_late || has_left_its_turn(own_, turns)) earlier_failure_ = turns.token;
         // The session outlives the restart, though nobody keeps it alive meanwhile.
@@ -287,6 +291,7 @@ private:
             const auto obstacles = obstacles_to_stop(own_, own_.status.id, turns.token);
             if (!obstacles.empty()) say_once(in_one_line(obstacles));
             if (!obstacles.empty() || !was_calm) continue;
+            if (was_checked) remember_own_note(turns);
             if (was_checked && announce_restart()) return std::nullopt;
             if (!passes(options_.check)) return "its check failed";
             is_checked = true;
@@ -421,7 +426,7 @@ private:
     std::uint64_t entered_at_ = 0;             // A revision.
     std::uint64_t earlier_failure_ = 0;        // The token of a restart that had failed by then.
     MemberStatus back_{};                      // When its member was first ready again.
-    std::optional<std::uint64_t> own_note_{};  // Its revision when this run entered; 0: none.
+    std::optional<std::uint64_t> own_note_{};  // Its revision as this run last took it up; 0: none.
     std::optional<Turns::Place> watched_{};    // Another member that was seen restarting.
     bool has_told_ = false;                    // Of going back.
     bool is_replaced_ = false;

@@ -22,20 +22,18 @@ proto::Condition condition_of(const api::Status& own,
                                .state_bytes = own.state_bytes,
                                .state_bytes_max = own.state_bytes_max};
     constexpr std::size_t character_bytes_max = 4;
-    for (const auto* alarms : {&own.alarms, &other_alarms}) {
-        for (const std::string& alarm : *alarms) {
-            if (condition.alarms.size() == proto::told_alarms_max) break;
-            // An alarm may name a file, whose name is any bytes.
-            if (!valid_utf8(alarm)) {
-                condition.alarms.emplace_back(
-                    "it has an alarm that only gavel status there can show");
-            } else if (alarm.size() > proto::alarm_bytes_max) {
-                condition.alarms.push_back(
-                    shorten(alarm, proto::alarm_bytes_max / character_bytes_max));
-            } else {
-                condition.alarms.push_back(alarm);
-            }
-        }
+    // Those of quotas come early, and every member has them anyway. So the last ones stay.
+    std::vector<std::string>& alarms = condition.alarms = own.alarms;
+    alarms.insert(alarms.end(), other_alarms.begin(), other_alarms.end());
+    if (alarms.size() > proto::told_alarms_max) {
+        alarms.erase(alarms.begin(), alarms.end() - proto::told_alarms_max);
+        alarms.front() = "it has more alarms, which its own status shows";
+    }
+    for (std::string& alarm : alarms) {
+        // An alarm may name a file, whose name is any bytes.
+        if (!valid_utf8(alarm)) alarm = "it has an alarm that only its own status shows";
+        if (alarm.size() > proto::alarm_bytes_max)
+            alarm = shorten(alarm, proto::alarm_bytes_max / character_bytes_max);
     }
     return condition;
 }

@@ -8,6 +8,7 @@ from operations import expect_all_refused, guarded_operations
 from parts import Run
 
 APP = {'config': 'app/', 'allow': ['read', 'write']}
+OF_ITSELF = '/(v1/(members|status|health)|livez|readyz|metrics)'
 
 
 def test_every_route_refuses_at_every_member_and_fills_no_log(run: Run) -> None:
@@ -41,10 +42,12 @@ def test_a_member_that_has_missed_a_revocation_does_nothing_for_that_token(run: 
         assert laggard.comes_to('/livez') and fired.at(laggard).ask('GET', 'status').ok
         asked = {each.name: pool.submit(each.ask, fired.at(laggard)) for each in operations}
         for each in operations:
-            if each.method == 'GET' and re.match('/(v1/members|v1/status|livez|readyz|metrics)', each.target):
+            if each.method == 'GET' and re.match(OF_ITSELF, each.target):
                 asked.pop(each.name).result()
         for member in others:
             member.send(signal.SIGCONT)
+        pulse = asked.pop('getPulse').result()
+        assert pulse.status in (401, 503) or b'"unauthenticated"' in pulse.body, pulse
         answers = {name: each.result() for name, each in asked.items()}
         assert not (wrong := {name: each for name, each in answers.items()
                               if each.status not in (401, 503)}), wrong

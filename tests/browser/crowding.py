@@ -12,12 +12,13 @@ from tab import Tab
 # Notes, in each frame, the links and buttons that are not where they were when it first saw them.
 WATCH_PLACES = '''
     const places = new Map();
-    window.moved = new Set();
+    const moved = window.moved = new Set();
     const look = () => {
         for (const each of document.querySelectorAll('a, button')) {
             const {left, top} = each.getBoundingClientRect();
             if (!places.has(each)) places.set(each, `${left} ${top}`);
-            if (places.get(each) !== `${left} ${top}`) moved.add(each.textContent);
+            const [was, is] = [places.get(each), `${left} ${top}`];
+            if (was !== is) moved.add(`${each.textContent} from ${was} to ${is}`);
         }
     };
     look();

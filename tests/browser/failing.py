@@ -57,14 +57,14 @@ def test_without_a_majority_nothing_can_be_pressed(run: Run) -> None:
         tab.go('', 'All 3 members are well')
         for member in others:
             member.kill()
-        tab.sees('Nobody leads. Nothing can be written.', 'n1 hears nothing from n2 and n3', 'may be old')
-        assert tab.text('#said') == 'Nobody leads. Nothing can be changed.'
+        tab.sees('No leader is in reach.', 'n1 hears nothing from n2 and n3', 'may be old')
+        assert tab.text('#said') == 'No leader is in reach. Nothing can be changed here.'
         assert tab.script('return [...document.querySelectorAll(".advice a")].map((each) => each.href)') == [
             f'http://127.0.0.1:{each.port}/' for each in others]
         tab.examine('no-majority')
         tab.go('locks/l', 'Held by holder', 'only a leader can tell')
         assert tab.is_dead('Release by force…')
-        tab.go('config/a', 'kept', 'Nobody leads')
+        tab.go('config/a', 'kept', 'No leader is in reach')
         assert tab.is_dead('Change…')
         cluster.start()
         await_that('it can be pressed', lambda: not tab.is_dead('Change…'))

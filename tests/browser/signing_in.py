@@ -36,6 +36,11 @@ def test_the_page_shows_what_a_token_may_see_and_do(run: Run) -> None:
         tab.go('config/app/motd', 'hello', 'reader lacks write on this key')
         assert 'Change…' not in tab.text()
 
+        cluster.allow('reader', {'config': '', 'allow': ['read']})
+        tab.go('config', 'secret/')
+        cluster.allow('reader', {'config': 'app/', 'allow': ['read']})
+        tab.misses('secret/')
+        tab.go('config/app/motd', 'hello')
         tab.driver.refresh()
         tab.sees('hello')
         cluster.allow('reader', {'config': 'app/', 'allow': ['read', 'write']})

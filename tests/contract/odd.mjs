@@ -126,7 +126,7 @@ const oddities = [
         return {only: [204, 400]};
     }],
     ['a path that there is not', (request, chance) => {
-        request.target = chance.pick(['/', '/v1', '/v2/config/a', '/v1/sessions/', '/v1/members/1/x', '/v1/confi', '//v1/status', '/v1/status/', '/%76%31/status/x']);
+        request.target = chance.pick(['/page/', '/v1', '/v2/config/a', '/v1/sessions/', '/v1/members/1/x', '/v1/confi', '//v1/status', '/v1/status/', '/%76%31/status/x']);
         return {only: [400, 404, 405]};
     }],
     ['an Accept that cannot be met', request => {

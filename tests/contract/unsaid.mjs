@@ -75,6 +75,9 @@ const rules = {
         }
         if (chance.often(80) && !has(request, 'wait')) set(request, 'wait', '10ms');
     },
+    getPageFile(request, values, chance) {
+        if (chance.often(80)) request.path.file = 'gavel.css';
+    },
     getKey(request) {
         if (has(request, 'revision')) drop(request, 'wait');
     },

@@ -2,6 +2,7 @@
 import signal
 import subprocess
 import tempfile
+from contextlib import ExitStack
 from pathlib import Path
 from typing import Any
 
@@ -117,9 +118,10 @@ def test_a_second_run_does_not_free_the_turn_of_one_whose_command_has_begun(run:
         first, second, _ = cluster.members
         with Restart(first, '--verify=sleep 2') as begun:
             await_that('the command runs', begun.sign.exists)
-            with Restart(second) as waiting, Restart(first) as again:
-                again.await_words('an earlier restart of this member is not over')
+            with Restart(second) as waiting, ExitStack() as later:
                 waiting.await_words('it is the turn of n1')
+                again = later.enter_context(Restart(first))
+                again.await_words('an earlier restart of this member is not over')
                 assert turn_lock(second)['holders'][0]['session_name'] == 'restart of n1'
                 first.stop()
                 first.start()
@@ -140,6 +142,21 @@ def test_only_the_latest_run_of_a_member_goes_on_and_hears_of_going_back(run: Ru
                     with Restart(second, '--going-back'):
                         assert later.code() == 1 and not later.sign.exists() and not earlier.sign.exists()
             assert turn_lock(second)['holders'][0]['session_name'] == 'restart of n1'
+
+
+def test_a_run_that_succeeds_deletes_the_note_of_one_that_failed_while_it_waited(run: Run) -> None:
+    with Cluster(run) as cluster:
+        cluster.start()
+        first = cluster.members[0]
+        with Restart(first, '--verify=false') as failing:
+            await_that('the command runs', failing.sign.exists)
+            with Restart(first) as remedy:
+                remedy.await_words('an earlier restart of this member is not over')
+                for each, code in ((failing, 124), (remedy, 0)):
+                    each.stop_member()
+                    first.start()
+                    assert each.code() == code
+        assert first.ask('GET', '/v1/config/gavel/restart/n1').status == 404
 
 
 def test_a_run_that_is_replaced_leaves_the_note_of_going_back(run: Run) -> None:

@@ -91,6 +91,12 @@ paxos::Promise promise(Edges& edges) {
     return made;
 }
 
+std::vector<std::string> alarms(Edges& edges) {
+    std::vector<std::string> made(edges.size(told_alarms_max));
+    for (std::string& alarm : made) alarm = edges.text(alarm_bytes_max);
+    return made;
+}
+
 SnapshotChunk chunk(Edges& edges) {
     using statemachine::Table;
     SnapshotChunk made{.applied = edges.number_not_zero()};
@@ -172,15 +178,9 @@ PeerMessage draw(std::size_t kind, Edges& edges) {
                 {edges.number(), edges.number()},
                 std::vector<std::uint16_t>(edges.either() ? 0 : marked_too_max, 65'535)};
         case 24:
-            return Condition{edges.either(),
-                             65'535,
-                             edges.number(),
-                             edges.number(),
-                             edges.number(),
-                             edges.number(),
-                             edges.number(),
-                             edges.number(),
-                             std::vector(edges.size(told_alarms_max), edges.text(alarm_bytes_max))};
+            return Condition{edges.either(), 65'535,         edges.number(),
+                             edges.number(), edges.number(), edges.number(),
+                             edges.number(), edges.number(), alarms(edges)};
         default:
             return HandOverAsk{edges.either() ? std::uint16_t{0} : std::uint16_t{65'535},
                                edges.either()};

@@ -66,7 +66,7 @@ TEST(PulseStream, TellsThatAKeysPastWasErased) {
     Desk desk;
     desk.gateway.raise_level();
     for (const char* value : {"1", "2"}) desk.gateway.put("k", value);
-    const auto pulse = desk.get("/v1/pulse?key=k");
+    const auto pulse = desk.get("/v1/pulse?key=k&prefix=");
     told_within(desk, *pulse, 1);
 
     desk.gateway.run(statemachine::ErasePast{"k"});
