@@ -1263,12 +1263,12 @@ paths:
     get:
       tags: [watches]
       operationId: getPulse
-      x-needs: '`read` on something. It tells only of what may be read.'
+      x-needs: '`read` on something. `health` needs `read` on members, and `changed` is only about what may be read.'
       summary: That something has changed, and how members and holders are, as Server-Sent Events.
       description: |
         For those who show the state to people. Events are `beat`, `changed`, `health`, `leases` and
         `access`. None has an `id`, for there is nothing to resume. The first `changed` comes at once:
-        whoever reads after it misses nothing.
+        whoever reads after it is told of later changes.
       parameters:
         - name: prefix
           in: query

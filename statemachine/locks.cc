@@ -147,6 +147,7 @@ Outcome Locks::enqueue(Step& step, const Asked& asked, const std::string& blocke
                    .identity = step.owner()});
         count_wait(*waiter);
         step.rows.put(waiter_row(*waiter), waiter);
+        touches_.note(step.revision, at->first, session);
         if (entry.queue.empty()) waited_.emplace(at->first, at);
         entry.queue[step.revision] = std::move(waiter);
         position = std::max<std::uint64_t>(position, entry.queue.size());
@@ -199,7 +200,8 @@ Outcome Locks::ask_again(Step& step, Revision place, const Asked& asked) {
     for (const auto part : parts_of(first, place)) {
         Entry& entry = part->second;
         position = std::max(position, entry.queue.position_of(place));
-        if (entry.queue.at(place)->details != asked.details) entry.details_changed = step.revision;
+        if (entry.queue.at(place)->details != asked.details)
+            touches_.note(step.revision, part->first, asked.session);
         Ptr<Waiter>& present = entry.queue[place];
         RowKey row = waiter_row(*present);
         const std::uint64_t replaced = row_hash(row, present);

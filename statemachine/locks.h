@@ -18,6 +18,7 @@
 #include "statemachine/machine.h"
 #include "statemachine/sessions.h"
 #include "statemachine/step.h"
+#include "statemachine/touches.h"
 #include "statemachine/wait_queue.h"
 
 namespace gavel::statemachine {
@@ -83,7 +84,7 @@ public:
                                         std::size_t limit, Machine::LockShown shown) const;
     std::vector<Machine::LockView> list_waited(std::string_view prefix, std::string_view after,
                                                std::size_t limit, Machine::LockShown shown) const;
-    std::optional<std::uint64_t> digest_of_queues(std::string_view name, bool is_prefix) const;
+    const Touches& touches() const { return touches_; }
     std::vector<Ptr<Waiter>> waiters() const;
     std::vector<Ptr<Lock>> delayed() const;
     const Claim& claim_of(SessionId session) const { return claims_.of(session); }
@@ -102,9 +103,8 @@ private:
         std::uint64_t hash{};
         Holders holders{};
         WaitQueue queue{};
-        std::size_t sharing{};       // Who share it or wait to.
-        std::uint64_t limit{};       // Theirs.
-        Revision details_changed{};  // Of a waiter. No part of the state: for digest_of_queues().
+        std::size_t sharing{};  // Who share it or wait to.
+        std::uint64_t limit{};  // Theirs.
     };
     using Table = std::map<std::string, Entry, std::less<>>;
     struct Asked {  // An acquire.
@@ -167,6 +167,7 @@ private:
     Sessions& sessions_;
     Table locks_;
     Claims claims_;
+    Touches touches_;
     std::map<Revision, std::set<std::string>> several_;  // Acquires of several that wait.
     std::size_t held_{};
     std::size_t waiting_{};

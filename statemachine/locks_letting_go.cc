@@ -174,6 +174,7 @@ void Locks::grant(Step& step, Table::iterator at, Holder holder) {
     }
     claims_.hold(holder.session, at->first, holder.token);
     ++held_;
+    touches_.note(step.revision, at->first, holder.session);
     step.events.emplace_back(LockEvent{.lock = at->first,
                                        .change = LockEvent::Change::acquired,
                                        .session = holder.session,
@@ -197,6 +198,7 @@ void Locks::vacate(Step& step, Table::iterator at, SessionId session, const Lett
     if (holder.mode == LockMode::shared && --entry.sharing == 0) entry.limit = 0;
     if (claims_.release(session, at->first)) step.unclaimed.push_back(session);
     --held_;
+    touches_.note(step.revision, at->first, session);
 
     const bool forced = letting.reason == ReleaseReason::forced;
     const std::string identity = forced ? step.identity_name() : std::string();
@@ -308,6 +310,7 @@ Ptr<Waiter> Locks::dequeue(Step& step, Table::iterator at, Revision place, Names
     Ptr<Waiter> waiter = entry.queue.at(place);
     entry.queue.erase(place);
     if (entry.queue.empty()) waited_.erase(at->first);
+    touches_.note(step.revision, at->first, waiter->session);
     RowKey row = waiter_row(*waiter);
     const std::uint64_t hash = row_hash(row, waiter);
     step.rows.erase(std::move(row), hash);
@@ -332,6 +335,7 @@ void Locks::delay(Step& step, Table::iterator at, DurationMs delay) {
     lock.delayed_at = delay > 0 ? step.revision : 0;
     lock.delayed_since = delay > 0 ? step.time : 0;
     lock.delay_ends = delay > 0 && !level_1::governs(step.level) ? step.age_clock + delay : 0;
+    touches_.note(step.revision, at->first, 0);
     if (delay > 0) {
         delayed_.insert(at->first);
     } else {

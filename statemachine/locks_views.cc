@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/invariant.h"
-#include "statemachine/digest.h"
 #include "statemachine/locks.h"
 
 namespace gavel::statemachine {
@@ -149,27 +148,6 @@ std::vector<Machine::LockView> Locks::list_waited(std::string_view prefix, std::
     for (; at != waited_.end() && found.size() < limit && at->first.starts_with(prefix); ++at)
         found.push_back(view(at->second, shown));
     return found;
-}
-
-// Places only grow, so the length and the last place tell a queue from each that it was before.
-std::optional<std::uint64_t> Locks::digest_of_queues(std::string_view name, bool is_prefix) const {
-    constexpr std::size_t looked_at_max = 2'000;
-    const auto is_meant = [&](std::string_view lock) {
-        return is_prefix ? lock.starts_with(name) : lock == name;
-    };
-    Digest digest;
-    std::size_t looked_at = 0;
-    for (auto at = waited_.lower_bound(name); at != waited_.end() && is_meant(at->first); ++at) {
-        if (++looked_at > looked_at_max) return std::nullopt;
-        const WaitQueue& queue = at->second->second.queue;
-        digest.text(at->first).number(queue.size()).number(queue.rbegin()->first);
-        digest.number(at->second->second.details_changed);
-    }
-    for (auto at = delayed_.lower_bound(name); at != delayed_.end() && is_meant(*at); ++at) {
-        if (++looked_at > looked_at_max) return std::nullopt;
-        digest.text(*at);
-    }
-    return digest.value();
 }
 
 std::vector<Ptr<Waiter>> Locks::waiters() const {

@@ -599,10 +599,7 @@ std::vector<Machine::LockView> Machine::waited_locks(std::string_view prefix,
                                                      LockShown shown) const {
     return impl_->locks_.list_waited(prefix, after, limit, shown);
 }
-std::optional<std::uint64_t> Machine::digest_of_queues(std::string_view name,
-                                                       bool is_prefix) const {
-    return impl_->locks_.digest_of_queues(name, is_prefix);
-}
+const Touches& Machine::touches() const { return impl_->locks_.touches(); }
 std::vector<Ptr<Waiter>> Machine::waiters() const { return impl_->locks_.waiters(); }
 std::vector<Ptr<Lock>> Machine::delayed_locks() const { return impl_->locks_.delayed(); }
 

@@ -21,6 +21,7 @@ namespace gavel::statemachine {
 
 struct AccessBook;
 class Rights;
+class Touches;
 
 // What executing one slot did.
 struct Applied {
@@ -123,9 +124,7 @@ public:
     // The same of the locks that somebody waits for.
     std::vector<LockView> waited_locks(std::string_view prefix, std::string_view after,
                                        std::size_t limit, LockShown shown) const;
-    // Changes with the queues and delays of these locks, of which no event tells. None: there are
-    // too many to look at.
-    std::optional<std::uint64_t> digest_of_queues(std::string_view name, bool is_prefix) const;
+    const Touches& touches() const;
     // All, by place, one for each place: for a new leader's timers.
     std::vector<Ptr<Waiter>> waiters() const;
     std::vector<Ptr<Lock>> delayed_locks() const;

@@ -57,7 +57,7 @@ async function put(draft, text) {
     const version = await running;
     if (version === null) return void redraw();
     drafts.delete(base.key);
-    done([name(base.key), ` is version ${version} now. `, h('a', {href: to('config', base.key, {at: base.revision})}, `Back to version ${base.version}`)]);
+    done([name(base.key), ` was put as version ${version}. `, h('a', {href: to('config', base.key, {at: base.revision})}, `Back to version ${base.version}`)]);
 }
 
 /** @param {Draft} draft @param {Value | null} present */

@@ -35,13 +35,13 @@ function goBack(then, {present, deletion}) {
         title: `Bring ${key} back to version ${version}?`,
         effects: [present ? change(present, then) : isPlain(then) && difference('', then.text),
             `It becomes a new version, with the bytes of version ${version}. Whoever watches the key is told at once.`,
-            'Only this key changes, and only if nobody else changes it first.'],
+            `Only this key changes, and only if ${present ? 'nobody else changes it first' : 'it is still not there'}.`],
         button: `Put version ${version} back`,
         same: (reason) => gavel('rollback', key, {to: revision, 'if-as-at': (present ?? deletion)?.revision ?? '', reason}),
         outdated: (/** @type {OneKey} */ data) => (data.present ?? data.deletion)?.revision === (present ?? deletion)?.revision ? '' : 'The key has changed meanwhile. Close this, and look again.',
         async carryOut(reason, fields) {
             const made = await putValue(then, present, reason || `back to version ${version}`, fields);
-            return [name(key), ` is version ${made} now, as version ${version} was.`];
+            return [name(key), ` was put as version ${made}, with the bytes of version ${version}.`];
         },
     });
 }

@@ -33,14 +33,21 @@ function whoComesNext({queue: [next], holder_count, delay}) {
 /** All that the effects of a release rest on. @param {Lock} lock */
 const outlookOf = (lock) => [lock.queue[0]?.session, lock.holder_count > 1, Boolean(lock.delay)].join();
 
-/** @param {Lock} lock @param {Holder} holder */
-function force(lock, holder) {
+/** @param {Session | null | undefined} session */
+function fateOf(session) {
+    if (session && !session.ends_with_locks) return '';
+    return `${session ? 'Its session ends' : 'A session that was made for its locks ends'} with its last lock. Keys that go with the session are then deleted.`;
+}
+
+/** @param {OneLock} data @param {Holder} holder */
+function force({lock, sessions}, holder) {
     const {token, session} = holder;
     const isShared = (/** @type {Lock} */ one) => one.holders.filter((each) => each.token === token).length > 1;
     confirm({
         title: `Take ${lock.name} from ${whose(holder)}?`,
         effects: [
             [strong(holder), ' loses the lock at once. ', h('b', null, 'This does not stop its process'), ', which may go on working: stop it first if you can.'],
+            fateOf(sessions.get(session)),
             whoComesNext(lock),
             isShared(lock) ? `Others share the token ${token}, so writes that name only the token are still taken.`
                 : `Writes that carry the old token ${token} are refused. What does not check tokens may be written by both.`,
@@ -82,7 +89,7 @@ function holding(data, holder, named) {
             ['Fencing token', holder && h('a', {href: to('locks', lock.name, {token: holder.token})}, holder.token)],
             ['It says', h('div', {class: 'said', tabindex: JSON.stringify(said).length > 60 && 0}, Object.keys(said).length ? metadataOf(said) : holder && h('span', {class: 'quiet'}, 'nothing of itself'))]]),
         h('p', {class: 'acts'}, !data.mayBreak ? h('span', {class: 'quiet'}, 'To release it by force, ', lackOf('break', 'this lock'))
-            : holder ? opener('Release by force…', () => force(lock, holder)) : h('button', {disabled: true, 'data-key': 'opener'}, 'Release by force…')));
+            : holder ? opener('Release by force…', () => force(data, holder)) : h('button', {disabled: true, 'data-key': 'opener'}, 'Release by force…')));
 }
 
 /** @param {OneLock} data */

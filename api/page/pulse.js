@@ -113,7 +113,7 @@ export async function follow(watches) {
         const trouble = await listen(watches, signal).then(() => null, asProblem);
         if (signal.aborted) return;
         if (trouble) setTrouble(trouble);
-        rightsMayHaveChanged();
+        if (line.access?.enabled) rightsMayHaveChanged();
         redraw();
         if (trouble && !trouble.mayPass) return;
         await new Promise((resolve) => setTimeout(resolve, began + retryMs - performance.now()));

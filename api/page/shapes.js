@@ -24,7 +24,8 @@
  *     last_release?: Release}} Lock
  * @typedef {{locks: ListedLock[], next_cursor?: string}} LockList
  * @typedef {{id: string, name: string, ttl: string, metadata: Record<string, unknown>, identity?: string,
- *     held: string[], held_count: number, waiting: string[], waiting_count: number, keys: number}} Session
+ *     held: string[], held_count: number, waiting: string[], waiting_count: number, keys: number,
+ *     ends_with_locks?: boolean}} Session
  *
  * @typedef {{author?: string, reason?: string, identity?: string}} Note
  * @typedef {Note & {key: string, modified_at: string, size: number}} Item

@@ -17,6 +17,7 @@
 #include "api/watch/watch_rights.h"
 #include "api/watch/watch_stream.h"
 #include "statemachine/digest.h"
+#include "statemachine/touches.h"
 
 namespace gavel::api {
 namespace {
@@ -27,8 +28,8 @@ using statemachine::SessionId;
 
 constexpr int looks_per_beat = 5;
 constexpr std::size_t leases_of_a_pulse_max = 16;
-// A look runs on the core thread, and may take 2,000 steps for each.
-constexpr std::size_t ranges_looked_at_max = 16;
+// A look runs on the core thread, and goes through the past of each.
+constexpr std::size_t singled_keys_max = 16;
 
 // What was named one by one, and may be read.
 struct Singled {
@@ -39,25 +40,15 @@ struct Singled {
 
 // What a look finds, of which no event tells.
 struct Sighting {
+    bool is_touched{};  // A lock, since the last look.
     std::uint64_t digest{};
     std::map<SessionId, statemachine::DurationMs> ttls{};  // Of those whose leases are told.
 };
 
-void add_queues(const Machine& state, const WatchFilter& filter, statemachine::Digest& digest) {
-    if (filter.locks.size() + filter.lock_names.size() > ranges_looked_at_max) {
-        digest.number(state.applied());
-        return;
-    }
-    for (const auto& prefix : filter.locks)
-        digest.number(state.digest_of_queues(prefix, true).value_or(state.applied()));
-    for (const auto& name : filter.lock_names)
-        digest.number(state.digest_of_queues(name, false).value_or(state.applied()));
-}
-
 // What governs the keys, and how much of their past is kept.
 void add_surroundings(const Machine& state, const std::vector<std::string>& keys,
                       statemachine::Digest& digest) {
-    if (keys.empty() || keys.size() > ranges_looked_at_max) return;
+    if (keys.empty()) return;
     const auto schemas = state.schemas();
     for (const std::string& key : keys) {
         digest.number(state.key_changes(key, state.applied() + 1, SIZE_MAX).changes.size());
@@ -67,30 +58,25 @@ void add_surroundings(const Machine& state, const std::vector<std::string>& keys
     }
 }
 
-// As much as GET /v1/sessions/{id} would tell. False: nothing.
-bool add_session(const Machine& state, const Pass& pass, SessionId id,
-                 statemachine::Digest& digest) {
+// As much as GET /v1/sessions/{id} would tell.
+void add_session(const Machine& state, const Pass& pass, SessionId id, Revision since,
+                 Sighting& sighting) {
     using statemachine::Realm;
     namespace verb = statemachine::verb;
-    constexpr std::size_t names_max = 1'000;
-    const auto [caller, rights] = identify(*state.access(), pass.shown);
-    const bool sees_all = rights->allows_all(Realm::locks, verb::read, {});
+    const Identified who = identify(*state.access(), pass.shown);
+    const bool sees_all = who.rights->allows_all(Realm::locks, verb::read, {});
     const auto session = state.session(id);
-    if (session == nullptr || (!sees_all && state.denial_of_keep_alive(caller, id))) return false;
+    if (session == nullptr || (!sees_all && state.denial_of_keep_alive(who.caller, id))) return;
+    sighting.ttls[id] = session->ttl;
     // Others may use a session of anonymous, for names that this caller may not know.
     const bool is_whole = sees_all || session->owner != statemachine::anonymous_id;
-    if (is_whole) {
-        digest.number(state.key_count_of(id)).number(state.held_count_of(id));
-        digest.number(state.waited_for_count_of(id));
-    }
-    for (const auto& names : {state.held_by(id, names_max), state.waited_for_by(id, names_max)}) {
-        for (const std::string& name : names) {
-            if (is_whole || rights->allows(Realm::locks, verb::read | verb::acquire, name))
-                digest.text(name);
-        }
-        digest.number(0);
-    }
-    return true;
+    sighting.digest += 1 + (is_whole ? state.key_count_of(id) : 0);
+    sighting.is_touched =
+        sighting.is_touched ||
+        state.touches().any_since(since, [&](std::string_view lock, SessionId by) {
+            return by == id &&
+                   (is_whole || who.rights->allows(Realm::locks, verb::read | verb::acquire, lock));
+        });
 }
 
 void add_holders(const Machine& state, const std::string& name, Sighting& sighting) {
@@ -104,15 +90,17 @@ void add_holders(const Machine& state, const std::string& name, Sighting& sighti
 
 // On the core thread.
 Sighting sight(const Machine& state, const Pass& pass, const WatchFilter& filter,
-               const Singled& singled) {
-    Sighting sighting;
+               const Singled& singled, Revision since) {
     statemachine::Digest digest;
-    add_queues(state, filter, digest);
     add_surroundings(state, singled.keys, digest);
-    if (singled.session != 0 && add_session(state, pass, singled.session, digest))
-        sighting.ttls[singled.session] = state.session(singled.session)->ttl;
+    const auto is_meant = [&](std::string_view lock, SessionId) {
+        return filter.matches_lock(lock);
+    };
+    const bool has_locks = !filter.locks.empty() || !filter.lock_names.empty();
+    Sighting sighting{.is_touched = has_locks && state.touches().any_since(since, is_meant),
+                      .digest = digest.value()};
+    if (singled.session != 0) add_session(state, pass, singled.session, since, sighting);
     add_holders(state, singled.lock, sighting);
-    sighting.digest = digest.value();
     return sighting;
 }
 
@@ -182,8 +170,8 @@ private:
         if ((!has_news_ && !has_moved) || std::exchange(awaits_look_, true)) return;
         query(
             call(), {.stale = true, .timeout = call()->services.options.request_timeout},
-            [pulse = self()](const Machine& state) {
-                return sight(state, pulse->call()->pass, pulse->filter(), pulse->singled_);
+            [pulse = self(), since = looked_at_](const Machine& state) {
+                return sight(state, pulse->call()->pass, pulse->filter(), pulse->singled_, since);
             },
             [pulse = self()](const CallPtr&, const Sighting& found, Revision applied) {
                 pulse->on_sighting(found, applied);
@@ -195,7 +183,7 @@ private:
         awaits_look_ = false;
         looked_at_ = applied;
         const Sighting before = std::exchange(last_, found);
-        if (std::exchange(has_news_, false) || before.digest != found.digest)
+        if (std::exchange(has_news_, false) || found.is_touched || before.digest != found.digest)
             tell("changed", position_data(applied));
         if (before.ttls != found.ttls) ask_for_leases();
     }
@@ -234,13 +222,15 @@ private:
 
 // A tidy filter has lost the names that a prefix covers.
 Singled singled_out(const Call& call, const WatchFilter& readable, SessionId session) {
-    Singled singled{.keys = call.parameters.all("key"), .session = session};
-    std::erase_if(singled.keys, [&](const std::string& key) {
-        return !readable.matches(statemachine::KeyDeletedEvent{.key = key});
-    });
+    Singled singled{.session = session};
+    for (const std::string& key : call.parameters.all("key")) {
+        const bool is_new = std::ranges::find(singled.keys, key) == singled.keys.end();
+        if (is_new && singled.keys.size() < singled_keys_max &&
+            readable.matches(statemachine::KeyDeletedEvent{.key = key}))
+            singled.keys.push_back(key);
+    }
     const auto* lock = call.parameters.find("lock");
-    if (lock != nullptr && readable.matches(statemachine::LockEvent{.lock = *lock}))
-        singled.lock = *lock;
+    if (lock != nullptr && readable.matches_lock(*lock)) singled.lock = *lock;
     return singled;
 }
 

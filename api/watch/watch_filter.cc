@@ -48,13 +48,15 @@ void WatchFilter::tidy() {
     tidy_names(locks, lock_names);
 }
 
+bool WatchFilter::matches_lock(std::string_view name) const {
+    return any_prefix(locks, name) ||
+           std::binary_search(lock_names.begin(), lock_names.end(), name);
+}
+
 bool WatchFilter::matches(const statemachine::EventBody& body) const {
     const auto [kind, name] = subject_of(body);
     if (kind == Subject::Kind::member) return members;
-    if (kind == Subject::Kind::lock) {
-        return any_prefix(locks, name) ||
-               std::binary_search(lock_names.begin(), lock_names.end(), name);
-    }
+    if (kind == Subject::Kind::lock) return matches_lock(name);
     return any_prefix(prefixes, name) || std::binary_search(keys.begin(), keys.end(), name);
 }
 

@@ -24,6 +24,7 @@ struct WatchFilter {
     void tidy();
     // Of a filter that is tidy.
     bool matches(const statemachine::EventBody& body) const;
+    bool matches_lock(std::string_view name) const;
     auto operator<=>(const WatchFilter&) const = default;
 };
 

@@ -50,7 +50,7 @@ def test_a_value_is_changed_against_a_schema_and_a_faster_writer_and_back(run: R
         tab.type('für die Spitzen', Keys.TAB, 'ada')
         tab.examine('change')
         tab.press('Put version 3')
-        tab.sees('is version 3 now', 'für die Spitzen')
+        tab.sees('was put as version 3', 'für die Spitzen')
         assert value_of(member, key) == first.replace(b'100', b'250')
         assert call(member, 'GET', f'history?key={key}')['changes'][0]['author'] == 'ada'
 
@@ -62,7 +62,7 @@ def test_a_value_is_changed_against_a_schema_and_a_faster_writer_and_back(run: R
         assert tab.writes() == ['PUT', 'PUT']
         tab.press('Back to version 1…')
         tab.press('Put version 1 back')
-        tab.sees('is version 4 now')
+        tab.sees('was put as version 4')
         assert value_of(member, key) == first
 
         deleted = call(member, 'DELETE', f'config/{key}')['revision']
@@ -70,7 +70,7 @@ def test_a_value_is_changed_against_a_schema_and_a_faster_writer_and_back(run: R
         tab.press('Back to version 1…')
         tab.sees(f'gavel rollback {key} --to {revision} --if-as-at {deleted}')
         tab.press('Put version 1 back')
-        tab.sees('is version 1 now')
+        tab.sees('was put as version 1')
         assert value_of(member, key) == first
 
 
@@ -84,7 +84,7 @@ def test_bytes_stay(run: Run) -> None:
         tab.type_over('\nä = 1\nnew\nb = 2\nc')
         tab.press('See what changes')
         tab.press('Put version 2')
-        tab.sees('is version 2 now', 'text/plain; charset=utf-8')
+        tab.sees('was put as version 2', 'text/plain; charset=utf-8')
         assert value_of(member, 'saved') == '\ufeff\r\nä = 1\r\nnew\r\nb = 2\nc'.encode()
 
         loose = "{command: 'rm -rf /tmp/a /tmp/b', greeting: 'Good morning, all', n: 1}"
@@ -149,7 +149,7 @@ def test_an_answer_that_did_not_come_is_asked_for_again(run: Run) -> None:
             tab.sees('it may have been written', '1 new')
             proxy.loses = False
             tab.press('Put version 2')
-            tab.sees('is version 2 now')
+            tab.sees('was put as version 2')
         proxy.shutdown()
         assert len(call(member, 'GET', 'history?key=a')['changes']) == 2
 

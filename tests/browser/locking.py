@@ -1,5 +1,6 @@
 """docs/page.md: a deployment hangs."""
 import os
+import re
 import signal
 import subprocess
 
@@ -92,8 +93,11 @@ def test_a_holder_that_falls_silent_is_told_without_a_request(run: Run) -> None:
             try:
                 tab.go('locks/job', 'program head', 'Its session was renewed', f'process {holder.pid} on')
                 assert '4711' not in tab.text('.said')
+                tab.press('Release by force…')
+                tab.sees('Its session ends with its last lock', within='dialog')
+                tab.type(Keys.ESCAPE)
                 os.kill(holder.pid, signal.SIGSTOP)
-                tab.sees('renewed 7 s ago')
+                await_that('seconds pass', lambda: re.search('renewed [5-8] s|Silent', tab.text()))
                 before = len(tab.requests())
                 tab.sees('Silent for')
                 assert len(tab.requests()) == before

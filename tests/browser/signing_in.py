@@ -54,7 +54,7 @@ def test_the_page_shows_what_a_token_may_see_and_do(run: Run) -> None:
         tab.type_over('"bye"')
         tab.press('See what changes')
         tab.press('Put version 2')
-        tab.sees('is version 2 now')
+        tab.sees('was put as version 2')
         assert not [url for _, url in tab.requests() if writer.token_id in url or reader.token_id in url]
         assert writer.token not in tab.script('return JSON.stringify(localStorage) + document.cookie')
         tab.press('Forget the token')

@@ -62,6 +62,23 @@ TEST(PulseStream, TellsOfTheQueueOfItsLockAndOfTheHoldersLeases) {
     EXPECT_TRUE(waited[0].contains("waited_since"));
 }
 
+TEST(PulseStream, TellsOfAWaitThatCameAndWentBetweenTwoLooks) {
+    for (const char* target : {"/v1/pulse?locks=", "/v1/pulse?session=s2"}) {
+        Desk desk;
+        const auto holder = desk.gateway.open_session();
+        const auto brief = desk.gateway.open_session();
+        desk.gateway.run(statemachine::AcquireLock{.name = "a", .session = holder});
+        const auto pulse = desk.get(target);
+        told_within(desk, *pulse, 1);
+
+        desk.gateway.run(statemachine::AcquireLock{.name = "a", .session = brief, .wait = 9'000});
+        desk.gateway.run(statemachine::ReleaseLock{.name = "a", .session = brief});
+
+        EXPECT_TRUE(tells_of_a_change(desk, *pulse)) << target;
+        EXPECT_FALSE(tells_of_a_change(desk, *pulse)) << target;
+    }
+}
+
 TEST(PulseStream, TellsThatAKeysPastWasErased) {
     Desk desk;
     desk.gateway.raise_level();
