@@ -55,7 +55,11 @@ async function put(draft, text) {
     const running = attempt.run((fields) => putValue({...base, bytes: new TextEncoder().encode(text)}, base, draft.reason, fields));
     redraw();
     const version = await running;
-    if (version === null) return void redraw();
+    if (version === null) {
+        const isInSight = [...document.forms].some((form) => form.dataset.key === `looking ${base.key}`);
+        if (isInSight) return void redraw();
+        return void done([name(base.key), attempt.isUnsure ? ': no answer came, and it may have been written. ' : ' was not written. ', h('a', {href: to('config', base.key)}, 'Back to what you wrote')]);
+    }
     drafts.delete(base.key);
     done([name(base.key), ` was put as version ${version}. `, h('a', {href: to('config', base.key, {at: base.revision})}, `Back to version ${base.version}`)]);
 }

@@ -48,11 +48,12 @@ function goBack(then, {present, deletion}) {
 
 /** @param {Value} then @param {OneKey} data */
 function oldVersion(then, data) {
-    const {key, present, past, mayWrite} = data;
+    const {key, present, past, deletion, mayWrite} = data;
+    const isOfEarlierLife = present && deletion && deletion.revision > then.revision;
     const isSame = present?.type === then.type && present.bytes.length === then.bytes.length && present.bytes.every((byte, i) => byte === then.bytes[i]);
     const time = past?.changes.find((each) => each.revision === then.revision)?.time;
     return [
-        h('p', {class: 'notice'}, `This is version ${then.version}${time ? `, of ${clock(time)}` : ''}. `,
+        h('p', {class: 'notice'}, `This is version ${then.version}${time ? `, of ${clock(time)}` : ''}${isOfEarlierLife ? ', from before a deletion' : ''}. `,
             present ? [`It is version ${present.version} now. `, h('a', {href: to('config', key)}, 'Show what is there now')] : 'The key is deleted now.'),
         shownValue(then),
         h('p', {class: 'acts'}, !mayWrite ? h('span', {class: 'quiet'}, 'To go back, ', lackOf('write', 'this key'))
@@ -74,10 +75,13 @@ function presentVersion(present, mayWrite) {
 /** @param {OneKey} data */
 function body(data) {
     const {key, present, then, deletion, mayWrite} = data;
-    if (typeof then === 'object' && then && then.revision !== present?.revision) return h('div', null, oldVersion(then, data));
-    return [typeof then === 'string' && h('p', {class: 'notice'}, `${then} This is how it is now.`), editor(key, present) ?? h('div', null,
-        present ? presentVersion(present, mayWrite) : deletion ? h('p', {class: 'lead'}, `It was deleted at ${clock(deletion.time)}. Each of its versions leads back.`)
-            : [h('p', {class: 'lead'}, 'There is no such key, and you see no past of one. This makes it:'), command([...gavel('put', key), 'VALUE'])])];
+    const draft = editor(key, present);
+    const isOld = typeof then === 'object' && then && then.revision !== present?.revision;
+    const asItIs = () => present ? presentVersion(present, mayWrite) : deletion ? h('p', {class: 'lead'}, `It was deleted at ${clock(deletion.time)}. Its versions show what it was.`)
+        : [h('p', {class: 'lead'}, 'There is no such key, and you see no past of one. This makes it:'), command([...gavel('put', key), 'VALUE'])];
+    // The draft keeps its place, and so its focus, when the version in the address turns old.
+    return [typeof then === 'string' && h('p', {class: 'notice'}, `${then} This is how it is now.`), draft,
+        isOld ? h('div', null, oldVersion(then, data)) : !draft && h('div', null, asItIs())];
 }
 
 /** @param {OneKey} data @param {URLSearchParams} query */

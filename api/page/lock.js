@@ -46,11 +46,12 @@ function force({lock, sessions}, holder) {
     confirm({
         title: `Take ${lock.name} from ${whose(holder)}?`,
         effects: [
-            [strong(holder), ' loses the lock at once. ', h('b', null, 'This does not stop its process'), ', which may go on working: stop it first if you can.'],
+            [strong(holder), ' loses the lock at once. ', h('b', null, 'Its process may go on working'), ': stop it first if you can.'],
+            'A holder that notices may break off its work. By default, gavel lock sends its command TERM, then KILL.',
             fateOf(sessions.get(session)),
             whoComesNext(lock),
             isShared(lock) ? `Others share the token ${token}, so writes that name only the token are still taken.`
-                : `Writes that carry the old token ${token} are refused. What does not check tokens may be written by both.`,
+                : `Gavel refuses writes under this lock and the old token ${token}. A store that checks tokens does once it has seen a newer one. Any other may be written by both.`,
             'It cannot be undone.',
         ],
         needsReason: true,

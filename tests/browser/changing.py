@@ -70,8 +70,25 @@ def test_a_value_is_changed_against_a_schema_and_a_faster_writer_and_back(run: R
         tab.press('Back to version 1…')
         tab.sees(f'gavel rollback {key} --to {revision} --if-as-at {deleted}')
         tab.press('Put version 1 back')
-        tab.sees('was put as version 1')
+        tab.sees('was put as version 1', 'from before a deletion')
         assert value_of(member, key) == first
+
+
+def test_a_draft_stays_when_the_version_in_the_address_turns_old(run: Run) -> None:
+    with Cluster(run) as cluster, Tab(cluster.members[0]) as tab:
+        cluster.start()
+        member = cluster.members[0]
+        tab.go(f'config/a?at={put(member, "a", b"one")}', 'one')
+        tab.press('Change…')
+        tab.type_over('mi')
+        put(member, 'a', b'two', 'text/plain', 'bob')
+        tab.sees('bob has changed it meanwhile')
+        tab.type('ne')
+        tab.examine('draft-beside-old')
+        tab.press('See yours against version 2')
+        tab.press('Put version 3')
+        tab.sees('was put as version 3')
+        assert value_of(member, 'a') == b'mine'
 
 
 def test_bytes_stay(run: Run) -> None:
@@ -117,6 +134,8 @@ class LosingProxy(socketserver.ThreadingTCPServer):
     def __init__(self, port: int) -> None:
         super().__init__(('127.0.0.1', 0), socketserver.BaseRequestHandler)
         self.port, self.loses = port, True
+        self.may_hang_up = threading.Event()
+        self.may_hang_up.set()
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
     def finish_request(self, request: object, _: object) -> None:
@@ -127,6 +146,7 @@ class LosingProxy(socketserver.ThreadingTCPServer):
                 source = select.select([request, member], [], [])[0][0]
                 piece = source.recv(65536)
                 if not piece or (is_lost and source is member):
+                    self.may_hang_up.wait(60)
                     return
                 is_lost = is_lost or (self.loses and piece.startswith(b'PUT '))
                 (member if source is request else request).sendall(piece)
@@ -145,8 +165,14 @@ def test_an_answer_that_did_not_come_is_asked_for_again(run: Run) -> None:
             tab.press('Change…')
             tab.type_over('two')
             tab.press('See what changes')
+            proxy.may_hang_up.clear()
             tab.press('Put version 2')
-            tab.sees('it may have been written', '1 new')
+            tab.sees('1 new')
+            tab.press('Members')
+            tab.misses('What changes')
+            proxy.may_hang_up.set()
+            tab.press('Back to what you wrote')
+            tab.sees('it may have been written')
             proxy.loses = False
             tab.press('Put version 2')
             tab.sees('was put as version 2')

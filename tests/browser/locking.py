@@ -42,7 +42,7 @@ def test_a_hanging_lock_is_found_and_released_by_force(run: Run) -> None:
         assert tab.focused() == 'H1 deploy/web'
         tab.examine('lock')
         tab.press('Release by force…')
-        tab.sees('This does not stop its process', 'build-2:2410 gets the lock', within='dialog')
+        tab.sees('may go on working', 'TERM, then KILL', 'build-2:2410 gets the lock', within='dialog')
         tab.type(Keys.ESCAPE)
         await_that('the focus returns', lambda: tab.focused() == 'BUTTON Release by force…')
         tab.type(Keys.ENTER, "it's off + gone")
