@@ -56,7 +56,9 @@ private:
         const bool is_rescue = (options_.rescues || options_.goes_back) && !comes_to_serve();
         if (!is_rescue) await_answer();
         if (!passes(options_.check)) return keep_program("it has not restarted: its check failed");
-        if (is_rescue) return rescue();
+        const bool has_come_during_check =
+            is_rescue && !options_.check.empty() && look() && own_.status.ready;
+        if (is_rescue && !has_come_during_check) return rescue();
         if (is_alone()) return restart();
 
         if (options_.goes_back) tell_of_going_back();
@@ -269,7 +271,7 @@ private:
             const Turns turns = await_turns();
             yield_to_later_run(turns);
             if (auto why = end_of_turn(turns)) return why;
-            if (!look()) continue;
+            if (takes_back_announcement(turns) || !look()) continue;
             const bool is_troubled = !obstacles_to_stop(own_, own_.status.id, 0).empty();
             if (is_troubled) troubled_at = Steady::now();
             keep_place(turns);
@@ -296,6 +298,13 @@ private:
             if (!passes(options_.check)) return "its check failed";
             is_checked = true;
         }
+    }
+
+    // One whose answer was lost may stand, and the others would count the wait as restart.
+    bool takes_back_announcement(const Turns& turns) {
+        if (!turns.restart || turns.holder->session != session_) return false;
+        static_cast<void>(client_.call(end_restart_call(own_.status.name, session_)));
+        return true;
     }
 
     // One attempt only: what was seen of the others gets old.
@@ -438,6 +447,8 @@ private:
 }  // namespace
 
 int restart_in_turn(const Context& context, const RestartOptions& options) {
+    // A reader that leaves must not end a run that has a place. A command inherits no handler.
+    if (!is_ignored(SIGPIPE)) std::signal(SIGPIPE, [](int) {});
     return RestartInTurn(context, options).run();
 }
 

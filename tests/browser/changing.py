@@ -1,10 +1,6 @@
 """docs/page.md: somebody changes a value."""
-import select
-import socket
-import socketserver
-import threading
-
 from clients import call, hold, open_session, put, value_of, wait_for
+from losing_proxy import LosingProxy
 from parts import Run
 from rig import Cluster
 from selenium.webdriver import Keys
@@ -124,35 +120,6 @@ def test_bytes_stay(run: Run) -> None:
             assert shown not in tab.text() and 'Change…' not in tab.text()
             tab.press('Show it here')
             tab.sees(shown)
-
-
-class LosingProxy(socketserver.ThreadingTCPServer):
-    """Passes everything on but the answers to puts, while `loses` is set."""
-
-    daemon_threads = True
-
-    def __init__(self, port: int) -> None:
-        super().__init__(('127.0.0.1', 0), socketserver.BaseRequestHandler)
-        self.port, self.loses = port, True
-        self.may_hang_up = threading.Event()
-        self.may_hang_up.set()
-        threading.Thread(target=self.serve_forever, daemon=True).start()
-
-    def finish_request(self, request: object, _: object) -> None:
-        assert isinstance(request, socket.socket)
-        is_lost = False
-        with socket.create_connection(('127.0.0.1', self.port)) as member:
-            while True:
-                source = select.select([request, member], [], [])[0][0]
-                piece = source.recv(65536)
-                if not piece or (is_lost and source is member):
-                    self.may_hang_up.wait(60)
-                    return
-                is_lost = is_lost or (self.loses and piece.startswith(b'PUT '))
-                (member if source is request else request).sendall(piece)
-
-    def handle_error(self, *_: object) -> None:
-        """The browser resets the streams that it is done with."""
 
 
 def test_an_answer_that_did_not_come_is_asked_for_again(run: Run) -> None:

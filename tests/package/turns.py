@@ -1,4 +1,5 @@
 """docs/cli.md: gavel restart, gavel member can-stop, gavel ready. The test plays the service manager."""
+import os
 import signal
 import subprocess
 import tempfile
@@ -7,12 +8,13 @@ from pathlib import Path
 from typing import Any
 
 from asking import await_that
+from losing_proxy import LosingProxy
 from parts import Run
 from rig import Cluster, Member
 
 
-def gavel(member: Member, *words: str) -> list[str]:
-    return [str(member.gaveld.with_name('gavel')), f'--endpoint=127.0.0.1:{member.port}', *words]
+def gavel(member: Member, *words: str, port: int = 0) -> list[str]:
+    return [str(member.gaveld.with_name('gavel')), f'--endpoint=127.0.0.1:{port or member.port}', *words]
 
 
 def said(member: Member, *words: str) -> tuple[int, str]:
@@ -27,12 +29,13 @@ def turn_lock(member: Member) -> Any:
 class Restart:
     """A `gavel restart` whose command only says that it ran."""
 
-    def __init__(self, member: Member, *options: str, then: str = 'true') -> None:
+    def __init__(self, member: Member, *options: str, then: str = 'true', port: int = 0) -> None:
         folder = Path(tempfile.mkdtemp(dir=member.volume))
         self.member, self.sign, self.log = member, folder / 'ran', folder / 'log'
         with open(self.log, 'wb') as log:
             command = ['sh', '-c', f'touch {self.sign}; exec {then}']
-            self.process = subprocess.Popen(gavel(member, 'restart', *options, '--', *command), stderr=log)
+            words = gavel(member, 'restart', *options, '--', *command, port=port)
+            self.process = subprocess.Popen(words, stderr=log)
 
     def __enter__(self) -> 'Restart':
         return self
@@ -199,6 +202,46 @@ def test_a_rescue_leaves_the_turn_to_a_later_run(run: Run) -> None:
                 await_that('the command runs', later.sign.exists)
                 (first.volume / 'go').touch()
                 assert rescue.code() == 0 and turn_lock(second)['held']
+
+
+def test_a_member_that_comes_back_during_the_check_of_a_rescue_waits_for_its_turn(run: Run) -> None:
+    with Cluster(run) as cluster:
+        cluster.start()
+        first, second, _ = cluster.members
+        second.ask('PUT', '/v1/locks/gavel/restart?ttl=10m')
+        first.stop()
+        checking = first.volume / 'checking'
+        check = f'--check=touch {checking}; while [ -e {checking} ]; do sleep 0.1; done'
+        with Restart(first, '--rescue', check) as rescue:
+            await_that('the check runs', checking.exists)
+            cluster.start()
+            checking.unlink()
+            rescue.await_words('it is the turn of')
+            assert not rescue.sign.exists()
+
+
+def test_an_announcement_whose_answer_is_lost_is_taken_back(run: Run) -> None:
+    path = '/v1/locks/gavel/restart/n1'
+    with Cluster(run) as cluster, LosingProxy(cluster.members[0].port, f'PUT {path}'.encode()) as proxy:
+        cluster.start()
+        first = cluster.members[0]
+        with Restart(first, port=proxy.server_address[1]) as restart:
+            await_that('it is taken back', lambda: first.ask('GET', path).json().get('last_release'))
+            assert not restart.sign.exists()
+            proxy.loses = False
+            await_that('the command runs', restart.sign.exists)
+        proxy.shutdown()
+
+
+def test_a_run_whose_words_nobody_reads_leaves_no_place(run: Run) -> None:
+    with Cluster(run) as cluster:
+        cluster.start()
+        first = cluster.members[0]
+        reader, writer = os.pipe()
+        os.close(reader)
+        with open(writer, 'wb') as unread:
+            ran = subprocess.run(gavel(first, 'restart', '--', 'false'), stderr=unread, timeout=60)
+        assert ran.returncode == 1 and not turn_lock(first)['held']
 
 
 def test_a_command_that_does_not_end_in_time_keeps_the_turn(run: Run) -> None:
