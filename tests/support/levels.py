@@ -11,8 +11,9 @@ from checkout import ROOT
 # docs/storage.md names them, too.
 COMMITS = {1: '705a2b5cf90c5fa4f82aabcfa76594997e2759d2',
            2: 'bbada881bbde20a6cc8826caa44227c2373f2f28',
-           3: 'ca575f4a78c06de16f2c58ca7069dba600d7e998'}
-# The last one has no commit while it may still change.
+           3: 'ca575f4a78c06de16f2c58ca7069dba600d7e998',
+           4: '127f7b27c34d1841b254738d4c636ac563c32fd9'}
+# A level has no commit while it may still change.
 LEVELS = [1, 2, 3, 4]
 NEWEST = LEVELS[-1]
 GIT = ['git', '-C', str(ROOT)]
