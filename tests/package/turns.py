@@ -220,6 +220,33 @@ def test_a_member_that_comes_back_during_the_check_of_a_rescue_waits_for_its_tur
             assert not rescue.sign.exists()
 
 
+def test_a_member_that_dies_while_its_rescue_waits_is_restarted_at_once(run: Run) -> None:
+    with Cluster(run) as cluster:
+        cluster.start()
+        first, second, _ = cluster.members
+        second.ask('PUT', '/v1/locks/gavel/restart?ttl=10m')
+        with Restart(first, '--rescue') as rescue:
+            rescue.await_words('it is the turn of')
+            first.kill()
+            await_that('the command runs', rescue.sign.exists)
+            cluster.start()
+            assert rescue.code() == 0 and turn_lock(second)['queue_length'] == 0
+
+
+def test_a_start_during_the_check_is_not_taken_for_the_restart(run: Run) -> None:
+    with Cluster(run, 1) as cluster:
+        cluster.start()
+        lone = cluster.members[0]
+        checking = lone.volume / 'checking'
+        check = f'--check=touch {checking}; while [ -e {checking} ]; do sleep 0.1; done'
+        with Restart(lone, check, then='false') as restart:
+            await_that('the check runs', checking.exists)
+            lone.stop()
+            cluster.start()
+            checking.unlink()
+            assert restart.code() == 1
+
+
 def test_an_announcement_whose_answer_is_lost_is_taken_back(run: Run) -> None:
     path = '/v1/locks/gavel/restart/n1'
     with Cluster(run) as cluster, LosingProxy(cluster.members[0].port, f'PUT {path}'.encode()) as proxy:
