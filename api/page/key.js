@@ -48,8 +48,8 @@ function goBack(then, {present, deletion}) {
 
 /** @param {Value} then @param {OneKey} data */
 function oldVersion(then, data) {
-    const {key, present, past, deletion, mayWrite} = data;
-    const isOfEarlierLife = present && deletion && deletion.revision > then.revision;
+    const {key, present, past, mayWrite} = data;
+    const isOfEarlierLife = present && present.createRevision > then.revision;
     const isSame = present?.type === then.type && present.bytes.length === then.bytes.length && present.bytes.every((byte, i) => byte === then.bytes[i]);
     const time = past?.changes.find((each) => each.revision === then.revision)?.time;
     return [

@@ -128,7 +128,7 @@ function lead(lock) {
     const [first] = lock.queue;
     const waiting = !first ? 'Nobody waits.' : `${lock.queue_length === 1 ? 'One waits, for' : `${count(lock.queue_length)} wait, the first for`} ${since(first.since)}.`;
     if (lock.held) return ['Held by ', h('b', {class: 'name line who'}, holdersOf(lock)), ` for ${since(lock.holders[0].since)}. ${waiting}`];
-    if (lock.delay) return `Nobody gets it before ${clock(lock.delay.until)}, because its last holder lapsed. ${waiting}`;
+    if (lock.delay) return `Nobody gets it before ${clock(lock.delay.until)}, because a holder lapsed. ${waiting}`;
     return first ? `Nobody holds it, and the first in its queue needs other locks, too. ${waiting}` : 'Free. Whoever asks gets it.';
 }
 

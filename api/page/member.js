@@ -43,6 +43,8 @@ async function swap(health, old, newcomer) {
     /** @type {{level: string, detail: string}[]} */
     const reasons = plan.reasons;
     const objections = reasons.filter((each) => each.level === 'unsafe' || each.level === 'impossible').map((each) => each.detail).join('; ');
+    // A plan counts a silent member for some seconds longer than health does.
+    const countsSilent = plan.after.live > health.members.filter((each) => each.heard && voters.includes(each.member_id)).length;
     confirm({
         title: `Put ${newcomer.name} in the place of ${old.name}?`,
         effects: [planTable(health, plan),
@@ -54,7 +56,7 @@ async function swap(health, old, newcomer) {
         same: (reason) => gavel('member replace', voters.join(','), {epoch, reason}),
         outdated() {
             if (plan.verdict !== 'safe') return `It is not safe: ${objections}.`;
-            return line.health?.newest_epoch === epoch && aliveIn(line.health) === aliveIn(health) ? '' : 'The members have changed meanwhile. Close this, and look again.';
+            return !countsSilent && line.health?.newest_epoch === epoch && aliveIn(line.health) === aliveIn(health) ? '' : 'The members have changed meanwhile. Close this, and look again.';
         },
         async carryOut(reason, fields) {
             const {governs, still_needed: needed = []} = await ask(false, {...fields, ...noteFields(reason)});

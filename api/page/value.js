@@ -7,7 +7,7 @@ import {size} from './words.js';
 
 /**
  * `text` is null unless it gives the same bytes again.
- * @typedef {{key: string, revision: number, version: number, type: string, session: string, author: string,
+ * @typedef {{key: string, revision: number, createRevision: number, version: number, type: string, session: string, author: string,
  *     bytes: Uint8Array<ArrayBuffer>, text: string | null}} Value
  */
 
@@ -30,6 +30,7 @@ export async function readValue(key, revision) {
         key, bytes, text: asText(bytes), type: unfield(headers.get('Content-Type')), author: unfield(headers.get('Gavel-Author')),
         // A proxy that compresses makes the tag a weak one.
         revision: Number(headers.get('ETag')?.replace(/\D/g, '')), version: Number(headers.get('Gavel-Version')), session: headers.get('Gavel-Session') ?? '',
+        createRevision: Number(headers.get('Gavel-Create-Revision')),
     };
 }
 

@@ -48,6 +48,18 @@ def test_a_killed_member_is_replaced_step_by_step(run: Run) -> None:
         tab.examine('members')
 
 
+def test_a_plan_that_counts_a_missing_member_cannot_be_carried_out(run: Run) -> None:
+    with Cluster(run) as cluster, Tab(cluster.members[0]) as tab:
+        cluster.start()
+        cluster.add('learner').start()
+        tab.go('members/n2', 'n4 has caught up')
+        cluster.members[2].kill()
+        tab.sees('n3 is missing')
+        tab.press('Put n4 in the place of n2…')
+        tab.sees('removed for good', within='dialog')
+        assert '3 of 3' not in tab.text('dialog') or tab.is_dead('Replace n2 by n4')
+
+
 def test_without_a_majority_nothing_can_be_pressed(run: Run) -> None:
     with Cluster(run) as cluster, Tab(cluster.members[0]) as tab:
         cluster.start()
