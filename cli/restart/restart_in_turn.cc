@@ -52,21 +52,8 @@ private:
         int code;
     };
 
-    // The member of a run that may rescue it has stopped answering before its restart.
-    struct FellSilent {};
-
     int restart_member() {
-        for (;;) {
-            try {
-                return restart_as_found();
-            } catch (const FellSilent&) {
-                continue;
-            }
-        }
-    }
-
-    int restart_as_found() {
-        const bool is_rescue = may_rescue_ && !comes_to_serve();
+        const bool is_rescue = (options_.rescues || options_.goes_back) && !comes_to_serve();
         if (!is_rescue) await_answer();
         if (!passes(options_.check)) return keep_program("it has not restarted: its check failed");
         const bool has_come_during_check =
@@ -76,7 +63,7 @@ private:
         if (is_alone()) return restart();
 
         if (options_.goes_back) tell_of_going_back();
-        if (session_.empty()) enter();
+        enter();
         if (const auto why = await_turn()) return keep_program("it has not restarted: " + *why);
         const int code = restart();
         if (code != exit_timed_out)
@@ -139,10 +126,7 @@ private:
     }
 
     void await_answer() {
-        for (; !look(); pause()) {
-            if (may_rescue_) throw FellSilent{};
-            say_once("no member answers at " + client_.present().url());
-        }
+        for (; !look(); pause()) say_once("no member answers at " + client_.present().url());
     }
 
     // Waits for a pause after a failure that may pass, and ends the run after another.
@@ -151,9 +135,7 @@ private:
         if (failure.status >= 400 && failure.status < 500 && failure.status != 429) {
             throw Ended{context_.fail(failure)};
         }
-        const bool is_silent = failure.status == 0 && !look();
-        if (is_silent && may_rescue_) throw FellSilent{};
-        say_once(is_silent ? "the member does not answer"
+        say_once(failure.status == 0 && !look() ? "the member does not answer"
                  : failure.status == 429 || failure.status == 507
                      ? failure.code
                      : "the member reaches no majority");
@@ -391,7 +373,6 @@ private:
         const auto end = Steady::now() + options_.ready_within;
         context_.say("restarting " + (own_.status.name.empty() ? "the member" : own_.status.name));
         keeps_turn_ = true;
-        may_rescue_ = false;
         const auto code = run_until(context_.command, end);
         // A member that never answered has no boot to be told by.
         if (code.value_or(0) != 0 && (boot == 0 || (look() && own_.status.boot == boot))) {
@@ -459,7 +440,6 @@ private:
     std::optional<Turns::Place> watched_{};    // Another member that was seen restarting.
     bool has_told_ = false;                    // Of going back.
     bool is_replaced_ = false;
-    bool may_rescue_ = options_.rescues || options_.goes_back;  // Until the command begins.
     bool keeps_turn_ = false;  // The member may be down, so the lock stays when this run ends.
     Steady::time_point renew_at_{};
     std::string said_{};

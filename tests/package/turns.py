@@ -220,14 +220,18 @@ def test_a_member_that_comes_back_during_the_check_of_a_rescue_waits_for_its_tur
             assert not rescue.sign.exists()
 
 
-def test_a_member_that_dies_while_its_rescue_waits_is_restarted_at_once(run: Run) -> None:
+def test_a_member_that_dies_while_its_rescue_waits_is_restarted_by_a_new_run(run: Run) -> None:
     with Cluster(run) as cluster:
         cluster.start()
         first, second, _ = cluster.members
         second.ask('PUT', '/v1/locks/gavel/restart?ttl=10m')
-        with Restart(first, '--rescue') as rescue:
-            rescue.await_words('it is the turn of')
+        with Restart(first, '--rescue') as waiting:
+            waiting.await_words('it is the turn of')
             first.kill()
+            waiting.await_words('the member does not answer')
+            waiting.process.terminate()
+            assert waiting.code() == 128 + signal.SIGTERM
+        with Restart(first, '--rescue') as rescue:
             await_that('the command runs', rescue.sign.exists)
             cluster.start()
             assert rescue.code() == 0 and turn_lock(second)['queue_length'] == 0
