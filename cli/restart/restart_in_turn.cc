@@ -34,7 +34,10 @@ public:
         } catch (const Ended& ended) {
             if (ended.code == exit_error && !keeps_turn_ && !has_told_ && !is_replaced_)
                 leave_note({.why = "its restart was broken off"});
-            if (!keeps_turn_) end_session(session_);
+            if (!keeps_turn_ && !session_.empty()) {
+                call_despite_signals(end_restart_call(own_.status.name, session_));
+                end_session(session_);
+            }
             return ended.code;
         }
     }
@@ -67,10 +70,9 @@ private:
         if (const auto why = await_turn()) return keep_program("it has not restarted: " + *why);
         const int code = restart();
         if (code != exit_timed_out)
-            static_cast<void>(client_.call(end_restart_call(own_.status.name, session_)));
+            call_despite_signals(end_restart_call(own_.status.name, session_));
         if (code == exit_success && !options_.goes_back)
-            static_cast<void>(
-                client_.call(unless_note_changed(delete_note_call(own_.status.name))));
+            call_despite_signals(unless_note_changed(delete_note_call(own_.status.name)));
         return code;
     }
 
@@ -149,6 +151,13 @@ private:
             if (turns) return *std::move(turns);
             bear(turns.error());
         }
+    }
+
+    // Without its last calls, a run that did no harm looks to the others like one that was cut
+    // short.
+    void call_despite_signals(Call call) const {
+        call.patience = patience;
+        static_cast<void>(Client(context_.endpoints).call(call));
     }
 
     void end_session(const std::string& session) const {

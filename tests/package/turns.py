@@ -326,6 +326,8 @@ def test_a_command_that_restarts_nothing_gives_the_turn_back(run: Run) -> None:
                             (['--ready-within=1s', '--', 'true'], 124)):
             assert said(member, 'restart', *words)[0] == code, words
             assert said(member, 'session', 'ls', '-o', 'value') == (0, ''), words
+            release = member.ask('GET', '/v1/locks/gavel/restart/n1').json()['last_release']
+            assert (release['reason'] == 'released') == (code != 124), words
         assert said(member, 'restart', '--endpoint=127.0.0.1:9', '--', 'true')[0] == 2
 
 
