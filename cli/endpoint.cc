@@ -21,6 +21,7 @@ bool is_port(std::string_view text) {
 Result<Endpoint, Complaint> parse_socket(std::string_view text) {
     std::string_view path = text.substr(text.find(':') + 1);
     if (path.starts_with("//")) path.remove_prefix(2);
+    while (path.starts_with("//")) path.remove_prefix(1);  // Its URL would lose them.
     if (!path.starts_with('/') || path.size() > net::socket_path_bytes_max ||
         path.find('\0') != std::string_view::npos) {
         return Complaint{"'" + std::string(text) +

@@ -18,7 +18,7 @@ TEST(Endpoint, IsReadWithAndWithoutSchemeAndPort) {
 }
 
 TEST(Endpoint, IsASocketByItsAbsolutePath) {
-    for (const char* text : {"unix:/run/a", "unix:///run/a"}) {
+    for (const char* text : {"unix:/run/a", "unix:///run/a", "unix:////run/a"}) {
         EXPECT_EQ(parse_endpoint(text, true)->url(), "unix:/run/a");
         EXPECT_FALSE(parse_endpoint(text, true)->is_secure);
     }
