@@ -340,7 +340,7 @@ private:
                                    .signal_mask = signals_.mask_before(),
                                    .signal_when_parent_dies = SIGTERM});
         if (!child) {
-            keeps_turn_ = false;
+            if (&command == &context_.command) keeps_turn_ = false;
             context_.fail("cannot run " + command.front() + ": " +
                           std::strerror(child.error().error));
             throw Ended{child.error().exit_code()};
@@ -382,9 +382,11 @@ private:
         const auto end = Steady::now() + options_.ready_within;
         context_.say("restarting " + (own_.status.name.empty() ? "the member" : own_.status.name));
         keeps_turn_ = true;
-        const auto code = run_until(context_.command, end);
+        const int code = run_until(context_.command, end).value_or(exit_by_signal(SIGTERM));
+        const bool was_cut_short = code > exit_by_signal(0);
+        const bool has_failed = code != 0 && !was_cut_short;
         // A member that never answered has no boot to be told by.
-        if (code.value_or(0) != 0 && (boot == 0 || (look() && own_.status.boot == boot))) {
+        if (has_failed && (boot == 0 || (look() && own_.status.boot == boot))) {
             keeps_turn_ = false;
             return keep_program("it has not restarted: its command failed");
         }
@@ -392,7 +394,7 @@ private:
             const int ended = end_turn("it was not ready, with the state of the others, within " +
                                        format_duration(options_.ready_within) + " of its restart");
             // A service manager may still carry out what the command has handed to it.
-            keeps_turn_ = keeps_turn_ || !code;
+            keeps_turn_ = keeps_turn_ || was_cut_short;
             return ended;
         }
         if (!passes(options_.verify)) return end_turn("it is back, but not as it was restarted");

@@ -275,12 +275,29 @@ def test_a_run_whose_words_nobody_reads_leaves_no_place(run: Run) -> None:
         assert ran.returncode == 1 and not turn_lock(first)['held']
 
 
-def test_a_command_that_does_not_end_in_time_keeps_the_turn(run: Run) -> None:
+def test_a_command_that_does_not_end_in_time_or_is_killed_keeps_the_turn(run: Run) -> None:
+    for command in ('sleep 60', "sh -c 'kill $$'"):
+        with Cluster(run) as cluster:
+            cluster.start()
+            first = cluster.members[0]
+            with Restart(first, '--ready-within=1s', then=command) as restart:
+                assert restart.code() == 124 and turn_lock(first)['held'], command
+
+
+def test_a_verification_that_cannot_be_run_keeps_the_turn(run: Run) -> None:
     with Cluster(run) as cluster:
         cluster.start()
         first = cluster.members[0]
-        with Restart(first, '--ready-within=1s', then='sleep 60') as hanging:
-            assert hanging.code() == 124 and turn_lock(first)['held']
+        sign = first.volume / 'ran'
+        words = gavel(first, 'restart', '--verify=true', '--', '/usr/bin/touch', str(sign))
+        with subprocess.Popen(words, env={'PATH': str(first.volume)}) as restart:
+            try:
+                await_that('the command runs', sign.exists)
+                first.stop()
+                cluster.start()
+                assert restart.wait(60) == 127 and turn_lock(first)['held']
+            finally:
+                restart.kill()
 
 
 def test_a_lock_that_nobody_will_release_is_freed(run: Run) -> None:
