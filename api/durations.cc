@@ -50,6 +50,7 @@ void append_clock(std::string& out, const Calendar& at) {
 }  // namespace
 
 std::optional<milliseconds> parse_duration(std::string_view text) {
+    if (text == "0") return milliseconds(0);  // It is the same in every unit.
     const auto duration = read_duration(text, duration_max);
     if (!duration || !duration->is_exact) return std::nullopt;
     return duration->value;

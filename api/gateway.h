@@ -113,7 +113,8 @@ struct MemberView {
     statemachine::Member member{};           // With the address that it has now.
     std::string client_address{};            // Empty: not known yet.
     std::optional<std::uint64_t> applied{};  // Of the last report.
-    std::optional<std::uint64_t> lag{};      // Slots behind this member, when it reported.
+    std::optional<std::uint64_t>
+        lag{};  // Slots behind this member; while reports come, as of the last.
     std::optional<std::chrono::milliseconds> last_contact{};  // Since; none: never heard from.
     std::string version{};
     bool stands_still{};      // It cannot write to its disk: it answers, but votes for nothing.
@@ -183,6 +184,8 @@ struct Status {
     statemachine::FormatLevel marked{};        // This member's directory.
     statemachine::FormatLevel wanted_level{};  // What it will be marked with once it can be.
     std::uint64_t compared{};  // Up to there a majority was found to have this member's state.
+    bool lacks_majority{};     // It hears no leader, and too few voters for an election.
+    bool is_founding{};        // It waits for the other initial members.
 };
 
 // The state as of one slot, to be copied piece by piece (GET /v1/backup). It is closed when it is

@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "api/access/ledger.h"
+#include "api/process_use.h"
 #include "api/resources/resources.h"
 #include "api/router.h"
 
@@ -55,6 +56,8 @@ void write_member(Samples& samples, const Status& status) {
     samples.one("gavel_is_leader", "gauge", "Whether this member leads.",
                 status.role == "leader" ? 1 : 0);
     samples.one("gavel_ready", "gauge", "Whether this member serves.", status.ready ? 1 : 0);
+    samples.one("gavel_lacks_majority", "gauge", "Whether it hears too few voters for an election.",
+                status.lacks_majority ? 1 : 0);
     samples.one("gavel_epoch", "gauge", "Number of the epoch that governs.", status.epoch);
     samples.one("gavel_format_level", "gauge", "Format level of the state.", status.format_level);
     samples.one("gavel_members", "gauge", "Members of the epoch, and of those to come.",
@@ -111,32 +114,72 @@ void write_member(Samples& samples, const Status& status) {
                 status.messages_dropped);
 }
 
+std::string labels_of(std::size_t route) {
+    if (route >= routes().size()) return R"(method="",route="none")";
+    return "method=\"" + std::string(to_string(routes()[route].method)) + "\",route=\"" +
+           routes()[route].template_text() + '"';
+}
+
 void write_answers(Samples& samples, const Metrics& metrics) {
     samples.head("gavel_http_requests_total", "counter", "Requests answered.");
     for (const auto& [route, status, count] : metrics.answers()) {
-        const bool known = route < routes().size();
-        std::string labels = "method=\"";
-        labels += known ? to_string(routes()[route].method) : "";
-        labels += "\",route=\"" + (known ? routes()[route].template_text() : "none");
-        labels += "\",status=\"" + std::to_string(status) + '"';
-        samples.sample("gavel_http_requests_total", labels, std::to_string(count));
+        samples.sample("gavel_http_requests_total",
+                       labels_of(route) + ",status=\"" + std::to_string(status) + '"',
+                       std::to_string(count));
+    }
+}
+
+void write_histogram(Samples& samples, const std::string& name, const std::string& labels,
+                     const Histogram::Bounds& bounds, const Histogram::Reading& reading) {
+    const std::string first_labels = (labels.empty() ? "" : labels + ',') + "le=\"";
+    std::uint64_t sum = 0;
+    for (std::size_t i = 0; i < reading.counts.size(); ++i) {
+        sum += reading.counts[i];
+        const auto bound =
+            i == bounds.size() ? "+Inf" : std::to_string(static_cast<double>(bounds[i]) / 1e6);
+        samples.sample(name + "_bucket", first_labels + bound + '"', std::to_string(sum));
+    }
+    samples.sample(name + "_sum", labels,
+                   std::to_string(static_cast<double>(reading.nanoseconds) / 1e9));
+    samples.sample(name + "_count", labels, std::to_string(sum));
+}
+
+// A route that nobody has used has no series.
+void write_by_route(Samples& samples, const std::string& name, std::string_view help,
+                    const Histogram::Bounds& bounds, const std::vector<Histogram>& histograms) {
+    samples.head(name, "histogram", help);
+    for (std::size_t route = 0; route < histograms.size(); ++route) {
+        const Histogram::Reading reading = histograms[route].read();
+        if (reading.counts != Histogram::Reading().counts)
+            write_histogram(samples, name, labels_of(route), bounds, reading);
     }
 }
 
 void write_durations(Samples& samples, const Metrics& metrics) {
-    constexpr std::string_view name = "gavel_http_request_seconds";
-    samples.head(name, "histogram", "From the whole request to its answer, waits included.");
-    const auto counts = metrics.durations();
-    std::uint64_t sum = 0;
-    for (std::size_t i = 0; i < counts.size(); ++i) {
-        sum += counts[i];
-        const bool last = i == Metrics::bounds_us.size();
-        const auto bound =
-            last ? "+Inf" : std::to_string(static_cast<double>(Metrics::bounds_us[i]) / 1e6);
-        samples.sample(std::string(name) + "_bucket", "le=\"" + bound + '"', std::to_string(sum));
-    }
-    samples.sample(std::string(name) + "_sum", "", std::to_string(metrics.seconds()));
-    samples.sample(std::string(name) + "_count", "", std::to_string(sum));
+    const std::string all = "gavel_http_request_seconds";
+    samples.head(all, "histogram", "From the whole request to its answer, waits included.");
+    write_histogram(samples, all, "", Histogram::of_work, metrics.durations().read());
+    write_by_route(samples, "gavel_http_route_seconds",
+                   "The same by route, of requests that did not ask to wait.", Histogram::of_work,
+                   metrics.work());
+    write_by_route(samples, "gavel_http_wait_seconds",
+                   "The same of those that asked to wait for a lock or a change.",
+                   Histogram::of_waits, metrics.waits());
+}
+
+// By the names that Prometheus's client libraries give them.
+void write_process(Samples& samples) {
+    const auto process = use_of_this_process();
+    if (!process) return;
+    samples.head("process_cpu_seconds_total", "counter", "In user and system mode.");
+    samples.sample("process_cpu_seconds_total", "", std::to_string(process->cpu_seconds));
+    samples.one("process_resident_memory_bytes", "gauge", "In memory, mapped files included.",
+                process->resident_bytes);
+    samples.one("process_virtual_memory_bytes", "gauge", "Address space.", process->virtual_bytes);
+    samples.one("process_start_time_seconds", "gauge", "Since 1970.", process->started_at);
+    samples.one("process_open_fds", "gauge", "Open file descriptors.", process->open_files);
+    samples.one("process_max_fds", "gauge", "Their limit.", process->open_files_max);
+    samples.one("process_threads", "gauge", "Threads.", process->threads);
 }
 
 void write_http(Samples& samples, const Call& call) {
@@ -157,6 +200,8 @@ void write_http(Samples& samples, const Call& call) {
                 call.services.waits.taken());
     samples.one("gavel_http_answer_bytes", "gauge",
                 "Of large answers that clients have not taken yet.", call.services.answers.held());
+    samples.one("gavel_last_backup_timestamp_seconds", "gauge",
+                "When this process last sent a whole backup; 0: never.", metrics.backup_ended_at);
     samples.one("gavel_http_watches", "gauge", "Event streams.", call.services.watches.taken());
     samples.head("gavel_http_watches_cut_total", "counter",
                  "Watchers cut with their position: their client took too little, or the member "
@@ -195,16 +240,32 @@ void write_tls(Samples& samples, const Call& call) {
 
 }  // namespace
 
-Metrics::Metrics(std::size_t routes) : answers_(routes + 1) {}
-
-void Metrics::count(std::size_t route, unsigned status, std::chrono::nanoseconds took) {
-    constexpr auto relaxed = std::memory_order_relaxed;
-    answers_[std::min(route, answers_.size() - 1)][position_of(status)].fetch_add(1, relaxed);
+void Histogram::add(const Bounds& bounds, std::chrono::nanoseconds took) {
     const auto ns = static_cast<std::uint64_t>(std::max<std::int64_t>(took.count(), 0));
-    const auto bucket =
-        std::lower_bound(bounds_us.begin(), bounds_us.end(), ns / 1'000) - bounds_us.begin();
-    durations_[static_cast<std::size_t>(bucket)].fetch_add(1, relaxed);
-    nanoseconds_.fetch_add(ns, relaxed);
+    const auto bucket = std::ranges::lower_bound(bounds, ns / 1'000) - bounds.begin();
+    counts_[static_cast<std::size_t>(bucket)].fetch_add(1, std::memory_order_relaxed);
+    nanoseconds_.fetch_add(ns, std::memory_order_relaxed);
+}
+
+Histogram::Reading Histogram::read() const {
+    Reading reading{.nanoseconds = nanoseconds_};
+    std::ranges::copy(counts_, reading.counts.begin());
+    return reading;
+}
+
+Metrics::Metrics(std::size_t routes)
+    : answers_(routes + 1), work_(routes + 1), waits_(routes + 1) {}
+
+void Metrics::count(std::size_t route, unsigned status, std::chrono::nanoseconds took,
+                    bool asked_to_wait) {
+    route = std::min(route, answers_.size() - 1);
+    answers_[route][position_of(status)].fetch_add(1, std::memory_order_relaxed);
+    durations_.add(Histogram::of_work, took);
+    if (asked_to_wait) {
+        waits_[route].add(Histogram::of_waits, took);
+    } else {
+        work_[route].add(Histogram::of_work, took);
+    }
 }
 
 std::vector<Metrics::Counted> Metrics::answers() const {
@@ -218,14 +279,6 @@ std::vector<Metrics::Counted> Metrics::answers() const {
     return counted;
 }
 
-std::array<std::uint64_t, Metrics::bounds_us.size() + 1> Metrics::durations() const {
-    std::array<std::uint64_t, bounds_us.size() + 1> counts{};
-    for (std::size_t i = 0; i < counts.size(); ++i) counts[i] = durations_[i];
-    return counts;
-}
-
-double Metrics::seconds() const { return static_cast<double>(nanoseconds_.load()) / 1e9; }
-
 void get_metrics(const CallPtr& call) {
     with_status(call, [](const Call& back, const Status& status) {
         Samples samples;
@@ -235,6 +288,7 @@ void get_metrics(const CallPtr& call) {
         write_http(samples, back);
         write_tls(samples, back);
         write_access(samples, back);
+        write_process(samples);
         Response response;
         response.add("Content-Type", "text/plain; version=0.0.4; charset=utf-8");
         response.body = samples.take();

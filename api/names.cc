@@ -61,6 +61,9 @@ std::optional<Unfit> check_prefix(std::string_view prefix) {
 std::optional<Unfit> check_name(std::string_view name) {
     if (name.empty()) return Unfit{"empty"};
     if (auto unfit = check_prefix(name)) return unfit;
+    // Whoever comes from etcd or ZooKeeper writes it so.
+    if (name.starts_with('/')) return Unfit{"has an empty segment: leave out the leading slash"};
+    if (name.ends_with('/')) return Unfit{"has an empty segment: leave out the final slash"};
     if (auto unfit = check_whole_segments(name)) return unfit;
     return check_segment(name);
 }

@@ -20,6 +20,7 @@ struct AccessRecord {
     std::string_view target{};  // As sent; escape it before it is printed.
     unsigned status{};
     std::chrono::microseconds took{};
+    std::uint64_t revision{};  // That the answer rests on.
     std::string_view request_id{};
     std::string_view traceparent{};  // Empty: none given.
 };

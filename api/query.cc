@@ -76,8 +76,9 @@ std::vector<std::string> Parameters::all(std::string_view name) const {
 
 Result<bool, Problem> Parameters::flag(std::string_view name) const {
     const auto* value = find(name);
-    if (value == nullptr || *value == "false") return false;
-    if (*value == "true" || value->empty()) return true;
+    // Python writes True.
+    if (value == nullptr || lower(*value) == "false") return false;
+    if (lower(*value) == "true" || value->empty()) return true;
     return bad_parameter(name, "is true or false");
 }
 

@@ -74,16 +74,23 @@ Result<nlohmann::json, Failure> fetch_all(Client& client, const std::string& tar
 }
 
 Call create_session_call(const nlohmann::json& body) {
-    return {.method = "POST", .target = "/v1/sessions", .body = body.dump(), .needs_key = true};
+    return {.method = "POST",
+            .target = "/v1/sessions",
+            .body = body.dump(),
+            .needs_key = true,
+            .outlasts_no_leader = true};
 }
 
 Call end_session_call(const std::string& session) {
-    return {.method = "DELETE", .target = "/v1/sessions/" + percent_encode(session)};
+    return {.method = "DELETE",
+            .target = "/v1/sessions/" + percent_encode(session),
+            .outlasts_no_leader = true};
 }
 
 Call release_lock_call(const std::string& lock, const std::string& session) {
     return {.method = "DELETE",
-            .target = "/v1/locks/" + percent_encode(lock) + "?session=" + percent_encode(session)};
+            .target = "/v1/locks/" + percent_encode(lock) + "?session=" + percent_encode(session),
+            .outlasts_no_leader = true};
 }
 
 }  // namespace gavel::cli

@@ -9,6 +9,8 @@
 #include <span>
 
 #include "base/command_line.h"
+#include "base/traceparent.h"
+#include "cli/command_words.h"
 #include "cli/commands.h"
 #include "cli/completion_command.h"
 #include "cli/exit_code.h"
@@ -28,19 +30,8 @@ struct GlobalOptions {
     Target target{};
     Format format = Format::table;
     Color color = Color::automatic;
+    std::optional<bool> has_distinct_exit_codes{};  // None: as the environment says.
 };
-
-// Where the next word that is not one of the global options stands.
-std::size_t find_word(const std::vector<std::string>& arguments, std::size_t from) {
-    constexpr std::array with_values{"--endpoint", "--cluster",  "--ca",
-                                     "--cert",     "--cert-key", "--token-file",
-                                     "-o",         "--output",   "--color"};
-    std::size_t i = from;
-    while (i < arguments.size() && arguments[i].starts_with('-')) {
-        i += std::ranges::count(with_values, arguments[i]) > 0 ? 2 : 1;
-    }
-    return i;
-}
 
 void build(CLI::App& app, GlobalOptions& options, Action& action) {
     app.name("gavel");
@@ -80,6 +71,10 @@ void build(CLI::App& app, GlobalOptions& options, Action& action) {
         },
         "Whether there are colours; auto: on a terminal, unless NO_COLOR is set or TERM is dumb "
         "(auto)");
+    add_choice(
+        app, "--exit-codes", {"plain", "distinct"},
+        [&options](std::size_t chosen) { options.has_distinct_exit_codes = chosen == 1; },
+        "distinct: 115 to 121 tell errors apart that are all 125 (GAVEL_EXIT_CODES, else plain)");
     add_lock_command(app, action);
     add_locks_commands(app, action);
     add_session_commands(app, action);
@@ -94,6 +89,7 @@ void build(CLI::App& app, GlobalOptions& options, Action& action) {
     add_upgrade_command(app, action);
     add_restart_command(app, action);
     add_ready_command(app, action);
+    add_wait_commands(app, action);
     add_playground_command(app, action);
     add_edit_command(app, action);
     add_backup_command(app, action);
@@ -110,28 +106,8 @@ void build(CLI::App& app, GlobalOptions& options, Action& action) {
         command->fallthrough();
         for (auto* nested : command->get_subcommands({})) nested->fallthrough();
     }
-}
-
-// A word that should be a command and is none, at either level: the complaint about it.
-std::optional<std::string> unknown_command(CLI::App& app,
-                                           const std::vector<std::string>& arguments) {
-    CLI::App* group = &app;
-    std::string path;
-    std::size_t at = 0;
-    for (;;) {
-        std::vector<std::string> names;
-        for (const auto* command : group->get_subcommands({})) names.push_back(command->get_name());
-        at = find_word(arguments, at);
-        if (names.empty() || at >= arguments.size()) return std::nullopt;
-        const std::string& word = arguments[at++];
-        if (std::find(names.begin(), names.end(), word) == names.end()) {
-            const std::string near = nearest(word, names);
-            return "there is no command '" + path + word + "'" +
-                   (near.empty() ? "; see gavel --help" : "; did you mean '" + path + near + "'?");
-        }
-        group = group->get_subcommand(word);
-        path += word + " ";
-    }
+    // Only now, or every command would inherit it.
+    app.footer("gavel help COMMAND tells more. gavel playground starts a cluster to try it on.");
 }
 
 // What is no command of a person's: the shells' and the build's own calls.
@@ -174,6 +150,22 @@ int usage_error(const Surroundings& surroundings, const std::string& complaint) 
     return exit_usage;
 }
 
+// Help that nobody asked for is a usage error.
+int print_help(const CLI::App& app, bool is_unasked, const Surroundings& surroundings) {
+    std::ostream& stream = is_unasked ? surroundings.err : surroundings.out;
+    stream << wrapped(app.help(), surroundings.columns) << std::flush;
+    if (is_unasked) return exit_usage;
+    if (stream) return exit_success;
+    surroundings.err << "gavel: cannot write to standard output" << std::endl;
+    return exit_error;
+}
+
+std::vector<Endpoint> traced(std::vector<Endpoint> endpoints, const std::string& traceparent) {
+    if (!parse_traceparent(traceparent)) return endpoints;
+    for (Endpoint& endpoint : endpoints) endpoint.traceparent = traceparent;
+    return endpoints;
+}
+
 }  // namespace
 
 CommandNode describe_gavel() {
@@ -184,41 +176,27 @@ CommandNode describe_gavel() {
     return describe_commands(app);
 }
 
-SplitArguments split_arguments(const std::vector<std::string>& arguments) {
-    const std::size_t word = find_word(arguments, 0);
-    const std::string name = word < arguments.size() ? arguments[word] : "";
-    const std::string mark = name == "lock" || name == "restart" ? "--"
-                             : name == "watch"                   ? "--exec"
-                                                                 : "";
-    const auto found =
-        mark.empty() ? arguments.end() : std::find(arguments.begin(), arguments.end(), mark);
-
-    SplitArguments split{.own = {arguments.begin(), found}};
-    if (found != arguments.end()) {
-        split.command.assign(found + 1, arguments.end());
-        split.empty_command = split.command.empty();
-    }
-    return split;
+Result<CommandWords, Complaint> read_gavel_words(const std::vector<std::string>& arguments) {
+    GlobalOptions options;
+    Action action;
+    CLI::App app;
+    build(app, options, action);
+    return read_command_words(app, arguments);
 }
 
 int run_gavel(const std::vector<std::string>& arguments, const Surroundings& surroundings) {
-    const SplitArguments split = split_arguments(arguments);
     GlobalOptions options;
     Action action;
     CLI::App app;
     build(app, options, action);
     if (const auto code = run_call(app, arguments, surroundings)) return *code;
-    if (const auto complaint = unknown_command(app, split.own)) {
-        return usage_error(surroundings, *complaint);
-    }
+    const auto words = read_command_words(app, arguments);
+    if (!words) return usage_error(surroundings, words.error().text);
+    const CommandWords& split = *words;
     try {
         parse_command_line(app, split.own);
-    } catch (const CLI::CallForHelp& help) {
-        app.exit(help, surroundings.out, surroundings.err);
-        surroundings.out.flush();
-        if (surroundings.out) return exit_success;
-        surroundings.err << "gavel: cannot write to standard output" << std::endl;
-        return exit_error;
+    } catch (const CLI::CallForHelp&) {
+        return print_help(app, split.is_incomplete, surroundings);
     } catch (const CLI::ParseError& error) {
         // It would print a key.
         return usage_error(surroundings, tls::holds_pem(error.what())
@@ -226,6 +204,10 @@ int run_gavel(const std::vector<std::string>& arguments, const Surroundings& sur
                                              : error.what());
     }
     if (split.empty_command) return usage_error(surroundings, "a command is needed at the end");
+    const std::string& codes = surroundings.exit_codes;
+    if (!options.has_distinct_exit_codes && !codes.empty() && codes != "plain" &&
+        codes != "distinct")
+        return usage_error(surroundings, "GAVEL_EXIT_CODES is plain or distinct");
 
     const auto destination =
         asks_a_member(app)
@@ -240,7 +222,7 @@ int run_gavel(const std::vector<std::string>& arguments, const Surroundings& sur
         .err_color =
             wants_color(options.color, surroundings.err_is_terminal, surroundings.no_color),
         .format = options.format,
-        .endpoints = destination->endpoints,
+        .endpoints = traced(destination->endpoints, surroundings.traceparent),
         .cluster = destination->cluster,
         .command = split.command,
         .command_variables = variables_for(options.target),
@@ -252,7 +234,8 @@ int run_gavel(const std::vector<std::string>& arguments, const Surroundings& sur
         .is_dumb = surroundings.is_dumb,
         .flags = options.target,
         .variables = surroundings.target(),
-        .places = surroundings.places};
+        .places = surroundings.places,
+        .columns = surroundings.columns};
     const int code = action(context);
     const auto credentials =
         context.endpoints.empty() ? nullptr : context.endpoints.front().credentials;
@@ -263,6 +246,8 @@ int run_gavel(const std::vector<std::string>& arguments, const Surroundings& sur
     }
     // Output that never arrived (a full disk) is not a success.
     context.out.flush();
+    if (code == exit_error && options.has_distinct_exit_codes.value_or(codes == "distinct"))
+        return context.distinct_code;
     if (context.out || code >= exit_error) return code;
     const int failed = context.fail("cannot write to standard output");
     return code == exit_success ? failed : code;

@@ -1,11 +1,13 @@
 #pragma once
 
+#include <cstddef>
 #include <iosfwd>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "cli/command_tree.h"
+#include "cli/command_words.h"
 #include "cli/target.h"
 
 namespace gavel::cli {
@@ -28,6 +30,9 @@ struct Surroundings {
     std::string (*find_author)() = nullptr;
     bool is_dumb = false;  // The terminal cannot move its cursor.
     Places places{};
+    std::size_t columns = 0;    // Of the terminal that `out` is; 0: none, or not known.
+    std::string exit_codes{};   // GAVEL_EXIT_CODES
+    std::string traceparent{};  // TRACEPARENT
 
     Target target() const { return {split_endpoints(endpoints), cluster, tls}; }
 };
@@ -36,16 +41,10 @@ struct Surroundings {
 // returns the exit code.
 int run_gavel(const std::vector<std::string>& arguments, const Surroundings& surroundings);
 
+// As run_gavel() reads them.
+Result<CommandWords, Complaint> read_gavel_words(const std::vector<std::string>& arguments);
+
 // Every command that there is.
 CommandNode describe_gavel();
-
-// The arguments with the command that a child is to run cut off: for `lock` what follows the first
-// "--", for `watch` what follows the first "--exec".
-struct SplitArguments {
-    std::vector<std::string> own{};
-    std::vector<std::string> command{};
-    bool empty_command = false;  // The mark was there, but nothing after it.
-};
-SplitArguments split_arguments(const std::vector<std::string>& arguments);
 
 }  // namespace gavel::cli

@@ -21,7 +21,7 @@ std::string check_note(const std::string& text) {
 
 }  // namespace
 
-std::string author_of_this_process() {
+std::string login_name() {
     passwd entry{};
     passwd* found = nullptr;
     std::array<char, 4096> texts{};
@@ -30,6 +30,11 @@ std::string author_of_this_process() {
         found != nullptr) {
         author = found->pw_name;
     }
+    return author;
+}
+
+std::string author_of_this_process() {
+    std::string author = login_name();
     std::array<char, 256> host{};
     if (::gethostname(host.data(), host.size() - 1) == 0) author.append("@").append(host.data());
     return author;

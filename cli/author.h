@@ -13,6 +13,8 @@ namespace gavel::cli {
 
 // USER@HOST of this process, which a cluster believes as it believes all that a client says.
 std::string author_of_this_process();
+// USER alone.
+std::string login_name();
 
 // Who makes a change and why, for those that read the history.
 struct Note {

@@ -1,17 +1,21 @@
 #include <signal.h>
 
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <ostream>
+#include <thread>
 
 #include "base/framed_file.h"
 #include "base/hex.h"
 #include "cli/atomic_file.h"
+#include "cli/backup_shelf.h"
 #include "cli/client.h"
 #include "cli/commands.h"
 #include "cli/exit_code.h"
+#include "cli/options.h"
 #include "cli/render.h"
 #include "cli/signals.h"
 #include "cli/text.h"
@@ -28,6 +32,8 @@ constexpr milliseconds silence_limit{30'000};
 struct BackupOptions {
     std::string file{};
     bool stale = false;
+    std::optional<std::uint64_t> keep{};  // With it `file` is a folder.
+    std::optional<milliseconds> every{};
 };
 
 class BackupRun {
@@ -53,6 +59,7 @@ public:
         }
         const auto patient_until = std::chrono::steady_clock::now() + Call{}.patience;
         std::optional<std::size_t> busy_at;  // The last try that a member had no room for.
+        std::string told;
         for (std::size_t tries = 1;; ++tries) {
             const auto answer = fetch();
             if (const auto signal = signals_ ? signals_->take() : std::nullopt) {
@@ -63,14 +70,17 @@ public:
             const std::string why = answer ? "the backup is not complete: its end is missing"
                                            : describe(answer.error());
             const bool again = !answer && !answer.error().retryable ? false : may_begin_anew();
-            if (!again) return context_.fail(why);
+            const int distinct = answer ? exit_unavailable : distinct_exit_code(answer.error());
+            if (!again) return context_.fail(why, distinct);
+            // A closed port says less than a member that has no leader.
+            if (told.empty() || answer || answer.error().status != 0) told = why;
             if (!answer && answer.error().code == "overloaded") busy_at = tries;
             if (tries < context_.endpoints.size()) {
                 context_.say(why + "; beginning anew at the next endpoint");
             } else {
                 const bool is_busy = busy_at && tries < *busy_at + context_.endpoints.size();
                 if (!is_busy || std::chrono::steady_clock::now() >= patient_until)
-                    return context_.fail(why);
+                    return context_.fail(told, distinct);
                 client_->pause(milliseconds(250));
             }
             if (answer) client_->use_next_endpoint();
@@ -163,16 +173,64 @@ private:
     std::string cluster_{};
 };
 
+std::chrono::sys_seconds this_second() {
+    return std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
+}
+
+int shelve_backup(const Context& context, BackupOptions options) {
+    const BackupShelf shelf(options.file);
+    if (const auto times = shelf.times(); !times) return context.fail(times.error().text);
+    const auto now = this_second();
+    options.file = shelf.file_for(now);
+    const int code = BackupRun(context, options).run();
+    if (code != exit_success) return code;
+    const auto complaint = shelf.thin_out(options.keep.value_or(1), now);
+    return complaint ? context.fail(complaint->text) : exit_success;
+}
+
+int shelve_backups_for_ever(const Context& context, const BackupOptions& options,
+                            milliseconds every) {
+    constexpr milliseconds after_a_failure = std::chrono::minutes(1);
+    const auto times = BackupShelf(options.file).times();
+    if (!times) return context.fail(times.error().text);
+    // A container that is started again and again must not replace all backups within a minute.
+    const auto now = this_second();
+    const auto last = std::ranges::find_if(*times, [now](auto time) { return time <= now; });
+    milliseconds pause = last == times->end() ? milliseconds(0) : every - (now - *last);
+    for (;;) {
+        std::this_thread::sleep_for(pause);
+        const auto began = std::chrono::steady_clock::now();
+        const int code = shelve_backup(context, options);
+        context.out.flush();
+        if (code > exit_by_signal(0)) return code;
+        pause = (code == exit_success ? every : std::min(every, after_a_failure)) -
+                std::chrono::floor<milliseconds>(std::chrono::steady_clock::now() - began);
+    }
+}
+
+int take_backup(const Context& context, const BackupOptions& options) {
+    if (options.every) return shelve_backups_for_ever(context, options, *options.every);
+    return options.keep ? shelve_backup(context, options) : BackupRun(context, options).run();
+}
+
 }  // namespace
 
 void add_backup_command(CLI::App& app, Action& action) {
     auto options = std::make_shared<BackupOptions>();
     auto* command = app.add_subcommand("backup", "Copy the whole state into a file");
-    command->add_option("FILE", options->file, "Where to; '-' is standard output")->required();
+    command
+        ->add_option("FILE", options->file,
+                     "Where to; '-' is standard output; with --keep a folder")
+        ->required();
+    auto* keep = add_number(*command, "--keep", options->keep,
+                            "Name the backup by its time, and keep only so many in the folder", 1);
+    add_duration(*command, "--every", options->every, "Stay, and take one so often",
+                 std::chrono::seconds(1))
+        ->needs(keep);
     command->add_flag("--stale", options->stale,
                       "What one member has on its disk, though there is no leader");
     command->callback([&action, options] {
-        action = [options](Context& context) { return BackupRun(context, *options).run(); };
+        action = [options](Context& context) { return take_backup(context, *options); };
     });
 }
 

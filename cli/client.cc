@@ -19,6 +19,7 @@ using Clock = std::chrono::steady_clock;
 constexpr milliseconds first_pause{50};
 constexpr milliseconds longest_pause{1000};
 constexpr milliseconds brief_lookup{250};
+constexpr milliseconds leaderless_patience{4000};  // Several elections take less.
 
 HttpRequest request_of(const Call& call, const std::string& request_id) {
     HttpRequest request{.method = call.method,
@@ -74,6 +75,8 @@ Call with_key(const Call& call) {
 template <class Send>
 Result<HttpResponse, HttpFailure> send_with_token(const Endpoint& endpoint, HttpRequest request,
                                                   Send send) {
+    if (!endpoint.traceparent.empty())
+        request.headers.emplace_back("traceparent", endpoint.traceparent);
     const auto secret = token_for(endpoint);
     if (!secret) return HttpFailure{HttpFailure::Kind::bad_file, secret.error().text};
     if (secret->token.empty()) return send(request);
@@ -85,6 +88,58 @@ Result<HttpResponse, HttpFailure> send_with_token(const Endpoint& endpoint, Http
     request.headers.back().second = "Bearer " + newer->token;
     return send(request);
 }
+
+void name_the_stranger(Failure& failure, const std::string& url) {
+    if (failure.mismatch != Failure::Mismatch::none) return;
+    failure.detail =
+        url + ": " +
+        (failure.detail.empty() ? "a web server answers there, but no member of a Gavel cluster"
+                                : failure.detail);
+}
+
+// A member's word says more than another server's, that more than silence, and that more than a
+// closed port.
+int worth_of(const Failure& failure) {
+    if (failure.code == "outcome-unknown") return 5;
+    if (failure.code == "no-leader") return 4;
+    if (failure.status != 0 && !failure.is_foreign) return 3;
+    if (failure.is_foreign || failure.mismatch != Failure::Mismatch::none) return 2;
+    return failure.code == "refused" ? 0 : 1;
+}
+
+// The latest failure of each endpoint, within one call.
+class Excuses {
+public:
+    explicit Excuses(std::size_t endpoints) : latest_(endpoints) {}
+
+    void add(std::size_t endpoint, const Failure& failure, bool was_cut_short) {
+        // An attempt that had only the rest of the time tells nothing new by its silence.
+        if (was_cut_short && failure.code == "timed-out" && latest_[endpoint]) return;
+        latest_[endpoint] = failure;
+        last_ = endpoint;
+    }
+
+    Failure best() const {
+        Failure best = latest_[last_].value_or(Failure{});
+        for (const auto& failure : latest_) {
+            if (failure && worth_of(*failure) > worth_of(best)) best = *failure;
+        }
+        if (best.code == "no-leader") best.detail += "; gavel doctor tells who is missing";
+        return best;
+    }
+
+    // Every endpoint was asked, and those that answer have no leader.
+    bool say_that_nobody_leads() const {
+        const auto does_not_object = [](const std::optional<Failure>& failure) {
+            return failure && (failure->code == "no-leader" || worth_of(*failure) < 3);
+        };
+        return std::ranges::all_of(latest_, does_not_object) && best().code == "no-leader";
+    }
+
+private:
+    std::vector<std::optional<Failure>> latest_;
+    std::size_t last_ = 0;
+};
 
 }  // namespace
 
@@ -104,9 +159,13 @@ Result<HttpResponse, Failure> Client::call(const Call& call) {
     const bool is_last_word = failure.status != 401 && failure.status != 403 &&
                               !failure.retryable && !failure.is_foreign &&
                               failure.code != "bad-file";
+    failure.leaves_doubt = call.method != "GET" && !is_last_word;
     if (!call.needs_key || is_last_word) return failure;
     // What the last attempt says of itself must not pass for the fate of the write.
     if (failure.code != "outcome-unknown") {
+        constexpr std::string_view denial = "; nothing was done";
+        if (const auto at = failure.detail.find(denial); at != std::string::npos)
+            failure.detail.erase(at, denial.size());
         failure.detail = "the write may have been done" +
                          (failure.detail.empty() ? "" : "; its last attempt: " + failure.detail);
     }
@@ -114,14 +173,18 @@ Result<HttpResponse, Failure> Client::call(const Call& call) {
 }
 
 Result<HttpResponse, Failure> Client::repeat(const Call& call, bool& may_be_done) {
-    const auto deadline = Clock::now() + call.patience;
+    const auto began = Clock::now();
+    const auto deadline = began + call.patience;
     Call keyed = with_key(call);
+    Excuses excuses(endpoints_.size());
     std::size_t refused_in_a_row = 0;
     std::optional<Failure> foreign;  // It says more than that nobody listens elsewhere.
     milliseconds pause_length = first_pause;
     for (std::size_t attempts = 1;; ++attempts) {
+        const std::size_t asked = present_;
         auto answer = attempt(keyed);
         if (answer) return answer;
+        excuses.add(asked, answer.error(), keyed.attempt_limit < call.attempt_limit);
         may_be_done = may_be_done || answer.error().may_be_done;
         if (!answer.error().retryable) return answer;
 
@@ -138,8 +201,12 @@ Result<HttpResponse, Failure> Client::repeat(const Call& call, bool& may_be_done
         // The other endpoints are asked at once; a pause comes after each round of all of them.
         const bool round_done = attempts % endpoints_.size() == 0;
         const auto next = Clock::now() + (round_done ? pause_length : milliseconds{0});
-        if (next >= deadline) {
-            Failure failure = answer.error();
+        // Only a repeat can tell what became of a write that is in doubt.
+        const bool is_in_vain =
+            !call.outlasts_no_leader && !(may_be_done && call.method != "GET") &&
+            Clock::now() - began >= leaderless_patience && excuses.say_that_nobody_leads();
+        if (next >= deadline || is_in_vain) {
+            Failure failure = excuses.best();
             failure.out_of_patience = true;
             return failure;
         }
@@ -222,19 +289,22 @@ Result<HttpResponse, Failure> Client::judge(Result<HttpResponse, HttpFailure> an
             return *std::move(answer);
         }
         if (failure.request_id.empty()) failure.request_id = request_id;
-        failure.may_be_done = failure.status != 503 && failure.status != 429 &&
+        // A proxy may have passed the request on before it found no member left.
+        const bool is_of_a_member = !answer->header("gavel-revision").empty();
+        failure.may_be_done = (failure.status != 503 || !is_of_a_member) && failure.status != 429 &&
                               (failure.retryable || failure.status >= 500);
         if (!failure.retryable && !is_of_the_cluster) {
             // Only when all endpoints say so is it the answer: that of proxies before the members.
             foreign_.insert(present_);
             failure.is_foreign = true;
+            name_the_stranger(failure, endpoints_[present_].url());
             failure.retryable = foreign_.size() < endpoints_.size();
         }
         if (failure.retryable || failure.is_foreign) use_next_endpoint();
         return failure;
     }
 
-    const auto& [kind, message, was_answered] = answer.error();
+    const auto& [kind, message, was_answered, is_barred] = answer.error();
     const std::string url = endpoints_[present_].url();
     if (kind == HttpFailure::Kind::interrupted) return Failure{.code = code_of(kind)};
     use_next_endpoint();
@@ -249,7 +319,8 @@ Result<HttpResponse, Failure> Client::judge(Result<HttpResponse, HttpFailure> an
                    .request_id = request_id,
                    .retryable = true,
                    .may_be_done = !was_not_taken || was_answered,
-                   .mismatch = mismatch};
+                   .mismatch = mismatch,
+                   .is_barred = is_barred};
 }
 
 }  // namespace gavel::cli

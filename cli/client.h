@@ -33,6 +33,8 @@ struct Call {
     std::optional<std::chrono::milliseconds> header_limit{};
     // The last attempt may outlast the patience: its answer comes late, and says more than silence.
     bool awaits_last_answer = false;
+    // It uses all its patience, though the members have said for seconds that nobody leads.
+    bool outlasts_no_leader = false;
     std::function<void()> on_partial{};  // As in HttpRequest.
 };
 
@@ -43,7 +45,7 @@ public:
     explicit Client(std::vector<Endpoint> endpoints, int interrupt_fd = -1);
 
     // Repeats until there is an answer that a repeat cannot better, the patience is used up, or
-    // nobody listens at any endpoint.
+    // nobody listens at any endpoint. Gives the failure that says most.
     Result<HttpResponse, Failure> call(const Call& call);
 
     // One attempt at one endpoint; after a failure that another endpoint could better, the next

@@ -29,6 +29,7 @@ void add_upgrade_command(CLI::App& app, Action& action);
 void add_restart_command(CLI::App& app, Action& action);
 void add_can_stop_command(CLI::App& members, Action& action);
 void add_ready_command(CLI::App& app, Action& action);
+void add_wait_commands(CLI::App& app, Action& action);
 void add_playground_command(CLI::App& app, Action& action);
 void add_completion_command(CLI::App& app, Action& action);
 void add_edit_command(CLI::App& app, Action& action);

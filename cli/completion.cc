@@ -145,7 +145,8 @@ Kind source_of(const CommandNode& command, const Parameter& parameter) {
     if (!parameter.choices.empty()) return Kind::words;
     const std::string& value = parameter.value;
     const std::string flag = parameter.flags.empty() ? "" : parameter.flags.back();
-    const bool of_locks = command.path == "lock" || command.path.starts_with("locks");
+    const bool of_locks =
+        command.path == "lock" || command.path.starts_with("locks") || command.path == "wait lock";
     if (value == "FILE" || value == "DIR" || flag == "--file") return Kind::file;
     if (value == "CLUSTER") return Kind::clusters;
     if (value == "IDENTITY") return Kind::identities;

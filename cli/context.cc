@@ -17,9 +17,12 @@ std::string Context::line_for(const std::string& message, Tone tone) const {
            '\n';
 }
 
-int Context::fail(const Failure& failure) const { return fail(describe(failure)); }
+int Context::fail(const Failure& failure) const {
+    return fail(describe(failure), distinct_exit_code(failure));
+}
 
-int Context::fail(const std::string& complaint) const {
+int Context::fail(const std::string& complaint, int distinct) const {
+    distinct_code = distinct;
     say(complaint, Tone::bad);
     return exit_error;
 }

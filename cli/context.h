@@ -1,11 +1,13 @@
 #pragma once
 
+#include <cstddef>
 #include <iosfwd>
 #include <map>
 #include <string>
 #include <vector>
 
 #include "cli/endpoint.h"
+#include "cli/exit_code.h"
 #include "cli/failure.h"
 #include "cli/target.h"
 #include "cli/tone.h"
@@ -37,6 +39,9 @@ struct Context {
     Target flags{};
     Target variables{};
     Places places{};
+    std::size_t columns = 0;  // Of the terminal that data goes to; 0: there is no limit.
+    // What the last complaint makes of exit_error, for those who ask for distinct codes.
+    mutable int distinct_code = exit_error;
 
     // The environment that the command gets beside ours.
     std::map<std::string, std::string> for_command(std::map<std::string, std::string> own) const {
@@ -49,7 +54,7 @@ struct Context {
     std::string line_for(const std::string& message, Tone tone) const;
     // Says why and gives the exit code for it.
     int fail(const Failure& failure) const;
-    int fail(const std::string& complaint) const;
+    int fail(const std::string& complaint, int distinct = exit_error) const;
 };
 
 }  // namespace gavel::cli

@@ -55,6 +55,10 @@ public:
 
     std::vector<Finding> examine() {
         clusters();
+        if (examination_.founding()) {
+            for (Finding& each : diagnose_wires(survey_)) examination_.add(std::move(each));
+            return examination_.take();
+        }
         examination_.majority();
         reachability();
         examination_.contact();

@@ -126,10 +126,12 @@ int doctor(const Context& context) {
                 "only a newcomer answers; give the endpoint of another member, too");
         }
         if (std::ranges::any_of(survey.asked, is_mismatched))
-            return context.fail(advice_on_mismatch);
+            return context.fail(advice_on_mismatch, exit_unavailable);
         if (std::ranges::any_of(survey.asked, &Asked::refuses_caller))
-            return context.fail("gavel doctor needs an identity that may read the members");
-        return context.fail("no member answers; is one running there? (gaveld, gavel playground)");
+            return context.fail("gavel doctor needs an identity that may read the members",
+                                exit_denied);
+        return context.fail("no member answers; is one running there? (gaveld, gavel playground)",
+                            exit_unavailable);
     }
     complete_survey(context, survey);
     auto findings = diagnose(survey);

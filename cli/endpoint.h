@@ -23,6 +23,7 @@ struct Endpoint {
     std::string socket{};
     // A member on another machine has named it: if it is on loopback, then on that machine's.
     bool is_hearsay{};
+    std::string traceparent{};  // Goes with each request. Empty: none.
 
     bool is_socket() const { return !socket.empty(); }
     bool is_on_this_machine() const { return is_socket() || is_loopback(address()); }

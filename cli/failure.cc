@@ -2,6 +2,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "cli/exit_code.h"
 #include "cli/json.h"
 #include "cli/text.h"
 
@@ -47,6 +48,42 @@ Failure failure_of(const HttpResponse& response) {
     if (failure.code.empty()) failure.code = "http-" + std::to_string(response.status);
     if (failure.request_id.empty()) failure.request_id = response.header("x-request-id");
     return failure;
+}
+
+int distinct_exit_code(const Failure& failure) {
+    const std::string& code = failure.code;
+    if (failure.leaves_doubt || code == "outcome-unknown" || code == "not-settled")
+        return exit_in_doubt;
+    // Another server's 404 must not pass for a missing key.
+    if (failure.is_foreign || failure.retryable || code == "unreachable") return exit_unavailable;
+    // A member that lacks the route, as an older one may, has not looked for anything.
+    if (code == "not-found") return exit_error;
+    if (code == "member-not-found") return exit_not_found;
+    if (code == "epoch-mismatch") return exit_conflict;
+    if (code == "bad-text") return exit_invalid;
+    switch (failure.status) {
+        case 401:
+        case 403:
+            return exit_denied;
+        case 404:
+            return exit_not_found;
+        case 409:
+        case 410:
+        case 412:
+            return exit_conflict;
+        case 413:
+        case 414:
+        case 429:
+        case 431:
+        case 507:
+            return exit_limit;
+        case 400:
+        case 415:
+        case 422:
+            return exit_invalid;
+        default:
+            return exit_error;
+    }
 }
 
 std::string describe(const Failure& failure) {

@@ -25,11 +25,16 @@ struct Failure {
     bool out_of_patience = false;  // A later attempt might have succeeded, but time was up.
     std::string body{};            // The whole problem, for the members that only some codes have.
     Mismatch mismatch{};
+    bool is_barred = false;     // As in HttpFailure.
+    bool leaves_doubt = false;  // The call was a write, and may have been done.
 
     bool met_no_member() const { return is_foreign || code == "refused"; }
 };
 
 Failure failure_of(const HttpResponse& response);
+
+// One of the distinct codes, or exit_error where none fits.
+int distinct_exit_code(const Failure& failure);
 
 // "lock-held: the lock is held by s12 (request 4f1c…)": one line, without control characters.
 std::string describe(const Failure& failure);

@@ -85,7 +85,8 @@ net::Turns& address_turns() {
 HttpFailure failure_to_dial(const net::DialFailure& failure) {
     using Kind = net::DialFailure::Kind;
     if (failure.kind == Kind::lookup_late) return {HttpFailure::Kind::lookup_late, failure.why};
-    if (failure.kind == Kind::no_address) return {HttpFailure::Kind::refused, failure.why};
+    if (failure.kind == Kind::no_address)
+        return {.kind = HttpFailure::Kind::refused, .message = failure.why, .is_barred = true};
     return {HttpFailure::Kind::refused, "cannot connect: " + failure.why};
 }
 
@@ -192,8 +193,9 @@ private:
     std::optional<HttpFailure> connect_at(const std::string& path) {
         const auto descriptor = net::connect_at(path);
         if (!descriptor) {
-            return HttpFailure{HttpFailure::Kind::refused,
-                               "cannot connect: " + descriptor.error().message()};
+            return HttpFailure{.kind = HttpFailure::Kind::refused,
+                               .message = "cannot connect: " + descriptor.error().message(),
+                               .is_barred = descriptor.error().value() == EACCES};
         }
         stream_->socket().assign({AF_UNIX, 0}, *descriptor);
         return std::nullopt;
@@ -336,7 +338,7 @@ private:
         return {HttpFailure::Kind::refused,
                 "this is no Gavel server: its answer has no Gavel-Revision; if a proxy dropped "
                 "that, the request may have been done",
-                true};
+                true, true};
     }
 
     void close() {

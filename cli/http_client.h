@@ -52,6 +52,7 @@ struct HttpFailure {
     Kind kind = Kind::broken;
     std::string message{};
     bool was_answered = false;  // By another server, which may have passed the request on.
+    bool is_barred = false;     // No member can be reached so, whether it runs or not.
 };
 
 // One HTTP/1.1 connection, kept alive between requests to the same endpoint. Blocks its caller, but

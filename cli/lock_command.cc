@@ -200,6 +200,9 @@ private:
             code = exit_by_signal(*signal);
         } else {
             complaint_ = describe(failure);
+            // A session that may have been made lapses by itself, and the command has not run.
+            const int distinct = distinct_exit_code(failure);
+            context_.distinct_code = distinct == exit_in_doubt ? exit_unavailable : distinct;
         }
         leave();
         return code;
@@ -365,7 +368,7 @@ void add_lock_command(CLI::App& app, Action& action) {
     };
     auto flags = std::make_shared<Flags>();
     auto* command = app.add_subcommand("lock", "Run a command while holding a lock");
-    command->footer("The command comes last: gavel lock NAME [OPTIONS] -- COMMAND [ARGUMENTS]");
+    command->footer("The command comes last: gavel lock NAME [OPTIONS] [--] COMMAND [ARGUMENTS]");
     command->add_option("NAME", flags->options.name, "The lock")->required();
     add_duration(*command, "--ttl", flags->ttl,
                  "How long the lock outlives the last keep-alive (15s)", std::chrono::seconds{1},

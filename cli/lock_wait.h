@@ -19,7 +19,8 @@ struct LockWait {
     std::optional<std::uint64_t> limit{};  // How many may share it.
     // How long one request is left open. A place in the queue belongs to the session, so a repeat
     // through another member keeps it, and a member that has fallen silent costs no more than this.
-    std::chrono::milliseconds poll{30000};
+    // A proxy takes a member for dead that is silent for longer; the least patient ones after 30 s.
+    std::chrono::milliseconds poll{25000};
 };
 
 struct LockWaitEnd {

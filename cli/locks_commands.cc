@@ -1,5 +1,4 @@
 #include <CLI/CLI.hpp>
-#include <cstdlib>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <optional>
@@ -7,6 +6,7 @@
 
 #include "base/hex.h"
 #include "cli/api_call.h"
+#include "cli/author.h"
 #include "cli/commands.h"
 #include "cli/exit_code.h"
 #include "cli/holders.h"
@@ -98,7 +98,7 @@ void print_explanation(const Context& context, const nlohmann::json& lock) {
                    text_of(*last, "token"),
                    text_of(*last, "at")});
     }
-    table.print(context.out, context.color);
+    table.print(context);
     const std::string limit = text_of(lock, "limit");
     if (!limit.empty()) context.out << lock_mode(lock) << " hold it\n";
     if (last != lock.end() && text_of(*last, "reason") == "forced") {
@@ -139,7 +139,10 @@ int release(const Context& context, const ReleaseOptions& options) {
     if (!options.session.empty()) query += "&session=" + percent_encode(options.session);
     if (options.token) query += "&token=" + std::to_string(*options.token);
     if (options.force) query += "&force=true&reason=" + percent_encode(options.reason);
-    if (!options.author.empty()) query += "&author=" + percent_encode(options.author);
+    if (options.force) {
+        const std::string& named = options.author.empty() ? context.author : options.author;
+        query += "&author=" + percent_encode(named.empty() ? login_name() : named);
+    }
     query.front() = '?';
     const auto answer =
         call_json(client, {.method = "DELETE",
@@ -174,20 +177,14 @@ void add_release(CLI::App& group, Action& action) {
     });
 }
 
-// Who does it, unless somebody else is named.
-std::string login_name() {
-    const char* user = std::getenv("USER");
-    return user == nullptr ? std::string() : std::string(user);
-}
-
 void add_break(CLI::App& group, Action& action) {
     auto options = std::make_shared<ReleaseOptions>();
     options->force = true;
-    options->author = login_name();
     auto* command = group.add_subcommand("break", "Take a lock from whoever holds it");
     command->add_option("NAME", options->name, "The lock")->required();
     command->add_option("--reason", options->reason, "Why; shown with the lock")->required();
-    command->add_option("--author", options->author, "Who does it (the login name)");
+    command->add_option("--author", options->author,
+                        "Who does it (GAVEL_AUTHOR, else the login name)");
     add_name(*command, "--session", options->session, "Only from this session");
     add_number(*command, "--token", options->token, "Only from those with this fencing token");
     command->callback([&action, options] {

@@ -1,4 +1,5 @@
 #include <stdlib.h>
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include <exception>
@@ -25,6 +26,7 @@ int main(int count, char** arguments) {
     err.setf(std::ios::unitbuf);
     err.tie(&out);
     const auto places = gavel::cli::places_of(of("HOME"), of("XDG_CONFIG_HOME"));
+    winsize window{};
     const Surroundings surroundings{
         .out = out,
         .err = err,
@@ -40,7 +42,10 @@ int main(int count, char** arguments) {
         .author = of("GAVEL_AUTHOR"),
         .find_author = gavel::cli::author_of_this_process,
         .is_dumb = of("TERM") == "dumb",
-        .places = places};
+        .places = places,
+        .columns = ::ioctl(STDOUT_FILENO, TIOCGWINSZ, &window) == 0 ? window.ws_col : 0U,
+        .exit_codes = of("GAVEL_EXIT_CODES"),
+        .traceparent = of("TRACEPARENT")};
     try {
         const int code = gavel::cli::run_gavel({arguments + 1, arguments + count}, surroundings);
         out.flush();

@@ -22,11 +22,15 @@ constexpr std::array exit_codes{
           "Of txn: a condition did not hold, so else was done. Of doctor: it found a problem. Of "
           "restart: nothing was restarted. Of ready and member can-stop: no."},
     Entry{"2", "Usage: an unknown command, a bad option."},
+    Entry{"115 to 121",
+          "Only with --exit-codes distinct, in place of 125. 115: the request is not fit. 116: a "
+          "limit or quota is reached. 117: not allowed. 118: a write may have been done. 119: no "
+          "member could serve, and nothing was done. 120: a condition does not hold. 121: there is "
+          "no such thing."},
     Entry{"122", "The lock was lost while the command ran, or before it was started."},
     Entry{"123", "The lock is held by another (--no-wait)."},
-    Entry{
-        "124",
-        "The time to wait passed before the lock was had, or before a restarted member was back."},
+    Entry{"124",
+          "The time to wait has passed: for a lock, for a restarted member, or in gavel wait."},
     Entry{
         "125",
         "Any other error, of a server or in reaching one; a --dry-run of what would not be done."},
@@ -56,6 +60,8 @@ constexpr std::array environment{
     Entry{"GAVEL_AUTHOR",
           "Who changes what is changed, unless --author is given. Without either: the user's name "
           "and the host's. The cluster believes it."},
+    Entry{"GAVEL_EXIT_CODES", "plain or distinct, unless --exit-codes is given."},
+    Entry{"TRACEPARENT", "A W3C trace context, which goes with each request."},
     Entry{"NO_COLOR", "If set and not empty, no colours (unless --color always)."},
     Entry{"TERM", "If dumb, no colours either."},
     Entry{"VISUAL, EDITOR", "What gavel edit starts; VISUAL is asked first, else vi."},

@@ -100,7 +100,8 @@ int list_members(const Context& context) {
         const auto address = parse_address(recorded);
         const auto present = parse_address(text_of(member, "peer_address"));
         if (!address || !present || *address == *present) continue;
-        context.err << text_of(member, "name") << " is recorded at " << recorded << '\n';
+        context.err << text_of(member, "name") << " is recorded at " << recorded
+                    << "; gavel member update records the new address\n";
     }
     for (const auto& epoch : answer->value("pending", json::array())) {
         const std::string learners = joined(epoch, "learners");
@@ -125,7 +126,7 @@ void print_plan(const Context& context, const json& plan) {
         sets.add({name, joined(set, "voters"), text_of(set, "live"), text_of(set, "quorum"),
                   text_of(set, "faults_tolerated")});
     }
-    sets.print(context.out, context.color);
+    sets.print(context);
     context.out << '\n';
     const auto yes_or_no = [](const char* member) {
         return [member](const json& each) {
@@ -233,6 +234,8 @@ int add(const Context& context, const Newcomer& newcomer, const Terms& terms) {
     } else {
         context.out << "added " << member_called(*answer) << ": " << role_of(*answer)
                     << ", from slot " << text_of(*answer, "from_slot") << " on\n";
+        if (!newcomer.voter)
+            context.say("gaveld --join gives it a vote, unless it also has --join-as learner");
     }
     return exit_success;
 }

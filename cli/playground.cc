@@ -221,7 +221,7 @@ private:
             table.add({member.name, member.endpoint.url(), std::to_string(member.process->pid())});
             endpoints += (endpoints.empty() ? "" : ",") + member.endpoint.url();
         }
-        table.print(context_.out, context_.color);
+        table.print(context_);
         context_.out << "\nexport GAVEL_ENDPOINTS=" << endpoints << std::endl;
         context_.say("data and logs are in " + directory_.path().string() +
                      " and go with this process; stop it with ^C");

@@ -21,22 +21,35 @@ void Table::add(std::vector<Cell> cells) {
     rows_.push_back(std::move(cells));
 }
 
-void Table::print(std::ostream& out, bool color) const {
+void Table::print(std::ostream& out, bool color, std::size_t width_max) const {
+    constexpr std::size_t gap = 2;
     std::vector<std::size_t> widths(rows_.front().size());
     for (const auto& row : rows_) {
         for (std::size_t i = 0; i < row.size(); ++i) {
             widths[i] = std::max(widths[i], width(row[i].text));
         }
     }
-    for (const auto& row : rows_) {
-        std::string line;
-        for (std::size_t i = 0; i < row.size(); ++i) {
-            // The width is that of the text: what paints it takes no room.
-            line += painted(row[i].text, row[i].tone, color);
-            line.append(widths[i] - width(row[i].text) + 2, ' ');
+    std::vector<std::vector<std::size_t>> parts{{0}};
+    for (std::size_t i = 1, used = widths.empty() ? 0 : widths[0]; i < widths.size(); ++i) {
+        if (width_max != 0 && used + gap + widths[i] > width_max && parts.back().size() > 1) {
+            parts.push_back({0});
+            used = widths[0];
         }
-        line.erase(line.find_last_not_of(' ') + 1);
-        out << line << '\n';
+        parts.back().push_back(i);
+        used += gap + widths[i];
+    }
+    for (const auto& part : parts) {
+        if (&part != &parts.front()) out << '\n';
+        for (const auto& row : rows_) {
+            std::string line;
+            for (const std::size_t i : part) {
+                // The width is that of the text: what paints it takes no room.
+                line += painted(row.at(i).text, row.at(i).tone, color);
+                line.append(widths[i] - width(row[i].text) + gap, ' ');
+            }
+            line.erase(line.find_last_not_of(' ') + 1);
+            out << line << '\n';
+        }
     }
 }
 
@@ -80,7 +93,7 @@ void ListPrinter::add(const nlohmann::json& items) {
 
 void ListPrinter::finish() const {
     for (const std::string& line : lines_) context_.out << line << '\n';
-    if (context_.format == Format::table) table_.print(context_.out, context_.color);
+    if (context_.format == Format::table) table_.print(context_);
     if (context_.format != Format::json) return;
     for (const std::string& page : elements_)
         context_.out << (&page == elements_.data() ? '[' : ',') << page;

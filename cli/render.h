@@ -26,7 +26,10 @@ class Table {
 public:
     explicit Table(const std::vector<std::string>& headings);
     void add(std::vector<Cell> cells);
-    void print(std::ostream& out, bool color) const;
+    // Columns beyond the width go into further tables, each with the first column again. 0: any
+    // width will do.
+    void print(std::ostream& out, bool color, std::size_t width_max = 0) const;
+    void print(const Context& context) const { print(context.out, context.color, context.columns); }
 
 private:
     std::vector<std::vector<Cell>> rows_;

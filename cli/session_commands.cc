@@ -51,7 +51,7 @@ void print_session(const Context& context, const nlohmann::json& session) {
     table.add({"waiting", joined_names(session, "waiting")});
     table.add({"keys", text_of(session, "keys")});
     table.add({"metadata", text_of(session, "metadata")});
-    table.print(context.out, context.color);
+    table.print(context);
 }
 
 int create(const Context& context, const NewOptions& options) {

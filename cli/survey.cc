@@ -77,6 +77,7 @@ MemberStatus status_from(const json& document) {
                         .cluster = text(document, "cluster_id"),
                         .version = text(document, "version"),
                         .ready = flag(document, "ready", true),
+                        .is_founding = flag(document, "founding", false),
                         .sessions = number(document, "sessions"),
                         .keys = number(document, "keys"),
                         .key_bytes = number(document, "key_bytes"),
@@ -121,6 +122,7 @@ KnownMember member_from(const json& object) {
     member.newest_level = number(object, "newest_level");
     if (object.contains("compared")) member.compared = number(object, "compared");
     member.is_connected = flag(object, "connected", true);
+    member.is_ready = flag(object, "ready", true);
     return member;
 }
 
@@ -132,6 +134,12 @@ void compare_clocks(const json& document, system_clock::time_point sent,
     const auto half = (received - sent) / 2;
     asked.clock_ahead = std::chrono::duration_cast<milliseconds>(*time - (sent + half));
     asked.clock_error = std::chrono::ceil<milliseconds>(half) + milliseconds{1};
+}
+
+bool is_misaddressed(const Failure& failure) {
+    const bool is_refusal = failure.status != 0 && failure.status < 500;
+    return is_refusal || failure.is_foreign || failure.is_barred ||
+           failure.mismatch != Failure::Mismatch::none || failure.code == "bad-file";
 }
 
 Asked ask_member(const Endpoint& endpoint, bool given, milliseconds patience, int interrupt_fd) {
@@ -147,6 +155,7 @@ Asked ask_member(const Endpoint& endpoint, bool given, milliseconds patience, in
     if (!status || !status->is_object() || number(*status, "member_id") == 0) {
         asked.error = status ? "it is no member of a Gavel cluster" : describe(status.error());
         if (!status) asked.mismatch = status.error().mismatch;
+        asked.is_misaddressed = status || is_misaddressed(status.error());
         asked.refuses_caller =
             !status && (status.error().code == "forbidden" || status.error().status == 401);
         return asked;

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "cli/endpoint.h"
+#include "cli/exit_code.h"
 #include "cli/failure.h"
 #include "cli/restart/turns.h"
 #include "doctor/accounts.h"
@@ -33,8 +34,11 @@ struct Asked {
     bool refuses_caller = false;
     std::chrono::steady_clock::time_point at = std::chrono::steady_clock::now();
     Failure::Mismatch mismatch{};
+    // The address or this tool's files are wrong, so the error says nothing about the member.
+    bool is_misaddressed = false;
 
     bool answered() const { return error.empty(); }
+    int distinct_code() const { return refuses_caller ? exit_denied : exit_unavailable; }
 };
 
 struct Survey {

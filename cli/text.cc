@@ -68,6 +68,26 @@ std::string nearest(std::string_view word, const std::vector<std::string>& candi
     return best;
 }
 
+std::string wrapped(std::string_view text, std::size_t columns) {
+    if (columns == 0) return std::string(text);
+    // Where the descriptions of a help text begin, if that leaves them room.
+    const std::string hanging(columns >= 60 ? 30 : 6, ' ');
+    std::string all;
+    while (!text.empty()) {
+        std::string line(text.substr(0, text.find('\n')));
+        text.remove_prefix(std::min(line.size() + 1, text.size()));
+        const std::string indent = line.starts_with(' ') ? hanging : "";
+        while (width(line) > columns) {
+            const std::size_t blank = line.rfind(' ', columns);
+            if (blank == std::string::npos || blank <= line.find_first_not_of(' ')) break;
+            all += line.substr(0, line.find_last_not_of(' ', blank) + 1) + '\n';
+            line.replace(0, std::min(line.find_first_not_of(' ', blank), line.size()), indent);
+        }
+        all += line + '\n';
+    }
+    return all;
+}
+
 std::string lower(std::string text) {
     for (char& c : text) {
         if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');

@@ -19,6 +19,9 @@ std::size_t width(std::string_view text);
 // The candidate that takes the fewest edits to reach from `word`; empty when none is near.
 std::string nearest(std::string_view word, const std::vector<std::string>& candidates);
 
+// Lines that are wider are broken at blanks, and go on indented if they began so. 0: any width.
+std::string wrapped(std::string_view text, std::size_t columns);
+
 // With A to Z as a to z, and nothing else changed.
 std::string lower(std::string text);
 

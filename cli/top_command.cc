@@ -111,7 +111,7 @@ private:
     }
 
     int nobody() const {
-        for (const auto& asked : now_.asked) context_.fail(asked.error);
+        for (const auto& asked : now_.asked) context_.fail(asked.error, asked.distinct_code());
         return exit_error;
     }
 

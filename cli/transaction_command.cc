@@ -42,7 +42,7 @@ void print_table(const Context& context, const nlohmann::json& answer, bool succ
             any = true;
         }
     }
-    if (any) table.print(context.out, context.color);
+    if (any) table.print(context);
     context.out.flush();
 }
 

@@ -71,6 +71,7 @@ struct Turn {
     bool long_command_follows = false;  // It waits for the next turn.
     // What operators did to locks by force while this member led, for the diary.
     std::vector<statemachine::Event> forced{};
+    std::vector<statemachine::LockEvent> lapsed{};  // Likewise: locks lost with their sessions.
     std::vector<Answer> answers{};
     std::vector<paxos::LogRead> log_reads{};
     std::map<paxos::MemberId, proto::SnapshotAsk> snapshot_asks{};
@@ -264,6 +265,7 @@ private:
         std::uint64_t ticket{};  // 0: the client was answered already.
         statemachine::RequestId request{};
         Bytes entry{};
+        paxos::Tick asked_at{};
         paxos::Tick deadline{};
         paxos::Tick last_sent{};
         bool sent{};
@@ -296,12 +298,14 @@ private:
     struct Read {
         std::uint64_t ticket{};
         statemachine::Revision min_revision{};
+        paxos::Tick asked_at{};
         paxos::Tick deadline{};
         bool confirmed{};  // By a leader, whose index it waits for.
     };
     struct OwnKeepAlive {
         std::uint64_t ticket{};
         statemachine::SessionId session{};
+        paxos::Tick asked_at{};
         paxos::Tick deadline{};
         paxos::Tick last_sent{};
         statemachine::Caller caller{};
@@ -402,6 +406,8 @@ private:
     bool in_touch(paxos::MemberId member) const;
     // Who is cut off goes on believing in the leader that it followed last.
     bool hears_leader() const { return replica_.leader() && replica_.hears_leader(); }
+    // It hears no leader, and too few voters for an election.
+    bool lacks_majority() const;
     bool room_is_spared() const;
     void ask_reads_again();
     bool enqueue(statemachine::RequestId request, Bytes entry);

@@ -16,6 +16,8 @@ using paxos::Tick;
 constexpr std::uint64_t resend_after_ms = 1'000;
 constexpr std::uint64_t keep_alive_again_ms = 200;
 constexpr std::uint64_t hand_over_again_ms = 500;
+// A member that is just being started is back by then, and most clients still listen.
+constexpr std::uint64_t held_without_majority_ms = 2'000;
 
 static_assert(api::Gateway::leases_max <= proto::leases_max);
 
@@ -101,6 +103,7 @@ void Core::send_off(std::uint64_t ticket, api::Submission submission) {
     pending = {.ticket = ticket,
                .request = entry.request,
                .entry = std::move(encoded),
+               .asked_at = now_,
                .deadline = now_ + ms(submission.timeout) + static_cast<std::uint64_t>(wait),
                .is_filler = is_filler,
                .wait = wait,
@@ -156,6 +159,10 @@ void Core::expire_requests() {
     if (!left && now_ - expired_requests_at_ < 50) return;
     expired_requests_at_ = now_;
     const auto has_time = [&](Tick deadline) { return !left && deadline > now_; };
+    const bool is_cut_off = lacks_majority();
+    const auto is_in_vain = [&](Tick asked_at) {
+        return is_cut_off && now_ - asked_at >= held_without_majority_ms;
+    };
     const auto unled = left ? Failure::Kind::shutting_down : Failure::Kind::no_leader;
 
     const bool ends = left || shutting_down_;
@@ -168,7 +175,9 @@ void Core::expire_requests() {
     std::erase_if(pending_, [&](const auto& entry) {
         const Pending& pending = entry.second;
         const bool is_on_its_way = pending.sent && now_ - pending.last_sent < resend_after_ms;
-        if (has_time(pending.deadline) && (is_on_its_way || !pending.is_given_up())) return false;
+        const bool is_refused = !pending.sent && pending.wait == 0 && is_in_vain(pending.asked_at);
+        if (has_time(pending.deadline) && !is_refused && (is_on_its_way || !pending.is_given_up()))
+            return false;
         answer(pending.ticket, Failure{pending.sent ? Failure::Kind::outcome_unknown : unled});
         return true;
     });
@@ -183,7 +192,7 @@ void Core::expire_requests() {
     }
     const Failure late{hears_leader() && !left ? Failure::Kind::timed_out : unled};
     std::erase_if(reads_, [&](const auto& entry) {
-        if (has_time(entry.second.deadline)) return false;
+        if (has_time(entry.second.deadline) && !is_in_vain(entry.second.asked_at)) return false;
         turn_.answers.emplace_back(Turn::ReadReady{entry.second.ticket, late});
         step(paxos::ReadGivenUp{entry.first});
         return true;
@@ -201,7 +210,7 @@ void Core::expire_requests() {
         return true;
     });
     std::erase_if(keep_alives_, [&](const auto& entry) {
-        if (has_time(entry.second.deadline)) return false;
+        if (has_time(entry.second.deadline) && !is_in_vain(entry.second.asked_at)) return false;
         turn_.answers.emplace_back(Turn::KeptAlive{entry.second.ticket, late});
         return true;
     });
@@ -228,7 +237,7 @@ void Core::read(std::uint64_t ticket, const api::ReadOptions& options) {
         turn_.answers.emplace_back(Turn::ReadReady{ticket, Failure{Failure::Kind::shutting_down}});
         return;
     }
-    const Read read{ticket, options.min_revision, now_ + ms(options.timeout)};
+    const Read read{ticket, options.min_revision, now_, now_ + ms(options.timeout)};
     if (options.stale) {
         ready_at_.emplace(std::max<statemachine::Revision>(options.min_revision, 0), read);
         return;
@@ -302,6 +311,7 @@ void Core::keep_alive(std::uint64_t ticket, statemachine::SessionId session,
     const std::uint64_t number = ++last_question_;
     keep_alives_[number] = {.ticket = ticket,
                             .session = session,
+                            .asked_at = now_,
                             .deadline = now_ + timeout_ms,
                             .caller = std::move(caller)};
     dispatch_keep_alive(number);

@@ -105,6 +105,9 @@ void Core::settle(const statemachine::Entry& entry, const statemachine::Applied&
         if (lock != nullptr && lock->is_forced() && leader_started_) {
             turn_.forced.push_back(event);
         }
+        if (lock != nullptr && lock->change == LockEvent::Change::expired && leader_started_) {
+            turn_.lapsed.push_back(*lock);
+        }
     }
     if (std::holds_alternative<LeaderStart>(entry.command) && leader_start_) {
         if (entry.request == *leader_start_) {

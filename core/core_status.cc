@@ -18,6 +18,7 @@ using statemachine::Revision;
 constexpr std::uint64_t report_every_ms = 1'000;
 constexpr std::uint64_t forget_after_ms = 60'000;
 constexpr std::uint64_t silence_ms = 10'000;
+constexpr std::uint64_t overdue_ms = 2'400;  // Two reports are missing.
 
 // Each once, as the first epoch that has it says.
 std::vector<statemachine::Member> members_of_window(const statemachine::Globals& globals) {
@@ -110,6 +111,19 @@ bool Core::others_have_room() const {
         if (now_ - since <= 3 * report_every_ms) with_room.add(voter);
     }
     return with_room.is_quorum(epoch);
+}
+
+bool Core::lacks_majority() const {
+    if (hears_leader() || now_ - started_at_ <= overdue_ms) return false;
+    const auto& membership = replica_.membership();
+    const auto& epoch = membership.epoch_of(membership.executed().next());
+    paxos::Votes heard;
+    for (const MemberId voter : epoch.voters) {
+        const auto contact = contact_.find(voter);
+        const bool is_heard = contact != contact_.end() && now_ - contact->second <= overdue_ms;
+        if (voter == config_.self || is_heard) heard.add(voter);
+    }
+    return !heard.is_quorum(epoch);
 }
 
 void Core::check_for_divergence() {
@@ -222,6 +236,9 @@ api::Status Core::status() const {
                        .epochs = globals.epochs,
                        .format_level = globals.level};
     status.compared = compared();
+    status.lacks_majority = lacks_majority();
+    if (status.lacks_majority && !shutting_down_)
+        status.not_ready_reason += ": no majority of the voters is heard";
     // Beyond what is executed here, other voters may govern.
     status.settled = std::min(settled(), globals.applied);
     if (has_left()) {
@@ -252,7 +269,11 @@ api::Status Core::status() const {
                 view.client_address = report->second.report.client_address;
                 view.applied = report->second.report.applied;
                 view.last_report = std::chrono::milliseconds(now_ - report->second.at);
-                view.lag = report->second.lag;
+                // A fresh report is compared with its own moment, or everybody would lag under
+                // load.
+                view.lag = now_ - report->second.at <= overdue_ms
+                               ? report->second.lag
+                               : globals.applied - std::min(globals.applied, *view.applied);
                 view.durable = report->second.report.durable;
                 view.stands_still = report->second.volume == VolumeState::unwritable;
                 view.version = proto::without_levels(report->second.report.version);

@@ -5,6 +5,7 @@
 
 #include "base/hex.h"
 #include "base/utf8.h"
+#include "daemon/log.h"
 #include "tls/token.h"
 
 namespace gavel::daemon {
@@ -28,6 +29,11 @@ std::string one_line(std::string_view text) {
 
 void complain(std::string_view what) {
     std::fprintf(stderr, "gaveld: %s\n", one_line(tls::without_secrets(std::string(what))).c_str());
+}
+
+void remark(std::string_view what) {
+    if (log::format() == log::Format::text) return complain(what);
+    log::warning(one_line(tls::without_secrets(std::string(what))));
 }
 
 }  // namespace gavel::daemon

@@ -13,4 +13,7 @@ std::string one_line(std::string_view text);
 // Says why the daemon cannot go on: "gaveld: …", one line on standard error.
 void complain(std::string_view what);
 
+// The same of a start that goes on, so it keeps to the format of the log.
+void remark(std::string_view what);
+
 }  // namespace gavel::daemon

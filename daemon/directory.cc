@@ -33,10 +33,9 @@ Result<Newcomer, StorageError> newcomer_for(const Options& options) {
     const bool was_joining = is_joining(options.data_dir);
     if (!options.join.empty() && (was_joining || !is_founder(options) || cluster_runs(options))) {
         if (was_joining && is_founder(options)) {
-            complain(
-                options.data_dir.string() +
-                ": an earlier start has asked to join, so this one founds no cluster; to found "
-                "one, delete .joining there");
+            remark(options.data_dir.string() +
+                   ": an earlier start has asked to join, so this one founds no cluster; to found "
+                   "one, delete .joining there");
         }
         auto joined = join_cluster(options);
         if (!joined) return StorageError{joined.error().what};
@@ -139,8 +138,8 @@ Result<Remedy, StorageError> remedy_for(const Options& options, const Misfit& mi
         const auto discarded = discard_if_unused(options.data_dir);
         if (!discarded) return discarded.error();
         if (*discarded) {
-            complain(options.data_dir.string() +
-                     ": was made with other options, and nobody has used it: beginning anew");
+            remark(options.data_dir.string() +
+                   ": was made with other options, and nobody has used it: beginning anew");
             return is_awaited ? Remedy::begin_alone : Remedy::begin_anew;
         }
     }
@@ -148,7 +147,7 @@ Result<Remedy, StorageError> remedy_for(const Options& options, const Misfit& mi
     if (!misfit.is_alone) return Remedy::none;
     const std::string why = "holds a cluster of its own, so it cannot --join another";
     if (has_rival) return refusal_of_options(options, misfit.kept, why);
-    complain(options.data_dir.string() + ": " + why + "; it serves alone");
+    remark(options.data_dir.string() + ": " + why + "; it serves alone");
     return Remedy::none;
 }
 

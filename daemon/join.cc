@@ -222,7 +222,7 @@ Result<Newcomer, ConfigError> join_cluster(const Options& options) {
                                                  : "")};
         }
         if (!is_asked_to_stop() && std::exchange(said[at], reason) != reason) {
-            complain("waiting to join through " + url + ": " + reason);
+            remark("waiting to join through " + url + ": " + reason);
         }
         if (is_asked_to_stop(join_pause / said.size())) {
             // No cluster has heard of it, so other options may still make it a founder.

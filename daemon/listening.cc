@@ -37,7 +37,7 @@ std::vector<Address> addresses_to_bind(const Address& given) {
         if (given.host.find_first_not_of("0123456789.") == std::string::npos) return {given};
         const std::string why = why_not_here(known);
         if (std::exchange(said, why) != why)
-            complain("waiting to listen on " + to_string(given) + ": " + why);
+            remark("waiting to listen on " + to_string(given) + ": " + why);
     }
 }
 

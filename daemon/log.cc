@@ -72,6 +72,9 @@ public:
         thread_ = std::thread([this] { run(); });
     }
 
+    void set_format(Format format) { format_ = format; }
+    Format format() const { return format_; }
+
     void stop() {
         {
             const std::lock_guard lock(mutex_);
@@ -142,14 +145,6 @@ Writer& writer() {
 
 std::atomic<Level> lowest{Level::info};
 
-void add(Level at, std::string_view message, Fields fields) {
-    if (at < lowest.load(std::memory_order_relaxed)) return;
-    // A field may quote whatever a client sent.
-    std::vector<Field> told(fields);
-    for (Field& field : told) field.value = tls::without_secrets(std::move(field.value));
-    writer().take({std::chrono::system_clock::now(), at, message, told});
-}
-
 bool stderr_is_journal() {
     const char* stream = std::getenv("JOURNAL_STREAM");
     struct stat there {};
@@ -179,6 +174,14 @@ std::optional<Format> format_from(std::string_view name) {
     return std::nullopt;
 }
 
+void add(Level at, std::string_view message, Fields fields) {
+    if (at < lowest.load(std::memory_order_relaxed)) return;
+    // A field may quote whatever a client sent.
+    std::vector<Field> told(fields);
+    for (Field& field : told) field.value = tls::without_secrets(std::move(field.value));
+    writer().take({std::chrono::system_clock::now(), at, message, told});
+}
+
 void debug(std::string_view message, Fields fields) { add(Level::debug, message, fields); }
 void info(std::string_view message, Fields fields) { add(Level::info, message, fields); }
 void warning(std::string_view message, Fields fields) { add(Level::warning, message, fields); }
@@ -190,6 +193,8 @@ bool add_at_any_level(const Line& line, bool yields) {
 
 bool is_jammed() { return writer().is_full() || has_lost_last_line; }
 
+void set_format(Format format) { writer().set_format(format); }
+Format format() { return writer().format(); }
 void set_level(Level level) { lowest = level; }
 Level level() { return lowest; }
 

@@ -44,11 +44,15 @@ struct Field {
 };
 using Fields = std::initializer_list<Field>;
 
+void add(Level at, std::string_view message, Fields fields);
 void debug(std::string_view message, Fields fields = {});
 void info(std::string_view message, Fields fields = {});
 void warning(std::string_view message, Fields fields = {});
 void error(std::string_view message, Fields fields = {});
 
+// Of the lines before start().
+void set_format(Format format);
+Format format();
 void set_level(Level level);
 Level level();
 

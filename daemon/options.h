@@ -52,6 +52,8 @@ struct Options {
 
     std::optional<log::Format> log_format{};  // None: what suits stderr.
     log::Level log_level = log::Level::info;
+    bool logs_traces = false;
+    std::chrono::milliseconds drain_time{};
 
     paxos::Options protocol{};
     std::uint64_t log_retention = 100'000;  // Entries kept behind the applied slot for followers.

@@ -7,11 +7,14 @@
 #include <algorithm>
 #include <chrono>
 #include <csignal>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
+#include <thread>
 #include <utility>
 
+#include "api/durations.h"
 #include "api/server/server.h"
 #include "daemon/access/audit.h"
 #include "daemon/bootstrap.h"
@@ -24,6 +27,8 @@
 #include "daemon/manager_patience.h"
 #include "daemon/node/node.h"
 #include "daemon/notify.h"
+#include "daemon/request_log.h"
+#include "daemon/settings.h"
 #include "daemon/stop_request.h"
 #include "daemon/unused.h"
 #include "daemon/version.h"
@@ -107,16 +112,6 @@ void allow_own_names(Options& options) {
     options.http.hosts.push_back(options.listen.host);
     const auto advertised = parse_client_url(options.advertise);
     if (advertised) options.http.hosts.push_back(advertised->address.host);
-}
-
-void log_access(const api::AccessRecord& access) {
-    if (log::level() > log::Level::debug) return;
-    log::debug("request", {{"method", access.method},
-                           {"target", access.target},
-                           {"status", access.status},
-                           {"took_us", access.took.count()},
-                           {"request_id", access.request_id},
-                           {"traceparent", access.traceparent}});
 }
 
 // Called by the core's loop: it turns, so the watchdog may know.
@@ -212,6 +207,7 @@ NodeResult open_node(const Options& options, const std::vector<Address>& peer_li
     of_node.peer_tls = {.keyring = wires.for_peers(),
                         .allows_plain = options.tls.peers.mode() != api::TlsMode::require};
     of_node.on_wires = std::bind_front(&Wires::on_news_of_members, &wires);
+    of_node.audit_alarms = options.http.access.alarms;
     of_node.other_alarms = [of_tls = options.http.tls.status,
                             of_audit = options.http.access.alarms] {
         std::vector<std::string> alarms = of_audit();
@@ -224,13 +220,16 @@ NodeResult open_node(const Options& options, const std::vector<Address>& peer_li
 }
 
 // SIGHUP: what may change while it runs is read again.
-void reload(const ReadOptionsAgain& read_again, Wires& wires) {
+void reload(const Options& given, const ReadOptionsAgain& read_again, Wires& wires) {
     notify::reloading();
     const auto again = read_again();
     if (again) {
         log::set_level(again->options.log_level);
         wires.reload(again->options.tls);
-        log::info("reloaded", {{"log_level", to_string(again->options.log_level)}});
+        log::info("reloaded", {{"log_level", to_string(again->options.log_level)},
+                               {"not_read_again", "flags and environment"}});
+        for (const std::string& name : changes_that_need_a_restart(given, again->options))
+            log::warning("a changed option needs a restart", {{"option", name}});
     } else {
         log::warning("not reloaded", {{"reason", again.error().what}});
     }
@@ -244,7 +243,7 @@ sigset_t handled_signals() {
     return set;
 }
 
-enum class End { asked, missed_the_founding };
+enum class End { asked, removed, missed_the_founding };
 
 End wait_for_the_end(const Options& options, const Node& node, const ReadOptionsAgain& read_again,
                      Wires& wires, Audit& audit) {
@@ -266,10 +265,11 @@ End wait_for_the_end(const Options& options, const Node& node, const ReadOptions
         }
         if (signal == SIGHUP) {
             audit.reopen();
-            reload(read_again, wires);
+            reload(options, read_again, wires);
             continue;
         }
-        log::info("stopping", {{"signal", signal}});
+        log::info("stopping", {signal == removed_signal ? log::Field("reason", "removed")
+                                                        : log::Field("signal", signal)});
         // Whoever asks twice does not want to wait; that the member was removed is no second time.
         sigset_t impatient;
         sigemptyset(&impatient);
@@ -278,8 +278,16 @@ End wait_for_the_end(const Options& options, const Node& node, const ReadOptions
             die_by(ends);
         }
         pthread_sigmask(SIG_UNBLOCK, &impatient, nullptr);
-        return End::asked;
+        return signal == removed_signal ? End::removed : End::asked;
     }
+}
+
+// Proxies ask /readyz only now and then, and send requests until they have.
+void drain(Node& node, milliseconds time) {
+    if (time == milliseconds(0)) return;
+    node.announce_stop();
+    log::info("draining: not ready, and serving", {{"for", api::format_duration(time)}});
+    std::this_thread::sleep_for(time);
 }
 
 // The next start finds an empty directory, and joins.
@@ -304,6 +312,7 @@ int check_service(const Options& options) {
 }
 
 int run_service(Options options, const ReadOptionsAgain& read_again) {
+    const Options given = options;
     reap_orphans();
     // Before any thread starts, so that all of them leave signals to the main thread.
     const sigset_t set = handled_signals();
@@ -312,7 +321,8 @@ int run_service(Options options, const ReadOptionsAgain& read_again) {
     std::signal(SIGXFSZ, SIG_IGN);  // The call fails instead, and says why.
     std::signal(SIGBUS, end_for_want_of_a_page);
     make_room_for_connections(options.http);
-    options.http.access_log = log_access;
+    options.http.access_log = std::bind_front(log_request, options.logs_traces);
+    log::set_format(options.log_format.value_or(log::format_for_stderr()));
     allow_own_names(options);
     const auto wires = Wires::open(options.tls);
     if (!wires) return refuse(wires.error().what);
@@ -342,7 +352,7 @@ int run_service(Options options, const ReadOptionsAgain& read_again) {
     if (!socket && options.is_socket_given) return refuse(socket.error().what);
 
     // Only now: a start that fails says one line, and nothing else.
-    log::start(options.log_format.value_or(log::format_for_stderr()), options.log_level);
+    log::start(log::format(), options.log_level);
     {
         const ManagerPatience patience;  // The log behind the state is executed again.
         (*node)->start();
@@ -361,9 +371,10 @@ int run_service(Options options, const ReadOptionsAgain& read_again) {
     warn_of_listener("--peer-listen", options.peer_listen, for_peers);
     notify::ready();
 
-    const End end = wait_for_the_end(options, **node, read_again, **wires, **audit);
+    const End end = wait_for_the_end(given, **node, read_again, **wires, **audit);
     notify::stopping();
     const ManagerPatience patience;
+    if (end == End::asked) drain(**node, options.drain_time);
     (*node)->hand_over(hand_over_patience);
     server->stop(drain_bound);
     (*node)->stop();

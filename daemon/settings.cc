@@ -348,6 +348,12 @@ Error set_insecure_listen(Options& options, const std::string& text) {
     return std::nullopt;
 }
 
+Error set_log_traces(Options& options, const std::string& text) {
+    if (text != "true" && text != "false") return "true or false";
+    options.logs_traces = text == "true";
+    return std::nullopt;
+}
+
 std::vector<Setting> identity_settings() {
     return {
         {"name", "NAME",
@@ -408,6 +414,9 @@ std::vector<Setting> running_settings() {
          }},
         {"log-level", "LEVEL", "debug, info, warning or error", set_log_level,
          [](const Options& o) { return std::string(to_string(o.log_level)); }},
+        {"log-traces", "", "log each request whose traceparent says that it is sampled",
+         set_log_traces,
+         [](const Options& o) { return std::string(o.logs_traces ? "true" : "false"); }},
         duration<std::uint64_t>(
             "heartbeat", "how often the leader shows that it lives",
             [](Options& o) -> std::uint64_t& { return o.protocol.heartbeat_ms; }, milliseconds(10),
@@ -474,6 +483,10 @@ std::vector<Setting> http_settings() {
             "request-timeout", "until a request is answered, on top of its wait",
             [](Options& o) -> milliseconds& { return o.http.request_timeout; }, milliseconds(100),
             milliseconds(600'000)),
+        duration(
+            "drain-time", "how long a member that is to stop fails /readyz, and still serves",
+            [](Options& o) -> milliseconds& { return o.drain_time; }, milliseconds(0),
+            milliseconds(600'000)),
     };
 }
 
@@ -505,6 +518,19 @@ const std::vector<Setting>& settings() {
         return table;
     }();
     return all;
+}
+
+std::vector<std::string> changes_that_need_a_restart(const Options& running, const Options& read) {
+    const std::vector<Setting> of_tls = tls_settings();
+    std::vector<std::string> names;
+    for (const Setting& setting : settings()) {
+        // TLS takes over what it can, and raises an alarm for the rest.
+        const bool is_of_tls = std::ranges::count(of_tls, setting.name, &Setting::name) > 0;
+        if (setting.name != "log-level" && !is_of_tls &&
+            setting.show(running) != setting.show(read))
+            names.push_back(setting.name);
+    }
+    return names;
 }
 
 }  // namespace gavel::daemon

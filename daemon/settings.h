@@ -24,6 +24,8 @@ struct Setting {
 };
 
 const std::vector<Setting>& settings();
+// The names of those that differ, and that SIGHUP does not take over.
+std::vector<std::string> changes_that_need_a_restart(const Options& running, const Options& read);
 
 // Of a value that is a list, with commas between.
 std::vector<std::string> entries_of(std::string_view text);

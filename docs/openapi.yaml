@@ -2433,6 +2433,7 @@ paths:
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
             Cache-Control: {$ref: '#/components/headers/CacheControl'}
+            X-Accel-Buffering: {description: It is no., schema: {type: string}}
           content:
             application/vnd.gavel.backup: {schema: {type: string, contentMediaType: application/vnd.gavel.backup}}
         '400': {$ref: '#/components/responses/Problem'}
@@ -2844,9 +2845,9 @@ components:
 
   schemas:
     Duration:
-      description: A request may give a sum such as 1m30s. An answer has one number and one unit.
+      description: A request may give a sum such as 1m30s, or a bare 0. An answer has one number and one unit.
       type: string
-      pattern: '^([0-9]+(\.[0-9]{1,3})?(ms|s|m|h))+$'
+      pattern: '^(0|([0-9]+(\.[0-9]{1,3})?(ms|s|m|h))+)$'
       examples: [250ms, 15s, 2m]
     ExpiresIn:
       description: |
@@ -3698,6 +3699,7 @@ components:
         newest_level: {description: The newest format level that its program knows., type: [integer, 'null']}
         compared: {description: 'The latest slot at which it was found to have this member''s state; 0: none since this member''s start.', type: integer, format: int64}
         connected: {description: 'This member''s connection to it is open, or it is this member.', type: boolean}
+        ready: {description: 'What another member has lately told of itself; absent if it has not.', type: boolean}
     MemberId: {type: integer, minimum: 1, maximum: 65535}
     AddMember:
       type: object
@@ -3848,6 +3850,7 @@ components:
         time: {description: 'By the clock of this member.', type: string, format: date-time}
         boot: {type: integer}
         ready: {type: boolean}
+        founding: {description: 'Only there, and true, while the member waits for the other initial members.', type: boolean}
         sessions: {type: integer}
         waiting: {type: integer}
         idempotency_keys: {description: That are remembered., type: integer}

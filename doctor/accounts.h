@@ -44,6 +44,7 @@ struct MemberStatus {
     std::string cluster{};
     std::string version{};
     bool ready = true;
+    bool is_founding = false;  // It waits for the other initial members.
     std::uint64_t sessions = 0;
     std::uint64_t keys = 0;
     std::uint64_t key_bytes = 0;
@@ -85,6 +86,7 @@ struct KnownMember {
     std::uint64_t newest_level = 0;
     std::optional<std::uint64_t> compared{};  // None: the member that was asked does not tell.
     bool is_connected = true;
+    bool is_ready = true;  // Unless it has lately told otherwise.
 
     // Each member is heard from once a second at least.
     bool is_heard() const {

@@ -64,6 +64,28 @@ Examination::Examination(Picture picture) : picture_(std::move(picture)) {
     invariant(picture_.best != nullptr, "somebody answered");
 }
 
+bool Examination::founding() {
+    if (!std::ranges::all_of(picture_.told, &MemberStatus::is_founding)) return false;
+    std::string absent;
+    std::string unmet;
+    for (const auto& member : picture_.members) {
+        if (member.is_connected) continue;
+        std::string& list = picture_.find(member.id) != nullptr ? unmet : absent;
+        list += (list.empty() ? "" : ", ") + name_of(member);
+    }
+    std::string waiting;
+    for (const MemberStatus* told : picture_.told)
+        waiting += (waiting.empty() ? "" : ", ") + name_of(*told);
+    add(Level::problem, "not-founded", waiting,
+        "has an empty directory, and waits to found the cluster" +
+            (absent.empty() && unmet.empty() ? "" : " with " + (absent.empty() ? unmet : absent)),
+        (absent.empty() ? std::string("Look")
+                        : "Start " + absent + " with the same --initial-cluster. Then look") +
+            " at the logs for a refusal, and whether all reach each other's peer addresses. If "
+            "the cluster has run before, that directory is lost: see membership.md.");
+    return true;
+}
+
 void Examination::majority() {
     leader();
     margin();
@@ -165,7 +187,7 @@ void Examination::lag() {
 void Examination::one_member(const MemberStatus& status) {
     const std::string who = name_of(status);
     if (!status.ready) {
-        add(Level::problem, "not-ready", who, "it does not serve",
+        add(Level::problem, "not-ready", who, "it is not ready",
             "Look at " + status.url + "/readyz?verbose and at its log.");
     }
     if (status.log_bytes_max > 0 && status.log_bytes > status.log_bytes_max / 4 * 3) {
@@ -199,8 +221,11 @@ void Examination::alarms() {
         }
     }
     for (const auto& [alarm, members] : who) {
+        const bool is_of_room = alarm.starts_with("the volume of the data directory");
         add(Level::problem, "alarm", members, alarm,
-            "Look for this alarm in docs/operating.md, and at the log.");
+            is_of_room
+                ? "Delete keys (gavel rm -r FOLDER), remove other files or enlarge the volume."
+                : "Look for this alarm in docs/operating.md, and at the log.");
     }
 }
 
@@ -310,8 +335,9 @@ void Examination::pending_changes() {
 }
 
 std::string advice_on_unreachable(const std::string& member) {
-    return "Start it, or mend the network to it. If its disk is lost: gavel member rm " + member +
-           ", then gaveld --join with an empty directory.";
+    return "Start it, or mend the network to it. If its disk is lost and a majority runs: gavel "
+           "member rm " +
+           member + ", then gaveld --join with an empty directory.";
 }
 
 }  // namespace gavel::doctor

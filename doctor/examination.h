@@ -62,6 +62,8 @@ class Examination {
 public:
     explicit Examination(Picture picture);
 
+    // True: the cluster has never formed. The other steps would advise what only a cluster can do.
+    bool founding();
     void majority();
     void contact();
     void members();

@@ -1,5 +1,7 @@
 #include <utility>
 
+#include <ctime>
+#include "api/metrics.h"
 #include "api/resources/resources.h"
 
 namespace gavel::api {
@@ -8,6 +10,7 @@ namespace {
 Response head() {
     Response response;
     response.add("Content-Type", "application/vnd.gavel.backup").add("Cache-Control", "no-store");
+    response.add("X-Accel-Buffering", "no");  // nginx would keep a copy of the state on its disk.
     response.streamed = true;
     return response;
 }
@@ -32,7 +35,11 @@ public:
 private:
     void read() {
         if (backup_ == nullptr || std::exchange(reading_, true)) return;
-        if (was_last_) return end();
+        if (was_last_) {
+            call_->services.metrics.backup_ended_at =
+                static_cast<std::uint64_t>(std::time(nullptr));
+            return end();
+        }
         auto& mailbox = call_->services.mailbox;
         // It holds pages of the state: not for ever, however patient the client is.
         timer_ = mailbox.after(call_->services.options.backup_time,

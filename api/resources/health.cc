@@ -31,7 +31,8 @@ KnownMember as_known(const MemberView& view, const Status& status) {
             .wants_vote = will_vote(status, view.member.id),
             .client_address = view.client_address,
             .lag = view.lag,
-            .last_contact = is_own ? std::chrono::milliseconds(0) : view.last_contact};
+            .last_contact = is_own ? std::chrono::milliseconds(0) : view.last_contact,
+            .is_connected = view.is_connected};
 }
 
 MemberStatus account_of(const MemberView& view, const Condition& condition) {
@@ -64,6 +65,7 @@ MemberStatus own_account(const Call& call, const Status& status) {
         account_of(view, {status.ready, status.leader_id, status.format_level, status.compared,
                           status.log_bytes, status.log_bytes_max, status.state_bytes,
                           status.state_bytes_max, status.alarms});
+    account.is_founding = status.is_founding;
     account.key_bytes = status.key_bytes;
     const auto book = call.services.gateway.access();
     account.access = {.is_on = book->is_on() && book != statemachine::closed_book(),
@@ -107,6 +109,7 @@ doctor::Picture picture_of(const Call& call, const Status& status,
 
 std::vector<Finding> findings_in(const doctor::Picture& picture) {
     doctor::Examination examination(picture);
+    if (examination.founding()) return examination.take();
     examination.majority();
     for (const KnownMember& member : picture.members) {
         if (member.is_heard() || !member.last_contact) continue;

@@ -213,6 +213,7 @@ template <class Command, class WriteWhat>
 void answer_acquire(const CallPtr& call, Command command, WriteWhat write_what) {
     static_assert(fields_of<statemachine::LockGranted> == 4);
     if (command.wait > 0) {
+        call->asks_to_wait = true;
         call->waiting = call->services.waits.take();
         if (call->waiting == nullptr) {
             return respond(call, {ProblemCode::overloaded, "as many requests wait here as may"});

@@ -61,6 +61,7 @@ void write_member_view(JsonWriter& json, const MemberView& view, const Status& s
     } else {
         json.null();
     }
+    if (view.condition) json.flag("ready", view.condition->ready);
     json.number("compared", view.compared).flag("connected", view.is_connected).close('}');
 }
 

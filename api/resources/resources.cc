@@ -52,7 +52,13 @@ Result<std::size_t, Problem> limit_of(const Call& call) {
 }  // namespace
 
 Response problem_response(const Call& call, const Problem& problem) {
-    return to_response(problem, call.request_id);
+    const auto* tags = call.request.header("if-match");
+    if (problem.code != ProblemCode::precondition_failed || tags == nullptr ||
+        !tags->starts_with("W/"))
+        return to_response(problem, call.request_id);
+    Problem explained = problem;
+    explained.detail += "; If-Match has a weak tag, which never matches: does a proxy compress?";
+    return to_response(explained, call.request_id);
 }
 
 void respond(const CallPtr& call, const Problem& problem) {
@@ -161,9 +167,9 @@ Result<std::string, Problem> metadata_field(const JsonField& field) {
 Result<std::chrono::milliseconds, Problem> duration_field(const JsonField& field,
                                                           std::chrono::milliseconds least,
                                                           std::chrono::milliseconds most) {
-    if (field.kind != JsonField::Kind::text) return bad_field(field.name, "is not a text");
-    const auto duration = parse_duration(field.text);
-    if (!duration) return bad_field(field.name, "is not a duration such as 15s");
+    const auto duration =
+        field.kind == JsonField::Kind::text ? parse_duration(field.text) : std::nullopt;
+    if (!duration) return bad_field(field.name, "is not a duration such as \"15s\"");
     if (*duration < least || *duration > most) {
         return bad_field(field.name, "is not between " + format_duration(least) + " and " +
                                          format_duration(most));

@@ -27,7 +27,10 @@ std::optional<Problem> read_token_field(const JsonField& field, statemachine::Ad
     if (field.name != "identity" && field.name != "note" && field.name != "ttl") {
         return bad_field(field.name, "there is no such field; there are: identity ttl note");
     }
-    if (field.kind != JsonField::Kind::text) return bad_field(field.name, "is not a text");
+    if (field.kind != JsonField::Kind::text) {
+        return bad_field(field.name, field.name == "ttl" ? "is not a duration such as \"720h\""
+                                                         : "is not a text");
+    }
     if (field.name == "ttl") {
         const auto ttl =
             read_duration(field.text, std::chrono::milliseconds(statemachine::token_ttl_ms_max));

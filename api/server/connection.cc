@@ -108,7 +108,7 @@ public:
         phase_ = Phase::writing;
         waiting.reset();
         pass.place.reset();
-        note(response.status);
+        note(response);
         let_go_of_body();
         closing_ = closing_ || response.close || !request.keep_alive || worker_->draining();
         std::string& head = output_.begin_head();
@@ -130,7 +130,7 @@ public:
         }
         phase_ = Phase::streaming;
         deadline_ = steady_clock::time_point::max();
-        note(head.status);
+        note(head);
         closing_ = true;
         streaming_ = std::make_unique<Streaming>();
         streaming_->events = std::move(events);
@@ -394,6 +394,7 @@ private:
         parameters = {};
         waiting.reset();
         watching.reset();
+        asks_to_wait = false;
         route = routes().size();
         const auto given = given_request_id(request);
         request_id = given.empty() ? worker_->make_request_id() : std::string(given);
@@ -481,9 +482,10 @@ private:
         if (std::exchange(is_untold_, false)) witness_.tell(*this, status);
     }
 
-    void note(unsigned status) {
+    void note(const Response& response) {
+        const unsigned status = response.status;
         const auto took = steady_clock::now() - started_;
-        services.metrics.count(route, status, took);
+        services.metrics.count(route, status, took, asks_to_wait);
         tell_witness(status);
         const auto& log = services.options.access_log;
         if (!log) return;
@@ -492,6 +494,7 @@ private:
              .target = request.target,
              .status = status,
              .took = std::chrono::duration_cast<std::chrono::microseconds>(took),
+             .revision = response.applied.value_or(revision),
              .request_id = request_id,
              .traceparent = trace != nullptr ? std::string_view(*trace) : std::string_view()});
     }

@@ -46,6 +46,14 @@ bool is_bracketed_ipv6(std::string_view host) {
            inner.find(':') != std::string_view::npos;
 }
 
+// A field may hold any bytes, and an answer only UTF-8.
+std::string host_as_text(std::string_view host) {
+    std::string text(host.substr(0, 80));
+    std::ranges::replace_if(
+        text, [](char c) { return c < ' ' || c > '~'; }, '?');
+    return text;
+}
+
 bool is_write(Method method) {
     return method != Method::get && method != Method::head && method != Method::options;
 }
@@ -80,8 +88,10 @@ std::optional<Problem> refuse(const Request& request, const DoorRules& rules) {
     if (rules.loopback && host != nullptr && !is_host_allowed(*host, rules.hosts)) {
         return Problem{
             ProblemCode::host_not_allowed,
-            "this listener is for this machine and serves IP addresses, localhost and the "
-            "configured host names only"};
+            "this listener is for this machine and does not serve the Host '" +
+                host_as_text(*host) +
+                "': only IP addresses, localhost and the names in --hosts. A proxy should pass "
+                "its client's Host on"};
     }
     const auto* origin = request.header("origin");
     if (origin != nullptr && is_write(request.method) &&

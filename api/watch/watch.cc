@@ -134,7 +134,10 @@ public:
         : call_(std::move(call)), answer_(std::move(answer)), place_(std::move(place)) {}
 
     // Before the query that shows whether there is anything to wait for.
-    static void announce(Call& call) { call.watching = std::make_shared<bool>(); }
+    static void announce(Call& call) {
+        call.asks_to_wait = true;
+        call.watching = std::make_shared<bool>();
+    }
 
     void start(const WatchFilter& filter, milliseconds wait, WatchHub::Attention attention) {
         if (call_->watching == nullptr) return;  // The client has gone meanwhile.

@@ -17,6 +17,8 @@ std::string trouble_of(const KnownMember& voter, const MemberStatus& view, std::
     }
     if (!voter.is_heard() || !voter.is_connected) return "is not heard from";
     if (is_alarm("member " + number + " cannot write")) return "cannot write to its disk";
+    // One that drains answers everything, and is certain to stop.
+    if (!voter.is_ready) return "is not ready";
     if (!voter.lag || *voter.lag > KnownMember::lag_limit) return "has not caught up";
     // A program of level 1 tells its hash only at every 1,024th slot, which may be hours away.
     if (voter.newest_level > 1 && voter.compared.value_or(since) < since) {

@@ -44,7 +44,7 @@ int tell_if_it_can_stop(const Context& context) {
     const auto end = std::chrono::steady_clock::now() + 10s;
     for (std::optional<std::uint64_t> since;; Client(context.endpoints).pause(100ms)) {
         const Asked own = take_survey_of(context.endpoints, 3s).asked.front();
-        if (!own.answered()) return context.fail(own.error);
+        if (!own.answered()) return context.fail(own.error, own.distinct_code());
         if (!since) since = own.status.applied;
         const auto obstacles = obstacles_to_stay_away(own, *since);
         // Only a comparison is worth waiting for.

@@ -115,8 +115,15 @@ private:
     // False: the member does not answer, and `own_` stays as it was.
     bool look() {
         Asked asked = take_survey_of(context_.endpoints, patience).asked.front();
-        if (asked.refuses_caller) throw Ended{context_.fail(asked.error)};
+        // The member may be well, so a rescue would stop it out of turn.
+        const bool is_mistaken = (options_.rescues || options_.goes_back) &&
+                                 asked.is_misaddressed && own_.status.id == 0 && !keeps_turn_;
+        if (asked.refuses_caller || is_mistaken)
+            throw Ended{context_.fail(asked.error, asked.distinct_code())};
         if (asked.answered()) own_ = asked;
+        mistake_ = asked.is_misaddressed
+                       ? ": " + asked.error.substr(0, asked.error.find(" (request"))
+                       : "";
         return asked.answered();
     }
 
@@ -128,7 +135,8 @@ private:
     }
 
     void await_answer() {
-        for (; !look(); pause()) say_once("no member answers at " + client_.present().url());
+        for (; !look(); pause())
+            say_once("no member answers at " + client_.present().url() + mistake_);
     }
 
     // Waits for a pause after a failure that may pass, and ends the run after another.
@@ -281,7 +289,10 @@ private:
             const Turns turns = await_turns();
             yield_to_later_run(turns);
             if (auto why = end_of_turn(turns)) return why;
+            const auto looked_before = own_.at;
             if (takes_back_announcement(turns) || !look()) continue;
+            // Time in which nothing was seen does not show that the holder's member stays well.
+            if (own_.at - looked_before > patience) holder_troubled_at = Steady::now();
             const bool is_troubled = !obstacles_to_stop(own_, own_.status.id, 0).empty();
             if (is_troubled) troubled_at = Steady::now();
             keep_place(turns);
@@ -379,14 +390,18 @@ private:
 
     int restart() {
         const std::uint64_t boot = own_.status.boot;
+        const bool was_ready = own_.status.ready;
         const auto end = Steady::now() + options_.ready_within;
         context_.say("restarting " + (own_.status.name.empty() ? "the member" : own_.status.name));
         keeps_turn_ = true;
         const int code = run_until(context_.command, end).value_or(exit_by_signal(SIGTERM));
         const bool was_cut_short = code > exit_by_signal(0);
         const bool has_failed = code != 0 && !was_cut_short;
-        // A member that never answered has no boot to be told by.
-        if (has_failed && (boot == 0 || (look() && own_.status.boot == boot))) {
+        // A member that never answered has no boot to be told by. One that drains has the old one.
+        const auto is_untouched = [&] {
+            return look() && own_.status.boot == boot && (own_.status.ready || !was_ready);
+        };
+        if (has_failed && (boot == 0 || is_untouched())) {
             keeps_turn_ = false;
             return keep_program("it has not restarted: its command failed");
         }
@@ -442,7 +457,8 @@ private:
     const RestartOptions& options_;
     SignalQueue signals_{SIGINT, SIGTERM, SIGHUP, SIGQUIT};
     Client client_;
-    Asked own_{};  // Its latest answer.
+    Asked own_{};            // Its latest answer.
+    std::string mistake_{};  // Why the last look could not have reached it.
     std::string session_{};
     std::uint64_t entered_at_ = 0;             // A revision.
     std::uint64_t earlier_failure_ = 0;        // The token of a restart that had failed by then.

@@ -2,7 +2,9 @@
 
 #include "daemon/node/node.h"
 
+#include <algorithm>
 #include <boost/asio/post.hpp>
+#include <iterator>
 #include <utility>
 
 #include "api/numbers.h"
@@ -81,11 +83,21 @@ void Node::Impl::tick() {
         const api::Status own = status();
         if (options_.alive) options_.alive(own);
         tell_condition(own);
+        tell_diary(own);
     }
     timer_.expires_after(tick_interval);
     timer_.async_wait([this](const boost::system::error_code& error) {
         if (!error) tick();
     });
+}
+
+void Node::Impl::tell_diary(api::Status own) {
+    if (!core_ || leaving_) return;
+    // watch_volume() logs this one at once, with its figures.
+    std::erase(own.alarms, words_for(volume_));
+    if (options_.audit_alarms)
+        std::ranges::move(options_.audit_alarms(), std::back_inserter(own.alarms));
+    diary_.note(own, Clock::now());
 }
 
 void Node::Impl::tell_time() {
@@ -179,6 +191,8 @@ void Node::Impl::turn() {
                    {"author", lock.author},
                    {"reason", lock.comment}});
     }
+    if (!lacks_state()) diary_.note_members(globals().epochs.back());
+    for (const auto& lock : turn.lapsed) diary_.note_lapse(lock, Clock::now());
     // The others have the longer way to an answer: what they wait for leaves first.
     for (const auto& outgoing : turn.at_once) {
         if (!cannot_write() || !asks_for_values(outgoing))
@@ -362,6 +376,7 @@ api::Status Node::Impl::status() const {
         status.version = options_.version;
         status.boot = boot_;
         status.not_ready_reason = leaving_ ? "shutting down" : why_beginning();
+        status.is_founding = !installing_ && !leaving_ && identity_.contacts.empty();
         status.epochs = machine_->globals().epochs;
         status.format_level = globals().level;
         for (const auto& member : status.epochs.back().members) {
@@ -391,10 +406,15 @@ api::Status Node::Impl::status() const {
     for (api::MemberView& view : status.members) {
         view.is_connected =
             view.member.id == identity_.member || peers_->connected({view.member.id});
+        // It cannot have come any further than it said.
+        if (!view.is_connected && view.applied)
+            view.lag = status.applied - std::min(status.applied, *view.applied);
     }
     add_addresses_to(status);
     add_room_to(status);
     add_access_to(status);
+    if (is_draining_ && std::exchange(status.ready, false))
+        status.not_ready_reason = "shutting down soon";
     conditions_.add_to(status, Clock::now());
     status.messages_dropped = peers_->dropped() + messages_refused_;
     status.commits = disk_.commits();
@@ -415,6 +435,9 @@ void Node::start() { impl_->start(impl_->peer_port); }
 std::uint16_t Node::peer_port() const { return impl_->peer_port; }
 bool Node::waits_for_founders() const { return impl_->waits_for_founders(); }
 void Node::hand_over(std::chrono::milliseconds patience) { impl_->hand_over(patience); }
+void Node::announce_stop() {
+    impl_->enter([this] { impl_->announce_stop(); });
+}
 void Node::stop() { impl_->stop(); }
 
 void Node::submit(api::Submission submission, std::function<void(api::SubmitResult)> done) {

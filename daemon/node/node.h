@@ -57,6 +57,8 @@ public:
         std::function<void(const api::Status&)> alive{};
         // Likewise: the alarms of TLS and audit, which it tells the other members with its own.
         std::function<std::vector<std::string>()> other_alarms{};
+        // Those of the audit alone, for the log. TLS logs its own.
+        std::function<std::vector<std::string>()> audit_alarms{};
         // Likewise, if this member has TLS: the names of those with which it speaks plain, and
         // what its own certificate has to name.
         std::function<void(std::vector<std::string> plain, RecordedNames own)> on_wires{};
@@ -71,6 +73,8 @@ public:
     std::uint16_t peer_port() const;
     // It is a founder, and has not taken part in anything yet. From any thread.
     bool waits_for_founders() const;
+    // It is not ready any more, and serves all the same. From any thread.
+    void announce_stop();
     // Takes no new commands; hands leadership over if it can within the time. From any thread.
     void hand_over(std::chrono::milliseconds patience);
     // Makes the state durable, then stops all threads. Callbacks still waiting get shutting_down.

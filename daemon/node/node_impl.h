@@ -25,6 +25,7 @@
 #include "daemon/node/backup.h"
 #include "daemon/node/clients.h"
 #include "daemon/node/conditions.h"
+#include "daemon/node/diary.h"
 #include "daemon/node/disk.h"
 #include "daemon/node/lobby.h"
 #include "daemon/node/node.h"
@@ -46,6 +47,7 @@ public:
     void note_first_state() { note_access(*machine_); }
     void start(std::uint16_t port);
     void hand_over(std::chrono::milliseconds patience);
+    void announce_stop();
     void stop();
 
     // From any thread: runs on the core thread, together with whatever else came meanwhile.
@@ -113,6 +115,7 @@ private:
 
     // The loop.
     void tick();
+    void tell_diary(api::Status own);
     void tell_time();
     void tell_time_after_a_pause();
     statemachine::FormatLevel wanted_level() const;
@@ -237,6 +240,8 @@ private:
     bool retired_ = false;
     std::uint64_t messages_refused_ = 0;  // While the disk could not keep up.
     bool turn_scheduled_ = false;
+    Diary diary_{};
+    bool is_draining_ = false;
     bool leaving_ = false;  // Takes no new commands, and makes no core that would.
     bool stopping_ = false;
     bool installing_ = false;  // The core has ended; `machine_` is on its way to the disk.

@@ -269,6 +269,12 @@ void Node::Impl::once_disk_is_idle(std::function<void()> then) {
 
 // ---- The end ------------------------------------------------------------------------------------
 
+// The others hear of it at once: none of them may be restarted now.
+void Node::Impl::announce_stop() {
+    is_draining_ = true;
+    tell_condition(status());
+}
+
 void Node::Impl::hand_over(std::chrono::milliseconds patience) {
     auto done = std::make_shared<std::promise<void>>();
     auto handed = done->get_future();

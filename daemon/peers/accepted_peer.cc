@@ -38,11 +38,24 @@ void AcceptedPeer::start(tcp::socket socket) {
 
 void AcceptedPeer::on_first_bytes(bool is_tls) {
     if (!connection_) return;
-    if (!is_tls) return receive();
+    if (!is_tls) return connection_->speaks_http() ? turn_client_away() : receive();
     if (!options_.tls.keyring)
         return on_shaken("it speaks TLS, and this member has no --peer-cert");
     connection_->shake_hands(options_.tls.keyring, tls::Session::Side::accepts,
                              std::bind_front(&AcceptedPeer::on_shaken, shared_from_this()));
+}
+
+void AcceptedPeer::turn_client_away() {
+    const std::string body =
+        R"({"type":"urn:gavel:problem:peer-port","title":"This is the port for members",)"
+        R"("status":421,"code":"peer-port","retryable":false,"detail":"this is the port for )"
+        R"(members (--peer-listen); clients use that of --listen, by default 7400"})";
+    connection_->close_with_text(
+        "HTTP/1.1 421 Misdirected Request\r\nContent-Type: application/problem+json\r\n"
+        "Connection: close\r\nContent-Length: " +
+        std::to_string(body.size()) + "\r\n\r\n" + body);
+    handshake_.complain(who_, "refused a connection", "it speaks HTTP, as a client does");
+    gone();
 }
 
 void AcceptedPeer::on_shaken(const std::string& trouble) {

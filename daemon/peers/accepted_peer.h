@@ -44,6 +44,7 @@ public:
 
 private:
     void on_first_bytes(bool is_tls);
+    void turn_client_away();
     void on_shaken(const std::string& trouble);
     void receive();
     void on_frame(const Frame& frame);

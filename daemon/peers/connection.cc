@@ -7,6 +7,7 @@
 #include <sys/socket.h>
 
 #include <algorithm>
+#include <array>
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/write.hpp>
 #include <utility>
@@ -66,6 +67,20 @@ void Connection::break_if_stalled(std::chrono::milliseconds patience) {
         self->socket_.set_option(boost::asio::socket_base::linger(true, 0), ignored);
         self->broken("nothing gets through");
     });
+}
+
+bool Connection::speaks_http() {
+    std::array<char, 3> first{};
+    ::recv(socket_.native_handle(), first.data(), first.size(), MSG_PEEK | MSG_DONTWAIT);
+    return std::ranges::all_of(first, [](char c) { return c >= 'A' && c <= 'Z'; });
+}
+
+void Connection::close_with_text(std::string_view text) {
+    // Unread bytes would turn the close into a reset, which may overtake the text.
+    std::vector<char> dropped(64 << 10);
+    ::recv(socket_.native_handle(), dropped.data(), dropped.size(), MSG_DONTWAIT);
+    ::send(socket_.native_handle(), text.data(), text.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
+    close();
 }
 
 bool Connection::has_hung_up() {

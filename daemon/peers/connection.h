@@ -7,6 +7,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "daemon/peers/frame.h"
@@ -45,6 +46,12 @@ public:
     // It breaks when the kernel has had to repeat bytes, and no answer comes for so long. TCP
     // would try at growing intervals, long after a cut has healed. A slow line is no stall.
     void break_if_stalled(std::chrono::milliseconds patience);
+
+    // Before start(): its first bytes are those of a method of HTTP. No hello is as long as they
+    // say.
+    bool speaks_http();
+    // Likewise: drops what has arrived, sends as much of the text as leaves at once, and closes.
+    void close_with_text(std::string_view text);
 
     // The other side has closed its end, whatever is still to be read.
     bool has_hung_up();

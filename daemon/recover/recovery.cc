@@ -299,6 +299,10 @@ Result<Recovery, ConfigError> recover_from(std::span<const Witness> witnesses, b
                                            Revision above, const Slots& named) {
     if (const auto error = misfit(witnesses)) return *error;
     const auto best = best_of(witnesses);
+    for (const Witness& witness : witnesses) {
+        if (!best && witness.trouble.find("in use by a gaveld") != std::string::npos)
+            return ConfigError{witness.folder.string() + " is in use by a gaveld: stop that first"};
+    }
     if (!best) return ConfigError{"none of the directories has a state that can be read"};
     const Witness& chosen = witnesses[*best];
 

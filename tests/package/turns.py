@@ -300,6 +300,29 @@ def test_a_verification_that_cannot_be_run_keeps_the_turn(run: Run) -> None:
                 restart.kill()
 
 
+def test_a_rescue_does_not_take_a_wrong_address_for_a_member_that_is_down(run: Run) -> None:
+    with Cluster(run, 1) as cluster:
+        cluster.start()
+        member, sign = cluster.members[0], cluster.folder / 'sign'
+        for endpoint in (f'https://127.0.0.1:{member.port}', f'127.0.0.1:{member.peer_port}'):
+            ran = subprocess.run([run.programs / 'gavel', f'--endpoint={endpoint}', 'restart', '--rescue',
+                                  '--ready-within=1s', '--', 'touch', sign], capture_output=True, timeout=60)
+            assert ran.returncode == 125 and not sign.exists(), ran
+
+
+def test_a_member_that_drains_holds_the_others_back(run: Run) -> None:
+    with Cluster(run, options=['--drain-time=5m']) as cluster:
+        cluster.start()
+        first, second, _ = cluster.members
+        assert first.process
+        impatient = f'kill {first.process.pid}; sleep 1; false'
+        assert said(first, 'restart', '--ready-within=3s', '--', 'sh', '-c', impatient)[0] == 124
+        assert said(second, 'member', 'can-stop') == (1, 'no: n1 is not ready\n')
+        with Restart(second) as waiting:
+            waiting.await_words('n1 is not ready')
+            assert not waiting.sign.exists()
+
+
 def test_a_lock_that_nobody_will_release_is_freed(run: Run) -> None:
     for is_removed in (False, True):
         with Cluster(run) as cluster:

@@ -39,6 +39,7 @@ class Member:
         self.seam = Seam(programs / 'disk-seam.so', self.volume, folder / f'{name}.seam')
         self.environment: dict[str, str] = {}
         self.options: list[str] = []
+        self.log_format = 'text'
         self.group: int | None = None
         self.context: ssl.SSLContext | None = None  # With one it is asked over TLS.
         self.process: subprocess.Popen[bytes] | None = None
@@ -47,9 +48,9 @@ class Member:
         assert not self.runs()
         with open(self.log_file, 'ab') as log:
             self.process = subprocess.Popen(
-                [self.gaveld, f'--name={self.name}', f'--data-dir={self.directory}', '--log-format=text',
+                [self.gaveld, f'--name={self.name}', f'--data-dir={self.directory}',
                  f'--listen=127.0.0.1:{self.port}', f'--peer-listen=127.0.0.1:{self.peer_port}',
-                 *self.options],
+                 f'--log-format={self.log_format}', *self.options],
                 env={**os.environ, **self.environment}, stdin=subprocess.DEVNULL, stdout=log, stderr=log,
                 group=self.group)
 

@@ -82,10 +82,10 @@ TEST(MetricsResource, TellHowMuchOfTheDiskIsInUseAndHowMuchMayBe) {
 
 TEST(MetricsResource, CountsAnswers) {
     Desk desk;
-    desk.metrics.count(0, 200, std::chrono::microseconds(90));
-    desk.metrics.count(0, 200, std::chrono::microseconds(2'400));
-    desk.metrics.count(routes().size(), 404, std::chrono::seconds(60));
-    desk.metrics.count(1, 299, std::chrono::microseconds(100));
+    desk.metrics.count(0, 200, std::chrono::microseconds(90), false);
+    desk.metrics.count(0, 200, std::chrono::microseconds(2'400), false);
+    desk.metrics.count(routes().size(), 404, std::chrono::seconds(60), true);
+    desk.metrics.count(1, 299, std::chrono::microseconds(100), false);
 
     const auto text = desk.get("/metrics")->answer->body;
 

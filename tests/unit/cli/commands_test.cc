@@ -127,17 +127,6 @@ TEST(Gavel, PrintsHelpToStandardOutput) {
     EXPECT_THAT(run({"lock", "--help"}).out, HasSubstr("--on-lost"));
 }
 
-TEST(Gavel, SplitsOffTheCommandOfAChild) {
-    const auto lock = split_arguments({"--endpoint", "a:1", "lock", "x", "--", "sh", "--", "-c"});
-    EXPECT_THAT(lock.own, ElementsAre("--endpoint", "a:1", "lock", "x"));
-    EXPECT_THAT(lock.command, ElementsAre("sh", "--", "-c"));
-
-    const auto watch = split_arguments({"watch", "a/", "--exec", "make", "--exec"});
-    EXPECT_THAT(watch.command, ElementsAre("make", "--exec"));
-
-    EXPECT_THAT(split_arguments({"put", "lock", "--", "-5"}).command, ElementsAre());
-}
-
 TEST(Gavel, SaysCodeDetailAndRequestIdOfAServersErrorInOneLine) {
     FakeServer server([](const FakeRequest&) { return problem(404, "key-not-found"); });
 

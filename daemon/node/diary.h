@@ -1,0 +1,45 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "api/gateway.h"
+#include "daemon/log.h"
+
+namespace gavel::daemon {
+
+// Logs what an operator would otherwise have to notice by asking again and again: the loss of the
+// majority, changes of members, alarms and lapsed locks. Of the core thread.
+class Diary {
+public:
+    using Time = std::chrono::steady_clock::time_point;
+    using Write = std::function<void(log::Level, std::string_view, log::Fields)>;
+
+    explicit Diary(Write write = log::add) : write_(std::move(write)) {}
+
+    // The first two log what differs from their last call.
+    void note(const api::Status& status, Time now);
+    void note_members(const statemachine::Epoch& newest);
+    void note_lapse(const statemachine::LockEvent& lock, Time now);
+
+private:
+    void note_majority(const api::Status& status, Time now);
+    void note_alarms(const api::Status& status, Time now);
+    void close_second_of_lapses(Time now);
+
+    Write write_;
+    bool lacked_majority_ = false;
+    std::optional<Time> majority_lost_at_{};
+    std::optional<statemachine::Epoch> members_{};
+    std::map<std::string, Time> alarms_{};  // When each was seen last.
+    Time lapses_since_{};
+    std::uint64_t lapses_ = 0;
+};
+
+}  // namespace gavel::daemon

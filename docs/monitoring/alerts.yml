@@ -1,0 +1,96 @@
+# Alert rules for Prometheus. Each cluster is one job, whose name begins with "gavel".
+groups:
+  - name: gavel
+    rules:
+      - alert: GavelDoesNotServe
+        expr: max by (job) (gavel_ready or 0 * up{job=~"gavel.*"}) == 0
+        for: 15s
+        labels: {severity: critical}
+        annotations:
+          summary: "No member of {{ $labels.job }} is ready."
+          description: "Run gavel doctor. Start members that are down. If a majority is lost for good, follow recovery.md."
+      - alert: GavelMemberDown
+        expr: up{job=~"gavel.*"} == 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} does not answer."
+          description: "Start it, or mend the network to it. If its disk is lost, replace it: membership.md."
+      - alert: GavelMemberNotReady
+        expr: gavel_ready == 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} runs, and is not ready."
+          description: "Its /readyz and its log say why."
+      - alert: GavelAlarm
+        expr: gavel_alarms > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has raised an alarm."
+          description: "gavel doctor names it, and operating.md says what to do."
+      - alert: GavelElectsOften
+        expr: sum by (job) (increase(gavel_elections_total[10m])) > 8
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }} has many elections."
+          description: "Look for a slow disk, a busy machine, or a network that loses packets."
+      - alert: GavelRequestsFail
+        expr: >
+          sum by (job) (rate(gavel_http_requests_total{status=~"5..", route=~"/v1/.*"}[5m]))
+          / sum by (job) (rate(gavel_http_requests_total{route=~"/v1/.*"}[5m])) > 0.05
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }} fails more than 5 % of its requests."
+          description: "503 is overload or no leader, 504 a timeout, and 507 a full state or quota."
+      - alert: GavelIsSlow
+        expr: >
+          histogram_quantile(0.99, sum by (job, instance, le)
+            (rate(gavel_http_route_seconds_bucket{route=~"/v1/(config|locks|sessions|transactions).*"}[5m]))) > 0.5
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} takes more than half a second for one request in a hundred."
+          description: "Waits for locks do not count. Look at the disks of the members."
+      - alert: GavelVolumeWillFill
+        expr: predict_linear(gavel_volume_free_bytes[1h], 6 * 3600) < 2 * gavel_state_bytes
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "The volume of {{ $labels.instance }} will lack room within six hours."
+          description: "Delete keys, remove other files or enlarge the volume."
+      # The alarm spares certificates that live for only a day, and are renewed in time.
+      - alert: GavelCertificateEnds
+        expr: gavel_certificate_expires_seconds < 24 * 3600 and on (job, instance) gavel_alarms > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "The certificate of {{ $labels.option }} at {{ $labels.instance }} ends within a day."
+          description: "Renew it: security.md."
+      - alert: GavelRestartsOften
+        expr: changes(process_start_time_seconds{job=~"gavel.*"}[15m]) > 3
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} starts again and again."
+          description: "Its log says why it ends."
+      - alert: GavelRunsOutOfFiles
+        expr: process_open_fds{job=~"gavel.*"} > 0.8 * process_max_fds
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has used 80 % of its file descriptors."
+          description: "Raise LimitNOFILE, or find the client that opens so many connections."
+      - alert: GavelRefusesConnections
+        expr: increase(gavel_http_connections_refused_total[5m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} turns clients away."
+          description: "Raise --max-connections, or find the client that opens so many."
+      # A member forgets its last backup when it restarts, so Prometheus has to remember it.
+      - alert: GavelBackupIsOld
+        expr: time() - max by (job) (max_over_time(gavel_last_backup_timestamp_seconds[7d]) > 0) > 26 * 3600
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }} has had no backup for 26 hours."
+          description: "Look at systemctl status gavel-backup, or at whatever takes the backups."

@@ -1,0 +1,165 @@
+# For `promtool test rules`: each case names all alerts that fire in it.
+rule_files: [../../docs/monitoring/alerts.yml]
+evaluation_interval: 1m
+tests:
+  - name: one member of two is down
+    interval: 1m
+    input_series:
+      - {series: 'up{job="gavel",instance="n1"}', values: '1x9'}
+      - {series: 'gavel_ready{job="gavel",instance="n1"}', values: '1x9'}
+      - {series: 'up{job="gavel",instance="n2"}', values: '0x9'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 3m
+        exp_samples:
+          - {labels: '{alertname="GavelMemberDown"}', value: 1}
+  - name: the only member is down
+    interval: 1m
+    input_series:
+      - {series: 'up{job="gavel",instance="n1"}', values: '0x9'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 3m
+        exp_samples:
+          - {labels: '{alertname="GavelDoesNotServe"}', value: 1}
+          - {labels: '{alertname="GavelMemberDown"}', value: 1}
+  - name: nobody leads
+    interval: 1m
+    input_series:
+      - {series: 'up{job="gavel",instance="n1"}', values: '1x9'}
+      - {series: 'gavel_ready{job="gavel",instance="n1"}', values: '0x9'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 3m
+        exp_samples:
+          - {labels: '{alertname="GavelDoesNotServe"}', value: 1}
+          - {labels: '{alertname="GavelMemberNotReady"}', value: 1}
+  - name: another job is down
+    interval: 1m
+    input_series:
+      - {series: 'up{job="web",instance="w"}', values: '0x9'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 3m
+        exp_samples: []
+  - name: an alarm stays
+    interval: 1m
+    input_series:
+      - {series: 'gavel_alarms{job="gavel",instance="n1"}', values: '1x9'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 7m
+        exp_samples:
+          - {labels: '{alertname="GavelAlarm"}', value: 1}
+  - name: elections go on
+    interval: 1m
+    input_series:
+      - {series: 'gavel_elections_total{job="gavel",instance="n1"}', values: '0+2x12'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="GavelElectsOften"}', value: 1}
+  - name: a rolling restart elects three times
+    interval: 1m
+    input_series:
+      - {series: 'gavel_elections_total{job="gavel",instance="n1"}', values: '0 1 2 3x9'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples: []
+  - name: requests fail
+    interval: 1m
+    input_series:
+      - {series: 'gavel_http_requests_total{job="gavel",instance="n1",route="/v1/config/{key}",status="503"}', values: '0+10x20'}
+      - {series: 'gavel_http_requests_total{job="gavel",instance="n1",route="/v1/config/{key}",status="200"}', values: '0+90x20'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 12m
+        exp_samples:
+          - {labels: '{alertname="GavelRequestsFail"}', value: 1}
+  - name: requests are slow
+    interval: 1m
+    input_series:
+      - {series: 'gavel_http_route_seconds_bucket{job="gavel",instance="n1",route="/v1/config/{key}",le="0.5"}', values: '0+90x20'}
+      - {series: 'gavel_http_route_seconds_bucket{job="gavel",instance="n1",route="/v1/config/{key}",le="2.5"}', values: '0+100x20'}
+      - {series: 'gavel_http_route_seconds_bucket{job="gavel",instance="n1",route="/v1/config/{key}",le="+Inf"}', values: '0+100x20'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - {labels: '{alertname="GavelIsSlow"}', value: 1}
+  - name: the volume fills
+    interval: 1m
+    input_series:
+      - {series: 'gavel_volume_free_bytes{job="gavel",instance="n1"}', values: '4000-10x99'}
+      - {series: 'gavel_state_bytes{job="gavel",instance="n1"}', values: '100x99'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 70m
+        exp_samples:
+          - {labels: '{alertname="GavelVolumeWillFill"}', value: 1}
+  - name: a certificate ends
+    interval: 1m
+    input_series:
+      - {series: 'gavel_certificate_expires_seconds{job="gavel",instance="n1",option="--tls-cert"}', values: '3600x9'}
+      - {series: 'gavel_alarms{job="gavel",instance="n1"}', values: '1x9'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 2m
+        exp_samples:
+          - {labels: '{alertname="GavelCertificateEnds"}', value: 1}
+  - name: a short certificate has most of its life left
+    interval: 1m
+    input_series:
+      - {series: 'gavel_certificate_expires_seconds{job="gavel",instance="n1",option="--tls-cert"}', values: '3600x9'}
+      - {series: 'gavel_alarms{job="gavel",instance="n1"}', values: '0x9'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 2m
+        exp_samples: []
+  - name: a member crashes in a loop
+    interval: 1m
+    input_series:
+      - {series: 'process_start_time_seconds{job="gavel",instance="n1"}', values: '0+60x9'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 6m
+        exp_samples:
+          - {labels: '{alertname="GavelRestartsOften"}', value: 1}
+  - name: files run out
+    interval: 1m
+    input_series:
+      - {series: 'process_open_fds{job="gavel",instance="n1"}', values: '900x9'}
+      - {series: 'process_max_fds{job="gavel",instance="n1"}', values: '1000x9'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 7m
+        exp_samples:
+          - {labels: '{alertname="GavelRunsOutOfFiles"}', value: 1}
+  - name: clients are turned away
+    interval: 1m
+    input_series:
+      - {series: 'gavel_http_connections_refused_total{job="gavel",instance="n1"}', values: '0+1x9'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 3m
+        exp_samples:
+          - {labels: '{alertname="GavelRefusesConnections"}', value: 1}
+  - name: backups have stopped, and the member has restarted
+    interval: 1h
+    input_series:
+      - {series: 'gavel_last_backup_timestamp_seconds{job="gavel",instance="n1"}', values: '1 1 0x30'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 27h
+        exp_samples:
+          - {labels: '{alertname="GavelBackupIsOld"}', value: 1}
+  - name: there never was a backup
+    interval: 1h
+    input_series:
+      - {series: 'gavel_last_backup_timestamp_seconds{job="gavel",instance="n1"}', values: '0x30'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 27h
+        exp_samples: []

@@ -1,0 +1,147 @@
+"""What an operator is told when something is wrong, and how soon."""
+import json
+import signal
+import time
+
+from asking import await_that
+from console import gavel
+from parts import Run
+from rig import Cluster
+
+TRACE = '4bf92f3577b34da6a3ce929d0e0e4736'
+
+
+def test_the_lag_of_a_dead_or_frozen_member_grows(run: Run) -> None:
+    for fault in (signal.SIGKILL, signal.SIGSTOP):
+        with Cluster(run) as cluster:
+            cluster.start()
+            leader = cluster.leader()
+            lost = next(member for member in cluster.members if member is not leader)
+            await_that('all have reported', lambda: all(
+                each['applied'] for each in leader.ask('GET', '/v1/members').json()['members']))
+            lost.send(fault)
+            for _ in range(50):
+                cluster.write('key', through=leader)
+
+            def lag() -> int:
+                members = json.loads(gavel(cluster, '-o', 'json', 'member', 'ls', ports=[leader.port]).out)
+                return int(next(each['lag'] for each in members if each['name'] == lost.name))
+
+            await_that('the lag shows', lambda: lag() >= 50, 10)
+
+
+def test_the_loss_of_the_majority_is_told_soon_and_logged(run: Run) -> None:
+    with Cluster(run) as cluster:
+        cluster.start()
+        left, *lost = cluster.members
+        for member in lost:
+            member.kill()
+        await_that('it is logged', lambda: 'no majority is heard' in left.log(), 10)
+        assert 'silent=n2,n3' in left.log() and left.metric('gavel_lacks_majority') == 1
+
+        for words in (['get', 'key'], ['put', 'key', 'value'], ['member', 'rm', 'n2']):
+            said = gavel(cluster, *words)
+            assert said.code == 125 and said.err.startswith('gavel: no-leader: '), said
+            assert said.seconds < 10 and 'may have been done' not in said.err, said
+        assert gavel(cluster, 'get', 'key', GAVEL_EXIT_CODES='distinct').code == 119
+        assert 'no-leader' in gavel(cluster, 'backup', str(cluster.folder / 'backup')).err.splitlines()[-1]
+        began = time.monotonic()
+        assert left.ask('PUT', '/v1/config/key', b'value').json()['code'] == 'no-leader'
+        assert 1.9 < time.monotonic() - began < 5
+        await_that('the alarm is logged', lambda: 'an alarm begins alarm="member 2 (n2) was' in left.log())
+
+        cluster.start()
+        await_that('the end is logged', lambda: 'the majority is back' in left.log())
+        await_that('so is that of the alarm', lambda: 'an alarm is over' in left.log())
+        assert left.ask('GET', '/v1/config/key').status == 404
+
+
+def test_the_doctor_names_the_founder_that_never_came(run: Run) -> None:
+    with Cluster(run) as cluster:
+        for member in cluster.members[:2]:
+            member.start()
+        await_that('two have met', lambda: 'Start n3 with' in gavel(cluster, 'doctor').out)
+
+        said = gavel(cluster, 'doctor')
+        assert said.code == 1 and '--join' not in said.out and 'member rm' not in said.out, said
+        findings = cluster.members[0].ask('GET', '/v1/health').json()['findings']
+        assert [(each['code'], each['who']) for each in findings] == [('not-founded', 'n1')]
+        assert findings[0]['what'].endswith('with n3')
+        cluster.start()
+        assert 'founding' not in cluster.members[0].status()
+
+
+def test_changes_of_members_and_lapsed_locks_are_logged(run: Run) -> None:
+    with Cluster(run) as cluster:
+        cluster.start()
+        first = cluster.members[0]
+        cluster.add()
+        cluster.start()
+        await_that('it votes', lambda: 'a member was promoted member=4 name=n4' in first.log())
+        assert 'a member was added member=4 name=n4' in first.log()
+        assert gavel(cluster, 'member', 'remove', 'n4').code == 0
+        await_that('it has gone', lambda: 'a member was removed member=4 name=n4' in first.log())
+
+        assert first.ask('PUT', '/v1/locks/deploy?ttl=1s').ok
+        await_that('the leader logs the lapse', lambda: any(
+            'its session has lapsed lock=deploy' in member.log() for member in cluster.members))
+
+
+def test_the_port_for_members_says_what_it_is(run: Run) -> None:
+    with Cluster(run, 1) as cluster:
+        cluster.start()
+        for words in (['get', 'key'], ['put', 'key', 'value'], ['watch', ''], ['status']):
+            said = gavel(cluster, *words, ports=[cluster.members[0].peer_port])
+            assert said.code == 125 and 'this is the port for members' in said.err, said
+            assert said.seconds < 5 and 'may have been done' not in said.err, said
+
+
+def test_a_member_that_waits_to_join_keeps_to_the_format_of_its_log(run: Run) -> None:
+    with Cluster(run, 1) as cluster:
+        newcomer = cluster.add()
+        newcomer.log_format = 'json'
+        newcomer.start()
+        await_that('it says so', lambda: newcomer.log().endswith('\n'))
+        assert json.loads(newcomer.log().splitlines()[0])['message'].startswith('waiting to join through')
+
+
+def test_a_reload_names_what_it_does_not_take_over(run: Run) -> None:
+    with Cluster(run, 1) as cluster:
+        member, config = cluster.members[0], cluster.folder / 'gaveld.toml'
+        config.write_text('max-waits = 5\n')
+        member.options.append(f'--config={config}')
+        cluster.start()
+        config.write_text('max-waits = 6\nlog-level = "debug"\n')
+        member.send(signal.SIGHUP)
+        await_that('it says so', lambda: 'needs a restart option=max-waits' in member.log())
+        assert member.log().count('needs a restart') == 1 and 'log_level=debug' in member.log()
+
+
+def test_a_sampled_trace_reaches_the_log(run: Run) -> None:
+    with Cluster(run, 1, ['--log-traces']) as cluster:
+        cluster.start()
+        member = cluster.members[0]
+        for unsampled in (f'00-{TRACE}-00f067aa0ba902b7-00', f'00-{TRACE}-01'):
+            assert gavel(cluster, 'put', 'quiet', 'value', TRACEPARENT=unsampled).code == 0
+        revision = gavel(cluster, '-o', 'value', 'put', 'traced', 'value',
+                         TRACEPARENT=f'00-{TRACE}-00f067aa0ba902b7-01').out.strip()
+
+        await_that('it is logged', lambda: TRACE in member.log())
+        [line] = [line for line in member.log().splitlines() if ' request ' in line]
+        assert f'revision={revision} ' in line and f'trace_id={TRACE} parent_id=00f067aa0ba902b7' in line
+
+
+def test_a_member_that_drains_is_not_ready_and_serves(run: Run) -> None:
+    with Cluster(run, options=['--drain-time=3s']) as cluster:
+        cluster.start()
+        leader = cluster.leader()
+        began = time.monotonic()
+        leader.send(signal.SIGTERM)
+        await_that('it is not ready', lambda: leader.ask('GET', '/readyz').status == 503)
+        assert cluster.put('key', through=leader).ok and leader.ask('GET', '/livez').ok
+        assert leader.wait() == 0 and time.monotonic() - began >= 3
+
+        hurried = next(member for member in cluster.members if member.runs())
+        hurried.send(signal.SIGTERM)
+        await_that('it drains', lambda: 'draining' in hurried.log())
+        assert hurried.stop() == -signal.SIGTERM
