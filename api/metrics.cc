@@ -232,10 +232,15 @@ void write_tls(Samples& samples, const Call& call) {
     constexpr std::string_view name = "gavel_certificate_expires_seconds";
     samples.head(name, "gauge", "Until the first certificate in that option's file ends.");
     const auto now = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
-    for (const auto& ending : status().certificates) {
+    const auto endings = status().certificates;
+    for (const auto& ending : endings) {
         samples.sample(name, "option=\"" + ending.option + '"',
                        std::to_string((ending.ends - now).count()));
     }
+    constexpr std::string_view due = "gavel_certificate_renewal_due";
+    samples.head(due, "gauge", "Whether that certificate is so near its end that it has an alarm.");
+    for (const auto& ending : endings)
+        samples.sample(due, "option=\"" + ending.option + '"', ending.is_near ? "1" : "0");
 }
 
 }  // namespace

@@ -41,6 +41,7 @@ struct TlsStatus {
         std::string file{};
         std::string subject{};
         std::chrono::sys_seconds ends{};
+        bool is_near{};  // It has its alarm.
     };
 
     Port clients{};

@@ -124,7 +124,6 @@ public:
         for (const auto& failure : latest_) {
             if (failure && worth_of(*failure) > worth_of(best)) best = *failure;
         }
-        if (best.code == "no-leader") best.detail += "; gavel doctor tells who is missing";
         return best;
     }
 
@@ -204,9 +203,10 @@ Result<HttpResponse, Failure> Client::repeat(const Call& call, bool& may_be_done
         // Only a repeat can tell what became of a write that is in doubt.
         const bool is_in_vain =
             !call.outlasts_no_leader && !(may_be_done && call.method != "GET") &&
-            Clock::now() - began >= leaderless_patience && excuses.say_that_nobody_leads();
+            Clock::now() - began >= leaderless_patience && answer.error().code == "no-leader" && excuses.say_that_nobody_leads();
         if (next >= deadline || is_in_vain) {
             Failure failure = excuses.best();
+            if (is_in_vain) failure.detail += "; gavel doctor tells who is missing";
             failure.out_of_patience = true;
             return failure;
         }

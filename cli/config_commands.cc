@@ -208,8 +208,9 @@ private:
     }
 
     int fail(const Failure& failure) const {
-        if (removed_ > 0) context_.say("removed " + count_of(removed_) + ", and then:");
-        return context_.fail(failure);
+        if (removed_ == 0) return context_.fail(failure);
+        context_.say("removed " + count_of(removed_) + ", and then:");
+        return context_.fail(describe(failure), exit_in_doubt);
     }
 
     std::string count_of(std::uint64_t count) const {

@@ -122,7 +122,6 @@ KnownMember member_from(const json& object) {
     member.newest_level = number(object, "newest_level");
     if (object.contains("compared")) member.compared = number(object, "compared");
     member.is_connected = flag(object, "connected", true);
-    member.is_ready = flag(object, "ready", true);
     return member;
 }
 
@@ -173,7 +172,11 @@ Asked ask_member(const Endpoint& endpoint, bool given, milliseconds patience, in
         return asked;
     }
     for (const auto& member : members->value("members", json::array())) {
-        if (member.is_object()) asked.members.push_back(member_from(member));
+        if (!member.is_object()) continue;
+        KnownMember& known = asked.members.emplace_back(member_from(member));
+        // These programs tell and show it within a second. Until then the other may be draining.
+        const bool is_due = std::min(asked.status.newest_level, known.newest_level) >= 5;
+        known.is_ready = flag(member, "ready", !is_due || known.id == asked.status.id);
     }
     asked.has_pending = !members->value("pending", json::array()).empty();
     return asked;

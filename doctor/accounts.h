@@ -86,7 +86,7 @@ struct KnownMember {
     std::uint64_t newest_level = 0;
     std::optional<std::uint64_t> compared{};  // None: the member that was asked does not tell.
     bool is_connected = true;
-    bool is_ready = true;  // Unless it has lately told otherwise.
+    bool is_ready = true;  // As it has lately told; an older program does not.
 
     // Each member is heard from once a second at least.
     bool is_heard() const {

@@ -52,8 +52,9 @@ Margin margin_of(const Picture& picture) {
     for (const auto& member : picture.members) {
         if (!member.voter) continue;
         ++margin.voters;
-        const bool answers =
-            picture.find(member.id) != nullptr || picture.out_of_reach.contains(member.id);
+        const MemberStatus* told = picture.find(member.id);
+        if (told != nullptr && told->is_founding) continue;  // It answers, and has no vote.
+        const bool answers = told != nullptr || picture.out_of_reach.contains(member.id);
         if (answers || member.is_heard()) ++margin.alive;
     }
     margin.quorum = margin.voters / 2 + 1;
@@ -77,7 +78,8 @@ bool Examination::founding() {
     for (const MemberStatus* told : picture_.told)
         waiting += (waiting.empty() ? "" : ", ") + name_of(*told);
     add(Level::problem, "not-founded", waiting,
-        "has an empty directory, and waits to found the cluster" +
+        (picture_.told.size() == 1 ? "has an empty directory, and waits to found the cluster"
+                                   : "have empty directories, and wait to found the cluster") +
             (absent.empty() && unmet.empty() ? "" : " with " + (absent.empty() ? unmet : absent)),
         (absent.empty() ? std::string("Look")
                         : "Start " + absent + " with the same --initial-cluster. Then look") +
@@ -186,7 +188,11 @@ void Examination::lag() {
 
 void Examination::one_member(const MemberStatus& status) {
     const std::string who = name_of(status);
-    if (!status.ready) {
+    if (status.is_founding) {
+        add(Level::problem, "directory-lost", who,
+            "it has an empty directory, and the cluster has formed without that",
+            "If the old one is gone: gavel member rm " + who + ", then gaveld --join.");
+    } else if (!status.ready) {
         add(Level::problem, "not-ready", who, "it is not ready",
             "Look at " + status.url + "/readyz?verbose and at its log.");
     }

@@ -33,7 +33,7 @@ void write_tls_status(JsonWriter& json, const TlsStatus& tls) {
     write_port(json, "clients", tls.clients);
     write_port(json, "peers", tls.peers);
     json.key("certificates").open('[');
-    for (const auto& [option, file, subject, ends] : tls.certificates) {
+    for (const auto& [option, file, subject, ends, is_near] : tls.certificates) {
         json.open('{').text("option", option).text("file", file).text("subject", subject);
         json.text("ends", format_time(ends.time_since_epoch().count() * 1'000)).close('}');
     }

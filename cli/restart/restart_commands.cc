@@ -48,7 +48,10 @@ int tell_if_it_can_stop(const Context& context) {
         if (!since) since = own.status.applied;
         const auto obstacles = obstacles_to_stay_away(own, *since);
         // Only a comparison is worth waiting for.
-        const bool is_settled = obstacles.empty() || !obstacles_to_stay_away(own, 0).empty();
+        // So is the first word of a voter that has just been met.
+        const bool may_tell = std::chrono::steady_clock::now() < end - 9s;
+        const bool is_settled =
+            obstacles.empty() || (!obstacles_to_stay_away(own, 0).empty() && !may_tell);
         if (!is_settled && std::chrono::steady_clock::now() < end) continue;
         return print_verdict(context, "can_stop",
                              "yes: the other voters hold what " + own.status.name + " holds",

@@ -24,6 +24,7 @@ public:
     void add_to(api::Status& status, Time now) const;
     // Each second, and at once when leader or readiness has changed. Says so once.
     bool is_due(const api::Status& own, Time now);
+    void tell_soon() { told_at_ = {}; }
 
 private:
     struct Heard {

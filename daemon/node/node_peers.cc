@@ -112,6 +112,7 @@ std::optional<proto::Refusal> Node::Impl::admit(const proto::Hello& hello) {
 // The other one has admitted this member, durably, before it answered.
 void Node::Impl::on_connected(const proto::Hello& hello) {
     log::info("connected to member", {{"member", hello.member}, {"boot", hello.boot}});
+    conditions_.tell_soon();
     others_.on_mutual(hello);
     if (has_proved(hello)) book_.on_reached(hello.member, peers_->reached_at({hello.member}));
     tend_at_ = {};

@@ -61,9 +61,9 @@ groups:
         annotations:
           summary: "The volume of {{ $labels.instance }} will lack room within six hours."
           description: "Delete keys, remove other files or enlarge the volume."
-      # The alarm spares certificates that live for only a day, and are renewed in time.
+      # The second condition spares certificates that live for only a day, and are renewed in time.
       - alert: GavelCertificateEnds
-        expr: gavel_certificate_expires_seconds < 24 * 3600 and on (job, instance) gavel_alarms > 0
+        expr: gavel_certificate_expires_seconds < 24 * 3600 and gavel_certificate_renewal_due == 1
         labels: {severity: critical}
         annotations:
           summary: "The certificate of {{ $labels.option }} at {{ $labels.instance }} ends within a day."

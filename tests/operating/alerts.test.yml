@@ -103,7 +103,7 @@ tests:
     interval: 1m
     input_series:
       - {series: 'gavel_certificate_expires_seconds{job="gavel",instance="n1",option="--tls-cert"}', values: '3600x9'}
-      - {series: 'gavel_alarms{job="gavel",instance="n1"}', values: '1x9'}
+      - {series: 'gavel_certificate_renewal_due{job="gavel",instance="n1",option="--tls-cert"}', values: '1x9'}
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 2m
@@ -113,7 +113,7 @@ tests:
     interval: 1m
     input_series:
       - {series: 'gavel_certificate_expires_seconds{job="gavel",instance="n1",option="--tls-cert"}', values: '3600x9'}
-      - {series: 'gavel_alarms{job="gavel",instance="n1"}', values: '0x9'}
+      - {series: 'gavel_certificate_renewal_due{job="gavel",instance="n1",option="--tls-cert"}', values: '0x9'}
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 2m

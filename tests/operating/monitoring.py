@@ -83,10 +83,8 @@ def test_each_panel_has_data_and_no_alert_stirs_in_a_healthy_cluster(run: Run) -
                       f'--storage.tsdb.path={cluster.folder}/tsdb'], cluster.folder / 'prometheus.log'):
             for target in (target for panel in panels for target in panel['targets']):
                 await_that(f'{target["expr"]} has data', lambda: results(target['expr']))
-            # Only a member with TLS has that one.
-            for name in set(re.findall(r'\b(?:gavel|process)_\w+', ' '.join(rule['expr'] for rule in rules()))
-                            ) - {'gavel_certificate_expires_seconds'}:
-                assert results(name), name
+            for name in re.findall(r'\b(?:gavel|process)_\w+', ' '.join(rule['expr'] for rule in rules())):
+                assert results(name) or name.startswith('gavel_certificate_'), name  # These need TLS.
             assert not results('ALERTS{alertname!="GavelVolumeWillFill"}')
             cluster.stop()
             await_that('the outage is seen', lambda: results('ALERTS{alertname="GavelDoesNotServe"}'))

@@ -1,5 +1,6 @@
 """What an operator is told when something is wrong, and how soon."""
 import json
+import shutil
 import signal
 import time
 
@@ -69,6 +70,15 @@ def test_the_doctor_names_the_founder_that_never_came(run: Run) -> None:
         assert findings[0]['what'].endswith('with n3')
         cluster.start()
         assert 'founding' not in cluster.members[0].status()
+
+        wiped = cluster.members[2]
+        wiped.kill()
+        shutil.rmtree(wiped.directory)
+        wiped.start()
+        await_that('it answers', lambda: wiped.ask('GET', '/livez').ok)
+        await_that('another leads', lambda: gavel(cluster, 'put', 'key', '1').code == 0)
+        said = gavel(cluster, 'doctor')
+        assert '(directory-lost)' in said.out and '0 of 3 voters may be lost' in said.out, said
 
 
 def test_changes_of_members_and_lapsed_locks_are_logged(run: Run) -> None:

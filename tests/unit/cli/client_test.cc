@@ -162,7 +162,7 @@ TEST(Client, ShowsTheRefusalOfOtherServersAtOnceWhenNoEndpointIsAMember) {
             Client({first, two.endpoint()}).call({.target = "/", .needs_key = true});
         ASSERT_FALSE(answer);
         EXPECT_EQ(answer.error().code, "http-403");
-        EXPECT_EQ(answer.error().detail, "") << "nothing may have been done";
+        EXPECT_FALSE(answer.error().was_in_doubt) << "nothing may have been done";
     }
     EXPECT_EQ(two.requests().size(), 2U);
 

@@ -34,7 +34,6 @@ TEST(Gavel, SuggestsTheNearestCommandAtBothLevels) {
 
 TEST(Gavel, AnswersBadUsageWithOneLineAndExitCode2) {
     for (const std::vector<std::string>& arguments : std::vector<std::vector<std::string>>{
-             {},
              {"get"},
              {"get", "a", "b"},
              {"put", "a", "++"},

@@ -59,7 +59,8 @@ const std::map<std::string, std::vector<std::string>>& needs() {
 const std::vector<std::string>& others() {
     static const std::vector<std::string> all{
         "lock",    "watch",       "playground",  "completion", "edit",  "backup",
-        "cert ca", "cert member", "cert client", "cert show",  "login", "restart"};
+        "cert ca", "cert member", "cert client", "cert show",  "login", "restart",
+"wait cluster", "wait key", "wait lock"};
     return all;
 }
 

@@ -74,6 +74,7 @@ TEST(CliPage, NamesEveryCommandAndEveryOption) {
 TEST(CliPage, NamesNoOptionThatThereIsNot) {
     const auto tree = describe_gavel();
     std::set<std::string> known = long_flags(tree);
+    known.insert("--version");  // It stands for a command, so the parser does not know it.
     const std::string text = page();
     const std::regex flag("`[^`\n]*`|\n    \\$ (?:[^\n]*=\\$\\()?gavel [^\n]*");
     const std::regex word("[ `](--[a-z][a-z-]*)");
