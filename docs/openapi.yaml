@@ -7,6 +7,7 @@ info:
     Any member answers any request. HEAD is answered wherever GET is, and OPTIONS everywhere.
     Every response carries Gavel-Revision, Gavel-Leader and X-Request-Id. docs/http-api.md tells
     the conventions. Where access control is on, `x-needs` says which right an operation takes.
+    A flag in a query is `true` or `false`, in upper or lower case.
 servers:
   - url: http://127.0.0.1:7400
 security:
@@ -165,6 +166,10 @@ paths:
       operationId: keepSessionAlive
       x-needs: 'The own session, or one of anonymous for whoever may have sessions.'
       summary: Give the session a full TTL, counted from when the request was sent.
+      description: |
+        The answer tells which locks the session holds, as of the answering member, which may lag. It leaves
+        that out when the member does not know the session yet, or the caller may not see all of it.
+        A session that was asked to let go gets 404.
       responses:
         '200':
           description: Confirmed by the leader.
@@ -182,10 +187,50 @@ paths:
                   ttl: {$ref: '#/components/schemas/Duration'}
                   expires_in: {$ref: '#/components/schemas/Duration'}
                   leader_start: {$ref: '#/components/schemas/LeaderStart'}
+                  held:
+                    description: The first 1,024 locks that it holds.
+                    type: array
+                    items:
+                      type: object
+                      required: [name, token]
+                      properties:
+                        name: {$ref: '#/components/schemas/Name'}
+                        token: {$ref: '#/components/schemas/Token'}
+                  held_count: {description: With `held`., type: integer}
+                  revision:
+                    description: As of which `held` was read. It says nothing of a lock that was granted later.
+                    allOf: [{$ref: '#/components/schemas/Revision'}]
         '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
         '403': {$ref: '#/components/responses/Problem'}
         '404': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Problem'}
+        '504': {$ref: '#/components/responses/Problem'}
+        default: {$ref: '#/components/responses/AnyProblem'}
+
+  /v1/sessions/{id}/end:
+    parameters:
+      - $ref: '#/components/parameters/SessionId'
+    post:
+      tags: [sessions]
+      operationId: endSessionByPost
+      x-needs: 'The own session, or an operator. One of anonymous takes the rights to all its locks, waits and keys.'
+      summary: End a session, the same as the DELETE. A page that closes can send only a POST.
+      parameters:
+        - $ref: '#/components/parameters/IdempotencyKey'
+      responses:
+        '204':
+          description: Ended.
+          headers:
+            Gavel-Revision: {$ref: '#/components/headers/Revision'}
+            Gavel-Leader: {$ref: '#/components/headers/Leader'}
+            X-Request-Id: {$ref: '#/components/headers/RequestId'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
+        '422': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Problem'}
         '503': {$ref: '#/components/responses/Problem'}
         '504': {$ref: '#/components/responses/Problem'}
         default: {$ref: '#/components/responses/AnyProblem'}
@@ -316,6 +361,12 @@ paths:
             1s to 24h: makes a session with this time to live, for a body without one. It ends with
             the lock's release, and at once if the lock is not got; its time begins with the grant.
           schema: {$ref: '#/components/schemas/Duration'}
+        - name: leave_after
+          in: query
+          description: |
+            1s to 10m: the place in the queue is given up when no request for it was open for so long.
+            Without it the place stays until `wait` is over. It needs format level 5, else 409 `needs-level`.
+          schema: {$ref: '#/components/schemas/Duration'}
         - $ref: '#/components/parameters/IdempotencyKey'
       requestBody:
         required: false
@@ -372,6 +423,14 @@ paths:
           in: query
           description: An operator takes the lock from all its holders, or from those whom `session` and `token` name. Without those two it also ends a lock-delay.
           schema: {type: boolean, default: false}
+        - name: ask_first
+          in: query
+          description: |
+            With `force`, the holders are asked to let go, and the answer is 202. Their sessions get 404 for
+            keep-alives and acquires from then on, and keep their locks until they let go or lapse. It ends no
+            lock-delay. It needs format level 5, else 409 `needs-level`.
+          allowEmptyValue: true
+          schema: {type: boolean, default: false}
         - name: reason
           in: query
           description: Why, needed with `force`; shown as `comment` of the last release.
@@ -396,6 +455,20 @@ paths:
                 properties:
                   released: {const: true}
                   left_queue: {const: true}
+                  revision: {$ref: '#/components/schemas/Revision'}
+        '202':
+          description: With `ask_first`, the holders were asked to let go. They still hold the lock.
+          headers:
+            Gavel-Revision: {$ref: '#/components/headers/Revision'}
+            Gavel-Leader: {$ref: '#/components/headers/Leader'}
+            X-Request-Id: {$ref: '#/components/headers/RequestId'}
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [asked, revision]
+                properties:
+                  asked: {const: true}
                   revision: {$ref: '#/components/schemas/Revision'}
         '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
@@ -466,6 +539,7 @@ paths:
           allowEmptyValue: true
           schema: {type: boolean, default: false}
         - $ref: '#/components/parameters/AtRevision'
+        - $ref: '#/components/parameters/Values'
         - name: delimiter
           in: query
           description: |
@@ -602,7 +676,9 @@ paths:
         - $ref: '#/components/parameters/Reason'
       requestBody:
         required: false
-        description: The value, at most 1 MiB; kept with its Content-Type. A Content-Encoding is refused.
+        description: |
+          The value, at most 1 MiB; kept with its Content-Type, which may be any. Without one, or with `*/*`,
+          it is kept as `application/octet-stream`. A Content-Encoding is refused.
         content:
           '*/*': {}
       responses:
@@ -831,6 +907,7 @@ paths:
         all of it, or nothing, with a problem. Operations are done in order; a get sees what those
         before it did. At most 128 conditions and operations in all.
       parameters:
+        - $ref: '#/components/parameters/Values'
         - $ref: '#/components/parameters/GavelLock'
         - $ref: '#/components/parameters/IdempotencyKey'
         - $ref: '#/components/parameters/Author'
@@ -1179,49 +1256,19 @@ paths:
         position, a revision and the history that it counts in, and stands only on the last event of
         a revision.
       parameters:
-        - name: prefix
-          in: query
-          description: Keys that start with this; empty for all.
-          schema: {type: array, items: {type: string}}
-          explode: true
-        - name: key
-          in: query
-          description: This key.
-          schema: {type: array, items: {$ref: '#/components/schemas/Name'}}
-          explode: true
-        - name: locks
-          in: query
-          description: Locks whose names start with this; empty for all.
-          schema: {type: array, items: {type: string}}
-          explode: true
-        - name: members
-          in: query
-          description: Changes of the member set.
-          allowEmptyValue: true
-          schema: {type: boolean, default: false}
-        - name: since
-          in: query
-          description: |
-            Start behind this position, which this member waits to reach; without it, from now on. A
-            bare revision is taken to be one of this cluster; a position of another one is 410.
-          schema: {$ref: '#/components/schemas/Position'}
-        - name: snapshot
-          in: query
-          description: |
-            First send what is there, each as the event of its last change with `"snapshot":true` and
-            without an `id`, and again where it changes meanwhile; a bookmark with `"snapshot":true`
-            closes it, at whose revision all of that is what is there. Not with `since` or `wait`; who
-            comes back with `Last-Event-ID` resumes, and gets it only behind a `reset`.
-          allowEmptyValue: true
-          schema: {type: boolean, default: false}
+        - $ref: '#/components/parameters/WatchedPrefixes'
+        - $ref: '#/components/parameters/WatchedKeys'
+        - $ref: '#/components/parameters/WatchedLocks'
+        - $ref: '#/components/parameters/WatchedMembers'
+        - $ref: '#/components/parameters/Since'
+        - $ref: '#/components/parameters/Snapshot'
         - name: wait
           in: query
           description: Answer one JSON document, at once if there is something, else within this time (at most 10m).
           schema: {$ref: '#/components/schemas/Duration'}
-        - name: Last-Event-ID
-          in: header
-          description: The id last seen; wins over `since`. Of another cluster, it gets a `reset`.
-          schema: {$ref: '#/components/schemas/Position'}
+        - $ref: '#/components/parameters/Values'
+        - $ref: '#/components/parameters/LastEventIdInQuery'
+        - $ref: '#/components/parameters/LastEventId'
       responses:
         '200':
           description: The stream, or the events after `since`.
@@ -1250,6 +1297,46 @@ paths:
                   position:
                     description: The same and the history, `since` of the next request.
                     allOf: [{$ref: '#/components/schemas/Position'}]
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '410': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Problem'}
+        '504': {$ref: '#/components/responses/Problem'}
+        default: {$ref: '#/components/responses/AnyProblem'}
+
+  /v1/events:
+    get:
+      tags: [watches]
+      operationId: streamEvents
+      x-needs: '`read` on some of what it asks for.'
+      summary: The stream of `/v1/watch`, for generated clients and for `onmessage` of an EventSource.
+      description: |
+        Its events have no names: the data of each has the kind as `event`. The stream begins with
+        `retry: 500`. At least one of `prefix`, `key`, `locks` and `members` is needed.
+      parameters:
+        - $ref: '#/components/parameters/WatchedPrefixes'
+        - $ref: '#/components/parameters/WatchedKeys'
+        - $ref: '#/components/parameters/WatchedLocks'
+        - $ref: '#/components/parameters/WatchedMembers'
+        - $ref: '#/components/parameters/Since'
+        - $ref: '#/components/parameters/Snapshot'
+        - $ref: '#/components/parameters/LastEventIdInQuery'
+        - $ref: '#/components/parameters/LastEventId'
+      responses:
+        '200':
+          description: The stream.
+          headers:
+            Gavel-Revision: {$ref: '#/components/headers/Revision'}
+            Gavel-Leader: {$ref: '#/components/headers/Leader'}
+            X-Request-Id: {$ref: '#/components/headers/RequestId'}
+            Gavel-Partial: {$ref: '#/components/headers/Partial'}
+            Cache-Control: {description: no-store., schema: {type: string}}
+            X-Accel-Buffering: {description: no., schema: {type: string}}
+          content:
+            text/event-stream:
+              schema: {$ref: '#/components/schemas/StreamEvent'}
         '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
         '403': {$ref: '#/components/responses/Problem'}
@@ -2717,6 +2804,11 @@ components:
         `future-revision`. In a list not another one than the cursor's, if there is one; of a key not
         together with `wait`.
       schema: {$ref: '#/components/schemas/Revision'}
+    Values:
+      name: values
+      in: query
+      description: Each value of the answer is in base64, whatever its content type, and so byte for byte. Of a watch only with `wait`.
+      schema: {enum: [base64]}
     Author:
       name: Gavel-Author
       in: header
@@ -2757,6 +2849,60 @@ components:
       in: header
       description: Entity tags (RFC 9110), or `*` for no key at all.
       schema: {type: string}
+    WatchedPrefixes:
+      name: prefix
+      in: query
+      description: Keys that start with this; empty for all.
+      schema: {type: array, items: {type: string}}
+      explode: true
+    WatchedKeys:
+      name: key
+      in: query
+      description: This key.
+      schema: {type: array, items: {$ref: '#/components/schemas/Name'}}
+      explode: true
+    WatchedLocks:
+      name: locks
+      in: query
+      description: Locks whose names start with this; empty for all.
+      schema: {type: array, items: {type: string}}
+      explode: true
+    WatchedMembers:
+      name: members
+      in: query
+      description: Changes of the member set.
+      allowEmptyValue: true
+      schema: {type: boolean, default: false}
+    Since:
+      name: since
+      in: query
+      description: |
+        Start behind this position, which this member waits to reach; without it, from now on. A
+        bare revision is taken to be one of this cluster; a position of another one is 410.
+      schema: {$ref: '#/components/schemas/Position'}
+    Snapshot:
+      name: snapshot
+      in: query
+      description: |
+        First send what is there, each as the event of its last change with `"snapshot":true` and
+        without an `id`, and again where it changes meanwhile; a bookmark with `"snapshot":true`
+        closes it, at whose revision all of that is what is there. Not with `since` or `wait`; who
+        comes back with `Last-Event-ID` resumes, and gets it only behind a `reset`.
+      allowEmptyValue: true
+      schema: {type: boolean, default: false}
+    LastEventIdInQuery:
+      name: last_event_id
+      in: query
+      description: |
+        The same as `Last-Event-ID`, for a client that cannot set the header field. It is not looked at
+        where that field is there; an empty one counts as absent.
+      allowEmptyValue: true
+      schema: {$ref: '#/components/schemas/Position'}
+    LastEventId:
+      name: Last-Event-ID
+      in: header
+      description: The id last seen; wins over `since`. Of another cluster, it gets a `reset`.
+      schema: {$ref: '#/components/schemas/Position'}
 
   headers:
     Revision:
@@ -2815,6 +2961,7 @@ components:
         more. Or it could not be got by waiting either: `deadlock`, `mode-mismatch`,
         `limit-mismatch`, `already-waiting`, `already-held`. Or, of a repeat under an Idempotency-Key,
         what the first try was given is over: `stale-token`, with the live `token`.
+        Or the cluster's format level is too old for `leave_after`: `needs-level`.
       headers:
         Gavel-Revision: {$ref: '#/components/headers/Revision'}
         Gavel-Leader: {$ref: '#/components/headers/Leader'}
@@ -2902,6 +3049,7 @@ components:
         metadata: {$ref: '#/components/schemas/Metadata'}
         identity: {description: 'Its owner, unless that is anonymous or was removed.', type: string}
         ends_with_locks: {const: true}
+        asked_to_let_go: {$ref: '#/components/schemas/AskedToLetGo'}
         created_at: {type: string, format: date-time}
         expires_in: {$ref: '#/components/schemas/ExpiresIn'}
         leader_start: {$ref: '#/components/schemas/LeaderStart'}
@@ -2913,6 +3061,16 @@ components:
         revision:
           description: As of which it was read; a list has it once.
           allOf: [{$ref: '#/components/schemas/Revision'}]
+    AskedToLetGo:
+      description: |
+        An operator has asked the session to let go, by `ask_first`. It gets 404 for keep-alives and
+        acquires, and keeps its locks until it lets go or lapses.
+      type: object
+      required: [revision, author, reason]
+      properties:
+        revision: {$ref: '#/components/schemas/Revision'}
+        author: {description: As the operator said; empty when not given., type: string}
+        reason: {type: string}
     AcquireLock:
       type: object
       additionalProperties: false
@@ -2960,6 +3118,11 @@ components:
         metadata: {$ref: '#/components/schemas/Metadata'}
         wait:
           description: How long to wait for them, at most 10m. 0s or absent never queues.
+          allOf: [{$ref: '#/components/schemas/Duration'}]
+        leave_after:
+          description: |
+            1s to 10m: the places in the queues are given up when no request for them was open for so long.
+            It needs format level 5, else 409 `needs-level`.
           allOf: [{$ref: '#/components/schemas/Duration'}]
       not: {$ref: '#/components/schemas/SessionWithTtl'}
     SessionWithTtl:
@@ -3024,6 +3187,7 @@ components:
         held_for: {$ref: '#/components/schemas/Duration'}
         expires_in: {$ref: '#/components/schemas/ExpiresIn'}
         metadata: {$ref: '#/components/schemas/Metadata'}
+        asked_to_let_go: {$ref: '#/components/schemas/AskedToLetGo'}
     Lock:
       type: object
       required: [name, held, holders, holder_count, queue, queue_length, revision]
@@ -3049,6 +3213,9 @@ components:
               position: {description: 1 is next., type: integer}
               mode: {$ref: '#/components/schemas/LockMode'}
               since: {type: string, format: date-time}
+              leave_after:
+                description: It loses its place when no request for it was open for so long.
+                allOf: [{$ref: '#/components/schemas/Duration'}]
               metadata: {$ref: '#/components/schemas/Metadata'}
         delay: {$ref: '#/components/schemas/LockDelay'}
         last_release:
@@ -3422,7 +3589,7 @@ components:
           lock: '#/components/schemas/LockEvent'
           member: '#/components/schemas/MemberEvent'
     StreamEvent:
-      description: What a stream tells. `event` is the field of that name, all else the JSON in `data`.
+      description: What a stream tells, as the JSON in `data`. In `/v1/watch`, `event` is the field of that name instead.
       oneOf:
         - $ref: '#/components/schemas/PutEvent'
         - $ref: '#/components/schemas/DeleteEvent'

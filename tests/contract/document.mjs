@@ -1,4 +1,6 @@
 // The OpenAPI document as its reader needs it: operations, references, validators.
+import {readFileSync} from 'node:fs';
+import {parseYaml} from '@redocly/openapi-core';
 import Ajv2020 from 'ajv/dist/2020.js';
 import addFormats from 'ajv-formats';
 
@@ -14,6 +16,10 @@ export class Document {
         addFormats(this.ajv);
         this.ajv.addSchema(content, base);
         this.compiled = new Map();
+    }
+
+    static read() {
+        return new Document(parseYaml(readFileSync(new URL('../../docs/openapi.yaml', import.meta.url), 'utf8')));
     }
 
     // The name of the component that a schema refers to, if it does: {$ref} or {allOf: [{$ref}]}.

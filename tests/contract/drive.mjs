@@ -1,6 +1,6 @@
 // usage: node drive.mjs GAVEL [--seed N] [--requests N] [--verbose]
 //
-// Starts three members by `GAVEL playground`, makes requests from the OpenAPI document that they serve,
+// Starts three members by `GAVEL playground`, makes requests from docs/openapi.yaml,
 // and compares each answer with it. Prints what differs, with a command to send it again, and the
 // operations and the events that were never had; exits 1 if there is any of these.
 import {revokedStream, switchOn} from './access.mjs';
@@ -36,8 +36,7 @@ try {
 process.exitCode = report() ? 0 : 1;
 
 async function drive() {
-    const served = await call(members.endpoints[0], {method: 'GET', target: '/openapi.json', headers: {}});
-    const document = new Document(JSON.parse(served.body));
+    const document = Document.read();
     const memory = new Memory(document);
     const chance = new Chance(seed);
     const requests = new Requests(document, memory, chance);
@@ -45,16 +44,17 @@ async function drive() {
     events = judge.kinds;
     const operations = document.operations();
     for (const {id} of operations) statuses.set(id, new Map());
-    const watch = operations.find(({id}) => id === 'watch');
+    const watches = ['watch', 'streamEvents'].map(name => operations.find(({id}) => id === name));
+    const [watch] = watches;
     // Random deletes seldom meet a key. Here no schema or quota is in the way yet.
     for (const method of ['PUT', 'DELETE']) {
         const answer = await call(members.endpoints[0], {method, target: '/v1/config/goes', headers: {}});
         if (answer.status >= 300) throw new Error(`${method} of a key: ${answer.body}`);
     }
-    await hearAll(watch, judge);
+    await hearAll(watches, judge);
     for (let count = 0; count < wanted; ++count) {
         if (count === Math.floor(wanted / 2)) {
-            await hearAll(watch, judge);
+            await hearAll(watches, judge);
             await switchOn(members.socket);
         }
         const operation = operations[count % operations.length];
@@ -81,7 +81,7 @@ async function drive() {
         forget(memory, operation, request, answer.status);
     }
     await tryLimits(operations, judge);
-    await hearAll(watch, judge);
+    await hearAll(watches, judge);
     const revoked = {operation: watch, method: 'GET', kind: 'fit', target: '/v1/watch?prefix=', headers: {}};
     const answer = await revokedStream(members.socket, members.endpoints[1], revoked);
     for (const fault of judge.judge(revoked, answer).faults) found(revoked, fault, members.endpoints[1], revoked);
@@ -106,18 +106,22 @@ async function tryLimits(operations, judge) {
 }
 
 // All that the requests have changed, from the beginning: seldom is a stream made by chance about much of it.
-async function hearAll(operation, judge) {
-    const all = '/v1/watch?prefix=&locks=&members=true';
+async function hearAll([watch, stream], judge) {
+    const everything = '?prefix=&locks=&members=true';
+    const all = watch.path + everything;
     const asked = [
         {target: `${all}&since=0`, headers: {}},
         {target: `${all}&since=0&wait=1s`, headers: {}},
+        {target: `${all}&since=0&wait=1s&values=base64`, headers: {}},
+        {target: `${stream.path}${everything}&since=0`, headers: {}, operation: stream},
+        {target: `${stream.path}${everything}&snapshot=true&last_event_id=1.00000001`, headers: {}, operation: stream},
         {target: `${all}&snapshot=true`, headers: {}},
         {target: all, headers: {'Last-Event-ID': '1.00000001'}},
         {target: `${all}&snapshot=true`, headers: {'Last-Event-ID': '1.00000001'}},
     ];
     for (const endpoint of members.endpoints) {
         for (const each of asked) {
-            const request = {...each, operation, method: 'GET', kind: 'fit'};
+            const request = {operation: watch, ...each, method: 'GET', kind: 'fit'};
             const answer = await call(endpoint, request);
             for (const fault of judge.judge(request, answer).faults) found(request, fault, endpoint, request);
         }
@@ -126,7 +130,8 @@ async function hearAll(operation, judge) {
 
 // What is ended or removed, or was not there, is not asked for again and again.
 function forget(memory, operation, request, status) {
-    if (status !== 404 && !(request.method === 'DELETE' && status < 300)) return;
+    const removes = request.method === 'DELETE' || operation.id === 'endSessionByPost';
+    if (status !== 404 && !(removes && status < 300)) return;
     for (const {in: where, name, schema} of operation.parameters) {
         if (where === 'path' && name === 'id') memory.forget(Document.nameOf(schema), request.path.id);
     }

@@ -82,7 +82,12 @@ export class Judge {
             faults.push(`Content-Type is ${type}, documented is ${types}`);
             return undefined;
         }
-        if (type === 'text/event-stream') return this.events(body.toString(), faults, media.schema.contentSchema.$ref.split('/').at(-1));
+        if (type === 'text/event-stream') {
+            // Only the data of an event without a name is all that its schema says.
+            const {contentSchema} = media.schema;
+            const kinds = (contentSchema ?? media.schema).$ref.split('/').at(-1);
+            return contentSchema ? this.events(body.toString(), faults, kinds) : this.unnamedEvents(body.toString(), faults, kinds);
+        }
         if (!media.schema || !/json/.test(type)) return undefined;
         let parsed;
         try {
@@ -95,6 +100,13 @@ export class Judge {
         if (wrong) faults.push(`the body is not as its schema says: ${wrong}`);
         if (answer.status >= 400 && parsed.status !== answer.status) faults.push(`the problem says status ${parsed.status}`);
         return {schema: media.schema, instance: parsed};
+    }
+
+    unnamedEvents(text, faults, kinds) {
+        const retry = 'retry: 500\n\n';
+        if (text !== '' && !text.startsWith(retry)) faults.push('the stream does not begin with retry: 500');
+        if (/^event:/m.test(text)) faults.push('an event has a name');
+        return this.events(text.startsWith(retry) ? text.slice(retry.length) : text, faults, kinds);
     }
 
     // Whole events: each as the schema of its kind says, with nothing more, and what the ids promise.

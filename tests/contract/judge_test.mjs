@@ -1,13 +1,10 @@
 // usage: node --test judge_test.mjs      That the judge finds what is wrong with a stream of events.
 import assert from 'node:assert/strict';
-import {readFileSync} from 'node:fs';
 import {test} from 'node:test';
-import {parseYaml} from '@redocly/openapi-core';
 import {Document} from './document.mjs';
 import {Judge} from './judge.mjs';
 
-const text = readFileSync(new URL('../../docs/openapi.yaml', import.meta.url), 'utf8');
-const judge = new Judge(new Document(parseYaml(text)));
+const judge = new Judge(Document.read());
 
 const put = {revision: 7, key: 'a', value: {n: 1}, content_type: 'application/json', version: 1};
 const lock = {revision: 8, lock: 'l', change: 'acquired', session: 's5', token: 8, mode: 'exclusive'};
@@ -56,4 +53,26 @@ const wrong = {
 };
 for (const [what, events] of Object.entries(wrong)) {
     test(`${what} is found`, () => assert.equal(faultsOf(...events).length, 1));
+}
+
+const retry = 'retry: 500\n\n';
+const unnamed = data => `data: ${JSON.stringify(data)}\nid: 7\n\n`;
+const faultsOfUnnamed = text => {
+    const faults = [];
+    judge.unnamedEvents(text, faults, 'StreamEvent');
+    return faults;
+};
+
+test('a stream without names passes', () => {
+    assert.deepEqual(faultsOfUnnamed(retry + unnamed({event: 'put', ...put})), []);
+});
+
+const wrongOfUnnamed = {
+    'a stream without its time to retry': unnamed({event: 'put', ...put}),
+    'an event that has a name': retry + told('put', {event: 'put', ...put}, 7),
+    'data without its kind': retry + unnamed(put),
+    'data that is not as its kind says': retry + unnamed({event: 'put', ...without(put, 'key')}),
+};
+for (const [what, text] of Object.entries(wrongOfUnnamed)) {
+    test(`${what} is found`, () => assert.equal(faultsOfUnnamed(text).length, 1));
 }

@@ -116,7 +116,7 @@ const oddities = [
     }],
     ['HEAD', request => {
         if (request.method !== 'GET' || request.query.some(([name]) => name === 'wait')) return undefined;
-        if (['watch', 'getPulse'].includes(request.operation.id)) return undefined;
+        if (['watch', 'streamEvents', 'getPulse'].includes(request.operation.id)) return undefined;
         request.method = 'HEAD';
         return {also: []};
     }],

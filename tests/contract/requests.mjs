@@ -6,6 +6,7 @@ import {Values} from './values.mjs';
 import {allow} from './unsaid.mjs';
 
 const own = 'X-Request-Id';
+const resumptions = ['Last-Event-ID', 'last_event_id'];
 
 export class Requests {
     constructor(document, memory, chance) {
@@ -44,6 +45,8 @@ export class Requests {
             const made = parameter.schema && values.unfit(parameter.schema, parameter.name);
             if (made === undefined || !this.writable(parameter, made)) return false;
             request.query = request.query.filter(([name]) => name !== parameter.name);
+            // The field would be read in its place.
+            if (parameter.name === 'last_event_id') delete request.headers['Last-Event-ID'];
             this.place(request, parameter, made);
             request.what = `${parameter.in} parameter ${parameter.name} is ${JSON.stringify(made)?.slice(0, 60)}`;
             return true;
@@ -78,8 +81,8 @@ export class Requests {
         const valid = this.values.document.validator(parameter.schema);
         const readings = [text];
         if (/^-?\d+$/.test(text)) readings.push(Number(text));
-        if (text === 'true' || text === 'false') readings.push(text === 'true');
-        if (text === '' && parameter.allowEmptyValue) readings.push(true);
+        if (/^(true|false)$/i.test(text)) readings.push(text.toLowerCase() === 'true');
+        if (text === '' && parameter.allowEmptyValue) return true;
         const known = this.values.document.resolve(parameter.schema);
         if (known.type === 'array') readings.push([text]);
         return readings.some(each => valid(each) === '');
@@ -101,12 +104,12 @@ export class Requests {
         }
         if (name === 'cursor') return memory.recall(`cursor of ${operation.id}`, chance);
         // One that nobody has come to would be waited for.
-        if (['since', 'Last-Event-ID'].includes(name) && chance.often(50)) {
+        if (['since', ...resumptions].includes(name) && chance.often(50)) {
             const position = memory.recall('Position', chance);
             if (position) return position;
         }
         if (['min_revision', 'since', 'revision', 'from', 'to'].includes(name)) return Math.min(memory.recall('Revision', chance) ?? 0, memory.applied);
-        if (name === 'Last-Event-ID') return String(memory.recall('Revision', chance) ?? 1);
+        if (resumptions.includes(name)) return String(memory.recall('Revision', chance) ?? 1);
         return this.values.fit(schema, name);
     }
 

@@ -60,21 +60,19 @@ const rules = {
     },
     releaseLock(request, values) {
         if (!request.query.some(([name, value]) => name === 'force' && value === 'true')) {
-            for (const each of ['force', 'reason', 'author']) drop(request, each);
+            for (const each of ['force', 'reason', 'author', 'ask_first']) drop(request, each);
             if (!has(request, 'session') && !has(request, 'token')) set(request, 'session', values.fit({$ref: '#/components/schemas/SessionId'}));
         } else if (!request.query.some(([name, value]) => name === 'reason' && value !== '')) {
             set(request, 'reason', 'it hangs');
         }
     },
     watch(request, values, chance) {
-        if (!['prefix', 'key', 'locks'].some(each => has(request, each))) set(request, 'prefix', 'app/');
-        if (request.query.some(([name, value]) => name === 'snapshot' && value !== 'false')) {
-            drop(request, 'since');
-            drop(request, 'wait');
-            return;
-        }
-        if (chance.often(80) && !has(request, 'wait')) set(request, 'wait', '10ms');
+        watchSomething(request);
+        if (wantsSnapshot(request)) drop(request, 'wait');
+        else if (chance.often(80) && !has(request, 'wait')) set(request, 'wait', '10ms');
+        if (!has(request, 'wait')) drop(request, 'values');
     },
+    streamEvents: watchSomething,
     getPageFile(request, values, chance) {
         if (chance.often(80)) request.path.file = 'gavel.css';
     },
@@ -177,6 +175,15 @@ const rules = {
         else if (request.body && chance.often(80)) request.body = Buffer.from(JSON.stringify({member_id: chance.pick(founders)}));
     },
 };
+
+function wantsSnapshot(request) {
+    return request.query.some(([name, value]) => name === 'snapshot' && value !== 'false');
+}
+
+function watchSomething(request) {
+    if (!['prefix', 'key', 'locks'].some(each => has(request, each))) set(request, 'prefix', 'app/');
+    if (wantsSnapshot(request)) drop(request, 'since');
+}
 
 function nameOneOfFew(request, values, chance) {
     oneCondition(request, values, chance);

@@ -7,6 +7,7 @@ import {Document} from './document.mjs';
 const durations = {
     wait: ['0s', '5ms', '20ms', '0.05s'],
     ttl: ['1s', '15s', '60s', '1.5m', '24h'],
+    leave_after: ['1s', '90s', '10m'],
     lock_delay: ['0s', '10ms', '1s'],
 };
 
