@@ -1,0 +1,257 @@
+package gavel
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+)
+
+// Even a timeout of 0 has to leave time for an answer.
+const leastPatience = 2 * time.Second
+
+// errLateness stands for the timeout until the queue is left. Only then is there time to look up the holder.
+var errLateness = errors.New("gavel: the time is up")
+
+// An acquiring is the way to a lock. Whatever ends it without one takes its place in the queue away.
+type acquiring struct {
+	wish
+	client  *Client
+	names   []string
+	end     time.Time
+	refusal error // The latest.
+}
+
+type grant struct{ Token int64 }
+
+func (c *Client) acquire(ctx context.Context, names []string, w wish) (lock *Lock, err error) {
+	if len(names) == 0 {
+		return nil, misuse("no lock is named")
+	}
+	a := &acquiring{wish: w, client: c, names: append([]string(nil), names...), end: time.Now().Add(w.timeout)}
+	if w.session != nil {
+		lock, err = a.inShared(ctx, w.session)
+	} else {
+		lock, err = a.inOwn(ctx)
+	}
+	if err == errLateness || errors.Is(err, context.DeadlineExceeded) {
+		late := failure(ErrTimeout, "timed-out", "waiting for %s: %s", strings.Join(names, ", "), a.obstacle())
+		if err != errLateness {
+			late.cause = err
+		}
+		return nil, late
+	}
+	return lock, err
+}
+
+func (a *acquiring) inOwn(ctx context.Context) (*Lock, error) {
+	// A wrong address must not look like a queue. Later a cluster that is away is waited for.
+	for patience := usualPatience; ; patience = forever {
+		s, err := a.client.open(ctx, a.terms, true, a.patience(patience))
+		if errors.Is(err, ErrUnavailable) && a.left() <= 0 {
+			a.refusal = err
+			return nil, errLateness
+		} else if err != nil {
+			return nil, err
+		}
+		claim, _ := s.claim(a.names) // A new session has no other claims.
+		lock, err := a.in(ctx, s, claim)
+		if lock != nil {
+			return lock, nil
+		}
+		s.Close()
+		if err != nil {
+			return nil, err
+		}
+		if a.left() <= 0 {
+			return nil, errLateness
+		}
+	}
+}
+
+func (a *acquiring) inShared(ctx context.Context, s *Session) (*Lock, error) {
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
+	if s.isOfOneLock {
+		return nil, misuse("session %s is that of one lock, and ends with it", s.id)
+	}
+	claim, err := s.claim(a.names)
+	if err != nil {
+		return nil, err
+	}
+	lock, err := a.in(ctx, s, claim)
+	if lock != nil {
+		return lock, nil
+	}
+	defer s.forget(a.names)
+	if err == nil {
+		return nil, failure(nil, "session-not-found", "session %s has ended", s.id)
+	}
+	a.withdraw(s)
+	return nil, err
+}
+
+// in gives neither a lock nor an error when the session is over.
+func (a *acquiring) in(ctx context.Context, s *Session, claim *claim) (*Lock, error) {
+	for queues, rest := false, firstPause; !s.isOver(); {
+		token, err := a.ask(ctx, s, claim, queues)
+		switch code := partsOf(err).Code; {
+		case err == nil && a.isDoomed(claim, token):
+			s.release(a.names, token)
+			if a.left() > -leastPatience {
+				continue // The lock is likely free now, so even a timeout of 0 asks again.
+			}
+		case err == nil:
+			if lock, err := a.handOut(ctx, s, claim, token); lock != nil || err != nil {
+				return lock, err
+			}
+		case code == "session-not-found":
+			return nil, nil
+		case errors.Is(err, ErrUnavailable) || code == "lock-held" || code == "stale-token":
+			if a.refusal == nil || partsOf(err).Status != 0 {
+				a.refusal = err
+			}
+			if queues {
+				pause(ctx, shorter(rest, a.left()), nil)
+				rest = shorter(2*rest, longestPause)
+			}
+		default:
+			return nil, err
+		}
+		if a.left() <= 0 {
+			return nil, errLateness
+		}
+		queues = true
+	}
+	return nil, nil
+}
+
+// isDoomed tells whether the grant is an earlier hold, whose release may yet arrive.
+func (a *acquiring) isDoomed(claim *claim, token int64) bool {
+	for _, name := range a.names {
+		if claim.doomed[name] == token {
+			return true
+		}
+	}
+	return false
+}
+
+// handOut waits for a lease that is young enough. It gives nothing when the session or the time is over.
+func (a *acquiring) handOut(ctx context.Context, s *Session, claim *claim, token int64) (*Lock, error) {
+	end := time.Now().Add(a.patience(forever))
+	for ctx.Err() == nil {
+		s.mutex.Lock()
+		if !s.isOver() && s.age() < s.jeopardyAt() {
+			claim.lock = newLock(s, a.names, token, a.wish)
+		}
+		lock, changed := claim.lock, s.changed
+		s.mutex.Unlock()
+		if lock != nil || s.isOver() || time.Until(end) <= 0 {
+			return lock, nil
+		}
+		pause(ctx, time.Until(end), changed)
+	}
+	return nil, ctx.Err()
+}
+
+// ask has a long wait at the server, because one that ends there loses its place.
+func (a *acquiring) ask(ctx context.Context, s *Session, claim *claim, queues bool) (int64, error) {
+	members, wait := a.client.members, "0s"
+	if queues {
+		wait = "10m"
+	}
+	r, err := a.request(s, wait)
+	if err != nil {
+		return 0, err
+	}
+	r.interrupt = claim.interrupt
+	var got *answer
+	if queues {
+		got, err = members.attempt(ctx, r, longer(shorter(longestWait, a.left()), 10*time.Millisecond))
+	} else {
+		patience := a.patience(usualPatience)
+		got, err = members.call(ctx, r, patience, shorter(usualAttempt, members.shareOf(patience)))
+	}
+	var granted grant
+	if err == nil {
+		err = got.decode(&granted)
+	}
+	return granted.Token, err
+}
+
+func (a *acquiring) request(s *Session, wait string) (*request, error) {
+	withMode := func(o object) object {
+		if a.shared {
+			o["mode"] = "shared"
+		}
+		if a.limit != nil {
+			o["limit"] = *a.limit
+		}
+		return o
+	}
+	body := object{"session": s.id}
+	if a.metadata != nil {
+		body["metadata"] = a.metadata
+	}
+	if len(a.names) == 1 {
+		return withJSON("PUT", "/v1/locks/"+quote(a.names[0])+"?wait="+wait, withMode(body))
+	}
+	var locks []object
+	for _, name := range a.names {
+		if err := checkNames(name); err != nil {
+			return nil, err
+		}
+		locks = append(locks, withMode(object{"name": name}))
+	}
+	body["locks"], body["wait"] = locks, wait
+	return withJSON("POST", "/v1/locks", body)
+}
+
+// withdraw gives the place up by an acquire that does not wait. A late DELETE could hit the next hold.
+func (a *acquiring) withdraw(s *Session) {
+	var granted grant
+	r, err := a.request(s, "0s")
+	if err == nil && a.client.members.ask(context.Background(), r, tidyPatience, tidyPatience/3, &granted) == nil {
+		s.release(a.names, granted.Token)
+	}
+}
+
+func (a *acquiring) left() time.Duration { return time.Until(a.end) }
+
+func (a *acquiring) patience(most time.Duration) time.Duration {
+	return shorter(most, longer(a.left(), leastPatience))
+}
+
+// obstacle names who holds the lock, or else what stood in the way.
+func (a *acquiring) obstacle() string {
+	if a.refusal == nil {
+		return "no member has granted it and confirmed a keep-alive"
+	}
+	refusal := partsOf(a.refusal)
+	var then, now struct {
+		Lock    string
+		Holders []struct {
+			Session     string
+			SessionName string `json:"session_name"`
+		}
+	}
+	if refusal.Code != "lock-held" || json.Unmarshal(refusal.Problem, &then) != nil {
+		return refusal.Code + ": " + refusal.Detail
+	}
+	name, holders := either(then.Lock, a.names[0]), then.Holders
+	r := newRequest("GET", "/v1/locks/"+quote(name))
+	if a.client.members.ask(context.Background(), r, time.Second/2, time.Second/4, &now) == nil && len(now.Holders) > 0 {
+		holders = now.Holders
+	}
+	if len(holders) == 0 {
+		return refusal.Code + ": " + refusal.Detail
+	}
+	var shown []string
+	for i := 0; i < len(holders) && i < 3; i++ {
+		shown = append(shown, fmt.Sprintf("%s (%s)", holders[i].Session, holders[i].SessionName))
+	}
+	return name + " is held by " + strings.Join(shown, ", ")
+}

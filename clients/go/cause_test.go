@@ -1,0 +1,22 @@
+//go:build go1.20
+
+package gavel
+
+import (
+	"context"
+	"testing"
+)
+
+func TestTheCauseOfTheContextIsErrLost(t *testing.T) {
+	m := newMock(t)
+	var cause error
+	m.WithLock(background, "deploy", func(ctx context.Context, _ *Lock) error {
+		m.sleepThroughTheLease()
+		<-ctx.Done()
+		cause = context.Cause(ctx)
+		return nil
+	})
+	if cause != ErrLost {
+		t.Fatal(cause)
+	}
+}

@@ -1,0 +1,151 @@
+// Package gavel gives locks, elections and configuration from a Gavel cluster.
+//
+//	client, err := gavel.New(gavel.Settings{})
+//	…
+//	err = client.WithLock(ctx, "deploy", func(ctx context.Context, lock *gavel.Lock) error {
+//		return store(ctx, part, lock.Token())
+//	})
+package gavel
+
+import (
+	"context"
+	"errors"
+	"log"
+	"sync/atomic"
+	"time"
+	"unicode/utf8"
+)
+
+// Settings may all be left out.
+type Settings struct {
+	Endpoints []string // As http://HOST:PORT, HOST or unix:/PATH. The default is GAVEL_ENDPOINTS.
+	TokenFile string   // The default is GAVEL_TOKEN_FILE.
+	CA        string   // The default is GAVEL_CA.
+	Cert      string   // The default is GAVEL_CERT.
+	CertKey   string   // The default is GAVEL_CERT_KEY, else the .key file beside Cert.
+
+	// Clock tells the time since any fixed moment, and has to run while the machine sleeps.
+	Clock func() time.Duration
+	// Log gets the warnings. The default is the standard logger.
+	Log *log.Logger
+}
+
+// A Client is for any number of goroutines, so one for a process is enough.
+type Client struct {
+	members *members
+	clock   func() time.Duration
+	log     *log.Logger
+
+	hasWarnedOfTTL atomic.Bool
+}
+
+// New checks the settings, and asks no member yet.
+func New(settings Settings) (*Client, error) {
+	members, err := newMembers(settings)
+	if err != nil {
+		return nil, err
+	}
+	c := &Client{members: members, clock: settings.Clock, log: settings.Log}
+	if c.clock == nil {
+		c.clock = clockOfSleep()
+	}
+	if c.log == nil {
+		c.log = log.Default()
+	}
+	return c, nil
+}
+
+// Close closes idle connections. Locks stay held.
+func (c *Client) Close() { c.members.idle.close() }
+
+// Work is what is done under a lock. Its context also ends when the lock is lost.
+type Work func(ctx context.Context, lock *Lock) error
+
+// WithLock waits for the lock and does the work. The lock is released when the work has returned or
+// panicked, and not when ctx ends.
+//
+// The work's own error comes first. Work that outlived its lock, or that the loss cancelled, gives ErrLost.
+func (c *Client) WithLock(ctx context.Context, name string, work Work, options ...LockOption) error {
+	return c.WithLocks(ctx, []string{name}, work, options...)
+}
+
+// WithLocks is WithLock for several locks, which are granted all at once under one token.
+func (c *Client) WithLocks(ctx context.Context, names []string, work Work, options ...LockOption) error {
+	lock, err := c.AcquireAll(ctx, names, options...)
+	if err != nil {
+		return err
+	}
+	return do(ctx, lock, work)
+}
+
+// Acquire waits for the lock, which the caller has to release. The context bounds the wait, never the hold.
+func (c *Client) Acquire(ctx context.Context, name string, options ...LockOption) (*Lock, error) {
+	return c.AcquireAll(ctx, []string{name}, options...)
+}
+
+// AcquireAll is Acquire for several locks, which are granted all at once under one token.
+func (c *Client) AcquireAll(ctx context.Context, names []string, options ...LockOption) (*Lock, error) {
+	wish, err := wishOf(options)
+	if err != nil {
+		return nil, err
+	}
+	return c.acquire(ctx, names, wish)
+}
+
+// Lead is WithLock for an election. The key called name has the value while this one leads.
+func (c *Client) Lead(ctx context.Context, name, value string, work Work, options ...LockOption) error {
+	lock, err := c.AcquireLead(ctx, name, value, options...)
+	if err != nil {
+		return err
+	}
+	return do(ctx, lock, work)
+}
+
+// AcquireLead is Acquire for an election.
+func (c *Client) AcquireLead(ctx context.Context, name, value string, options ...LockOption) (*Lock, error) {
+	wish, err := wishOf(options)
+	if err != nil {
+		return nil, err
+	}
+	if wish.session != nil || wish.shared || wish.limit != nil {
+		return nil, misuse("a leader shares neither its lock nor its session")
+	}
+	lock, err := c.acquire(ctx, []string{name}, wish)
+	if err != nil {
+		return nil, err
+	}
+	how := []WriteOption{Guard(lock), Ephemeral(lock.session)}
+	if utf8.ValidString(value) {
+		how = append(how, ContentType("text/plain; charset=utf-8"))
+	}
+	if _, err = c.Put(ctx, name, []byte(value), how...); err == nil {
+		err = lock.Check()
+	}
+	if err != nil {
+		lock.Release()
+		return nil, err
+	}
+	return lock, nil
+}
+
+// OpenSession gives a session for keys that go with this process, and for hundreds of locks. The caller
+// has to close it. The context bounds the opening, never the session's life.
+func (c *Client) OpenSession(ctx context.Context, options ...SessionOption) (*Session, error) {
+	terms := terms{ttl: defaultTTL}
+	for _, option := range options {
+		option(&terms)
+	}
+	return c.open(ctx, terms, false, usualPatience)
+}
+
+func do(outer context.Context, lock *Lock, work Work) (err error) {
+	ctx, cancel := lock.Context(outer)
+	defer func() {
+		isCancelledByLoss := errors.Is(err, context.Canceled) && outer.Err() == nil && ctx.Err() != nil
+		cancel()
+		if loss := lock.Release(); loss != nil && (err == nil || isCancelledByLoss) {
+			err = loss
+		}
+	}()
+	return work(ctx, lock)
+}

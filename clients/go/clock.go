@@ -1,0 +1,52 @@
+package gavel
+
+import (
+	"context"
+	"fmt"
+	"time"
+)
+
+// forever can still be added to the present time.
+const forever = 50 * 365 * 24 * time.Hour
+
+// A stamp has the time of two clocks, because the monotonic one may stand still while the machine sleeps.
+type stamp struct {
+	awake  time.Time
+	always time.Duration
+}
+
+func (c *Client) now() stamp { return stamp{time.Now(), c.clock()} }
+
+func (c *Client) since(then stamp) time.Duration {
+	return longer(time.Since(then.awake), c.clock()-then.always)
+}
+
+func wallClock() time.Duration { return time.Duration(time.Now().UnixNano()) }
+
+// pause ends early when wake has something, which may be nil.
+func pause(ctx context.Context, d time.Duration, wake <-chan struct{}) error {
+	timer := time.NewTimer(d)
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+	case <-wake:
+	case <-ctx.Done():
+	}
+	return ctx.Err()
+}
+
+func shorter(a, b time.Duration) time.Duration {
+	if a < b {
+		return a
+	}
+	return b
+}
+
+func longer(a, b time.Duration) time.Duration {
+	if a > b {
+		return a
+	}
+	return b
+}
+
+func milliseconds(d time.Duration) string { return fmt.Sprintf("%dms", d.Milliseconds()) }

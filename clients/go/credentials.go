@@ -1,0 +1,82 @@
+package gavel
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/binary"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"unicode/utf16"
+)
+
+// credentials names files. They are read at each use, so a held lock outlives their renewal.
+type credentials struct{ tokenFile, ca, cert, certKey string }
+
+func credentialsOf(s Settings) credentials {
+	if s.Cert == "" {
+		s.Cert, s.CertKey = os.Getenv("GAVEL_CERT"), either(s.CertKey, os.Getenv("GAVEL_CERT_KEY"))
+	}
+	return credentials{either(s.TokenFile, os.Getenv("GAVEL_TOKEN_FILE")), either(s.CA, os.Getenv("GAVEL_CA")),
+		s.Cert, s.CertKey}
+}
+
+func (c credentials) tls(host string) (*tls.Config, error) {
+	config := &tls.Config{ServerName: host, MinVersion: tls.VersionTLS12}
+	if c.ca != "" {
+		text, err := os.ReadFile(c.ca)
+		if err != nil {
+			return nil, err
+		}
+		config.RootCAs = x509.NewCertPool()
+		if !config.RootCAs.AppendCertsFromPEM(text) {
+			return nil, fmt.Errorf("%s holds no certificate", c.ca)
+		}
+	}
+	if c.cert != "" {
+		key := strings.TrimSuffix(c.cert, filepath.Ext(c.cert)) + ".key"
+		if !exists(key) {
+			key = c.cert
+		}
+		pair, err := tls.LoadX509KeyPair(c.cert, either(c.certKey, key))
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", c.cert, err)
+		}
+		// Config.Certificates would hold back one of another CA, and the member could not say what is wrong.
+		config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
+			return &pair, nil
+		}
+	}
+	return config, nil
+}
+
+func (c credentials) token() (string, error) {
+	saved, err := os.ReadFile(c.tokenFile)
+	if err != nil {
+		return "", &Error{Code: "bad-file", Detail: err.Error(), cause: err}
+	}
+	token := strings.TrimSpace(textOf(saved))
+	if strings.IndexFunc(token, func(r rune) bool { return r < ' ' || r > '~' }) >= 0 {
+		return "", failure(nil, "bad-file", "%s holds more than a token", c.tokenFile)
+	}
+	return token, nil
+}
+
+// textOf knows byte order marks and UTF-16, because editors and shells of Windows save so.
+func textOf(saved []byte) string {
+	var order binary.ByteOrder
+	switch text := string(saved); {
+	case strings.HasPrefix(text, "\xff\xfe"):
+		order = binary.LittleEndian
+	case strings.HasPrefix(text, "\xfe\xff"):
+		order = binary.BigEndian
+	default:
+		return strings.TrimPrefix(text, "\ufeff")
+	}
+	var units []uint16
+	for rest := saved[2:]; len(rest) >= 2; rest = rest[2:] {
+		units = append(units, order.Uint16(rest))
+	}
+	return string(utf16.Decode(units))
+}

@@ -1,0 +1,3 @@
+module gavel.invalid/gavel.git/clients/go
+
+go 1.19

@@ -1,0 +1,161 @@
+package gavel
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+)
+
+const octetStream = "application/octet-stream"
+
+// An Entry is a key with its value, which is byte for byte what was put.
+type Entry struct {
+	Key         string `json:"key"`
+	Value       []byte `json:"value"`
+	ContentType string `json:"content_type"`
+	Revision    int64  `json:"revision"`
+	Version     int64  `json:"version"`
+}
+
+// A WriteOption is for Put, Delete and Transact. One that does not fit the write is refused.
+type WriteOption func(*writing)
+
+type writing struct {
+	ifRevision  *int64
+	guard       *Lock
+	session     *Session
+	contentType string
+	recursive   bool
+}
+
+// IfRevision makes Put or Delete give ErrConflict unless the key is at that revision. 0 asks that there is none.
+func IfRevision(revision int64) WriteOption { return func(w *writing) { w.ifRevision = &revision } }
+
+// Guard makes a write give ErrLost unless the lock is held when the cluster does it.
+func Guard(lock *Lock) WriteOption { return func(w *writing) { w.guard = lock } }
+
+// Ephemeral makes the key of a put go when the session ends.
+func Ephemeral(s *Session) WriteOption { return func(w *writing) { w.session = s } }
+
+// ContentType is that of a put's value. The default is application/octet-stream.
+func ContentType(name string) WriteOption { return func(w *writing) { w.contentType = name } }
+
+// Recursive makes a delete take all keys below the key, too.
+func Recursive() WriteOption { return func(w *writing) { w.recursive = true } }
+
+func writingOf(options []WriteOption) (w writing) {
+	for _, option := range options {
+		option(&w)
+	}
+	return w
+}
+
+// Get gives ErrNotFound if there is no such key.
+func (c *Client) Get(ctx context.Context, key string) (Entry, error) { return c.get(ctx, key, "") }
+
+func (c *Client) get(ctx context.Context, key, query string) (Entry, error) {
+	got, err := c.members.call(ctx, newRequest("GET", "/v1/config/"+quote(key)+query), usualPatience, usualAttempt)
+	if err != nil {
+		return Entry{}, err
+	}
+	revision, badRevision := strconv.ParseInt(strings.Trim(got.header.Get("ETag"), `W/"`), 10, 64)
+	version, badVersion := strconv.ParseInt(got.header.Get("Gavel-Version"), 10, 64)
+	if badRevision != nil || badVersion != nil {
+		return Entry{}, failure(nil, "bad-answer", "%s came without its revision or version", key)
+	}
+	return Entry{key, got.body, got.header.Get("Content-Type"), revision, version}, nil
+}
+
+// Put gives the revision. Like each write it is done once, however often it has to be sent.
+func (c *Client) Put(ctx context.Context, key string, value []byte, options ...WriteOption) (int64, error) {
+	w, r := writingOf(options), newRequest("PUT", "/v1/config/"+quote(key))
+	if w.recursive {
+		return 0, misuse("Put does not take Recursive")
+	}
+	if w.session != nil {
+		r.target += "?session=" + w.session.id
+	}
+	r.body = value
+	r.header.Set("Content-Type", either(w.contentType, octetStream))
+	var done struct{ Revision int64 }
+	err := c.write(ctx, r, w, &done)
+	return done.Revision, err
+}
+
+// Delete tells whether there was something to delete.
+func (c *Client) Delete(ctx context.Context, key string, options ...WriteOption) (bool, error) {
+	w, r := writingOf(options), newRequest("DELETE", "/v1/config/"+quote(key))
+	if w.session != nil || w.contentType != "" {
+		return false, misuse("Delete takes neither Ephemeral nor ContentType")
+	}
+	if w.recursive {
+		r.target += "?recursive=true"
+	}
+	err := c.write(ctx, r, w, &struct{}{})
+	if errors.Is(err, ErrNotFound) {
+		return false, nil
+	}
+	return err == nil, err
+}
+
+// Entries iterates over the keys with a prefix, all as of one revision, page by page. An error is its last step.
+func (c *Client) Entries(ctx context.Context, prefix string) func(yield func(Entry, error) bool) {
+	return func(yield func(Entry, error) bool) {
+		err := c.pages(ctx, prefix, usualPatience, func(p page) bool {
+			for _, entry := range p.Items {
+				if !yield(entry, nil) {
+					return false
+				}
+			}
+			return true
+		})
+		if err != nil {
+			yield(Entry{}, err)
+		}
+	}
+}
+
+type page struct {
+	Revision   int64
+	Items      []Entry
+	NextCursor string `json:"next_cursor"`
+}
+
+func (c *Client) pages(ctx context.Context, prefix string, patience time.Duration, take func(page) bool) error {
+	first := "/v1/config?prefix=" + quote(prefix) + "&values=base64&limit=500"
+	for target := first; ; {
+		var p page
+		if err := c.members.ask(ctx, newRequest("GET", target), patience, usualAttempt, &p); err != nil {
+			return err
+		}
+		if !take(p) || p.NextCursor == "" {
+			return nil
+		}
+		target = first + "&cursor=" + quote(p.NextCursor)
+	}
+}
+
+func (c *Client) write(ctx context.Context, r *request, w writing, into any) error {
+	if w.ifRevision != nil && *w.ifRevision == 0 {
+		r.header.Set("If-None-Match", "*")
+	} else if w.ifRevision != nil {
+		r.header.Set("If-Match", fmt.Sprintf(`"%d"`, *w.ifRevision))
+	}
+	if w.guard != nil {
+		if err := w.guard.Check(); err != nil {
+			return err
+		}
+		r.header.Set("Gavel-Lock", w.guard.Guard())
+	}
+	if err := r.once(); err != nil {
+		return err
+	}
+	err := c.members.ask(ctx, r, usualPatience, usualAttempt, into)
+	if w.guard != nil && errors.Is(err, ErrLost) {
+		w.guard.hearOfLoss(w.guard.names[0]) // Check must not pass once the program has been told of the loss.
+	}
+	return err
+}

@@ -1,0 +1,197 @@
+package gavel
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"sync"
+	"time"
+)
+
+// ExitLockLost is the exit code of ExitOnLoss.
+const ExitLockLost = 122
+
+// A Lock is held until Release. Any goroutine may use and release it.
+type Lock struct {
+	names       []string
+	token       int64
+	session     *Session
+	exitsOnLoss bool
+	endsAt      time.Time
+	lost        chan struct{}
+	releasing   sync.Once
+
+	// The session's mutex guards these.
+	why        string // Why it is lost.
+	isReleased bool
+	timers     []*time.Timer
+	contexts   map[context.Context]func(cause error)
+}
+
+// newLock needs the session's mutex.
+func newLock(s *Session, names []string, token int64, w wish) *Lock {
+	l := &Lock{names: names, token: token, session: s, exitsOnLoss: w.exitsOnLoss,
+		endsAt: time.Now().Add(w.holdAtMost), lost: make(chan struct{}), contexts: map[context.Context]func(error){}}
+	if w.holdAtMost < forever {
+		l.unlessReleased(w.holdAtMost, l.judge)
+	}
+	return l
+}
+
+// Token is the fencing token. What must never happen twice checks it where it happens.
+func (l *Lock) Token() int64 { return l.token }
+
+// Names are those that were acquired.
+func (l *Lock) Names() []string { return append([]string(nil), l.names...) }
+
+// Session is the one that holds the lock.
+func (l *Lock) Session() *Session { return l.session }
+
+// Lost is closed at the loss, and not by a release.
+func (l *Lock) Lost() <-chan struct{} { return l.lost }
+
+// Check gives ErrLost unless nobody else can hold the lock. It asks nobody, so call it often.
+func (l *Lock) Check() error {
+	l.session.mutex.Lock()
+	defer l.session.mutex.Unlock()
+	if l.judge(); l.why != "" || l.isReleased {
+		return l.loss()
+	}
+	return nil
+}
+
+// Err gives ErrLost, with the reason, if the lock was lost. Unlike Check it stays nil after a release in time.
+func (l *Lock) Err() error {
+	l.session.mutex.Lock()
+	defer l.session.mutex.Unlock()
+	if l.judge(); l.why != "" {
+		return l.loss()
+	}
+	return nil
+}
+
+// Confirm is Check, and also asks the cluster whether the token is live.
+func (l *Lock) Confirm(ctx context.Context) error {
+	s := l.session
+	for _, name := range l.names {
+		if err := l.Check(); err != nil {
+			return err
+		}
+		r := newRequest("GET", fmt.Sprintf("/v1/locks/%s?token=%d&session=%s", quote(name), l.token, s.id))
+		_, err := s.client.members.call(ctx, r, s.timeUntil(s.lostAt()), s.attemptLimit())
+		if errors.Is(err, ErrLost) {
+			l.hearOfLoss(name)
+		} else if err != nil && l.Check() == nil {
+			return err
+		}
+	}
+	return l.Check()
+}
+
+// Context gives a context that also ends with the hold. At a loss its context.Cause is ErrLost, from Go 1.20 on.
+func (l *Lock) Context(parent context.Context) (context.Context, context.CancelFunc) {
+	ctx, cancel := withCause(parent)
+	l.session.mutex.Lock()
+	defer l.session.mutex.Unlock()
+	l.contexts[ctx] = cancel
+	if l.judge(); l.why != "" {
+		cancel(ErrLost)
+	} else if l.isReleased {
+		cancel(nil)
+	}
+	return ctx, func() {
+		cancel(nil)
+		l.session.mutex.Lock()
+		defer l.session.mutex.Unlock()
+		delete(l.contexts, ctx)
+	}
+}
+
+// Release gives ErrLost if the lock had been lost, and no other error: where no member answers within 2 s,
+// the TTL does the rest. It may be called again.
+func (l *Lock) Release() error {
+	l.releasing.Do(func() {
+		s := l.session
+		s.mutex.Lock()
+		l.judge()
+		l.isReleased = true
+		for _, timer := range l.timers {
+			timer.Stop()
+		}
+		l.endContexts(nil)
+		s.mutex.Unlock()
+
+		var wasHeld bool
+		if s.isOfOneLock {
+			wasHeld = s.Close() == nil
+		} else {
+			wasHeld = s.release(l.names, l.token)
+			s.forget(l.names)
+		}
+		s.mutex.Lock()
+		defer s.mutex.Unlock()
+		if !wasHeld && l.why == "" {
+			l.why = "it was taken away"
+			close(l.lost)
+		}
+	})
+	return l.Err()
+}
+
+// Guard is the value of the field Gavel-Lock, with which the cluster does a write only while the lock is held.
+func (l *Lock) Guard() string {
+	return fmt.Sprintf("%s;token=%d;session=%s", quote(l.names[0]), l.token, l.session.id)
+}
+
+func (l *Lock) hearOfLoss(name string) {
+	l.session.mutex.Lock()
+	defer l.session.mutex.Unlock()
+	l.lose(name+" was taken away", l.session.age())
+}
+
+// The methods from here on need the session's mutex.
+
+func (l *Lock) judge() {
+	if l.isReleased {
+		return
+	}
+	if age := l.session.judge(); time.Until(l.endsAt) <= 0 {
+		l.lose("it was held for longer than HoldAtMost", age)
+		l.session.stopKeeping() // It lapses, though a program that hangs never releases it.
+	}
+}
+
+// lose takes the age of the lease, which says how long the work has left to stop.
+func (l *Lock) lose(why string, age time.Duration) {
+	if l.why != "" || l.isReleased {
+		return
+	}
+	l.why = why
+	if s := l.session; l.exitsOnLoss {
+		l.unlessReleased(s.exitAt()-longer(age, s.lostAt()), func() { os.Exit(ExitLockLost) })
+	}
+	l.endContexts(ErrLost)
+	close(l.lost)
+}
+
+func (l *Lock) unlessReleased(within time.Duration, act func()) {
+	l.timers = append(l.timers, time.AfterFunc(within, func() {
+		l.session.mutex.Lock()
+		defer l.session.mutex.Unlock()
+		if !l.isReleased {
+			act()
+		}
+	}))
+}
+
+func (l *Lock) endContexts(cause error) {
+	for _, cancel := range l.contexts {
+		cancel(cause)
+	}
+}
+
+func (l *Lock) loss() error {
+	return failure(ErrLost, "lock-lost", "%s: %s", strings.Join(l.names, ", "), either(l.why, "it was released"))
+}

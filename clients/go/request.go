@@ -1,0 +1,98 @@
+package gavel
+
+import (
+	"crypto/rand"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strings"
+	"unicode/utf8"
+)
+
+type object = map[string]any
+
+type request struct {
+	method, target string
+	body           []byte
+	header         http.Header
+	interrupt      <-chan struct{} // It ends the attempt under way, as a broken connection would.
+	timesSent      int
+}
+
+type answer struct {
+	status int
+	header http.Header
+	body   []byte
+}
+
+func newRequest(method, target string) *request {
+	return &request{method: method, target: target, header: http.Header{"User-Agent": {"gavel-go"}}}
+}
+
+func withJSON(method, target string, document object) (*request, error) {
+	body, err := json.Marshal(document)
+	if err != nil {
+		return nil, misuse("%v", err)
+	}
+	r := newRequest(method, target)
+	r.body = body
+	r.header.Set("Content-Type", "application/json")
+	return r, nil
+}
+
+// once lets the cluster know a repeat of the request, and give the first answer.
+func (r *request) once() error {
+	var key [16]byte
+	if _, err := rand.Read(key[:]); err != nil {
+		return &Error{Code: "no-randomness", Detail: err.Error(), cause: err}
+	}
+	r.header.Set("Idempotency-Key", hex.EncodeToString(key[:]))
+	return nil
+}
+
+var unescaping = strings.NewReplacer("+", "%20", "%2F", "/")
+
+// quote makes a name fit for a path, a query and the field Gavel-Lock alike.
+func quote(name string) string { return unescaping.Replace(url.QueryEscape(name)) }
+
+// checkNames is for names that travel in JSON, whose encoder would turn bad UTF-8 into another name.
+func checkNames(names ...any) error {
+	for _, each := range names {
+		if name, _ := each.(string); !utf8.ValidString(name) {
+			return failure(nil, "bad-name", "%q is not UTF-8", name)
+		}
+	}
+	return nil
+}
+
+func (a *answer) decode(into any) error {
+	if err := json.Unmarshal(a.body, into); err != nil {
+		return failure(nil, "bad-answer", "%v", err)
+	}
+	return nil
+}
+
+var kindsOfCodes = map[string]error{
+	"precondition-failed": ErrConflict, "stale-token": ErrLost, "key-not-found": ErrNotFound,
+}
+
+func (a *answer) refusal(from endpoint) error {
+	code := fmt.Sprintf("http-%d", a.status)
+	// Another server's 404 must not pass for a missing key, nor its 200 for a keep-alive.
+	if a.header.Get("Gavel-Revision") == "" {
+		return failure(ErrUnavailable, code, "%s answers, but not as a member of Gavel", from.text)
+	}
+	if a.status < 300 {
+		return nil
+	}
+	var problem struct{ Code, Detail string }
+	_ = a.decode(&problem) // The status alone has to do where the body is no problem.
+	kind := kindsOfCodes[problem.Code]
+	switch a.status {
+	case 408, 429, 502, 503, 504:
+		kind = ErrUnavailable
+	}
+	return &Error{Code: either(problem.Code, code), Detail: problem.Detail, Status: a.status, Problem: a.body, kind: kind}
+}

@@ -1,0 +1,216 @@
+package gavel
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"sync"
+	"time"
+)
+
+const (
+	defaultTTL   = 15 * time.Second
+	tidyPatience = 2 * time.Second
+)
+
+// A Session is a client's life in the cluster. It is kept alive until Close.
+type Session struct {
+	client      *Client
+	id          string
+	ttl         time.Duration
+	isOfOneLock bool
+	over        chan struct{}
+
+	stopKeeping  context.CancelFunc
+	stopWatching context.CancelFunc
+	running      sync.WaitGroup
+	closing      sync.Once
+	closeError   error
+
+	mutex     sync.Mutex // It guards what follows, and the state of the session's locks.
+	confirmed stamp      // When the last confirmed keep-alive was sent.
+	changed   chan struct{}
+	claims    map[string]*claim
+	released  map[string]int64 // Tokens whose release may still be on its way.
+}
+
+// A claim is an acquire under way, and then its lock.
+type claim struct {
+	lock      *Lock
+	interrupt chan struct{}
+	// doomed has the tokens that were being released when the acquire began. The session's own list
+	// would not do: a release may end between the grant and the look at that list.
+	doomed map[string]int64
+}
+
+func (c *Client) open(ctx context.Context, t terms, isOfOneLock bool, patience time.Duration) (*Session, error) {
+	if t.ttl <= 0 {
+		return nil, misuse("a TTL of %v is too short", t.ttl)
+	}
+	if t.ttl < 5*time.Second && !c.hasWarnedOfTTL.Swap(true) {
+		c.log.Printf("gavel: a TTL of %v may not outlast the election of a leader", t.ttl)
+	}
+	host, _ := os.Hostname()
+	r, err := withJSON("POST", "/v1/sessions", object{"name": fmt.Sprintf("%.200s:%d", host, os.Getpid()),
+		"ttl": milliseconds(t.ttl), "lock_delay": milliseconds(t.lockDelay), "ends_with_locks": isOfOneLock})
+	if err == nil {
+		err = r.once()
+	}
+	if err != nil {
+		return nil, err
+	}
+	// The lease counts from now, because a repeat gets the session of the first attempt.
+	s := &Session{client: c, ttl: t.ttl, isOfOneLock: isOfOneLock, over: make(chan struct{}), confirmed: c.now(),
+		changed: make(chan struct{}), claims: map[string]*claim{}, released: map[string]int64{}}
+	var opened struct{ ID string }
+	limit := shorter(s.attemptLimit(), c.members.shareOf(patience))
+	if err := c.members.ask(ctx, r, patience, limit, &opened); err != nil {
+		return nil, err
+	}
+	s.id = opened.ID
+	var keeping, watching context.Context
+	keeping, s.stopKeeping = context.WithCancel(context.Background())
+	watching, s.stopWatching = context.WithCancel(context.Background())
+	s.start(func() { s.keepAlive(keeping) })
+	s.start(func() { s.watch(watching) })
+	return s, nil
+}
+
+// ID is the cluster's name for the session.
+func (s *Session) ID() string { return s.id }
+
+// Done is closed when the cluster has said that the session is over, and by Close.
+func (s *Session) Done() <-chan struct{} { return s.over }
+
+// Close ends the session, with its locks and keys. It gives ErrLost if somebody else had ended it, and no
+// other error: where no member answers within 2 s, the TTL does the rest.
+func (s *Session) Close() error {
+	s.closing.Do(func() {
+		s.end("its session was closed")
+		s.stopKeeping()
+		s.stopWatching()
+		if s.tidy(context.Background(), "/v1/sessions/"+s.id) == wasGone {
+			s.closeError = failure(ErrLost, "session-not-found", "session %s had ended", s.id)
+		}
+		s.running.Wait()
+	})
+	return s.closeError
+}
+
+func (s *Session) start(work func()) {
+	s.running.Add(1)
+	go func() {
+		defer s.running.Done()
+		work()
+	}()
+}
+
+func (s *Session) isOver() bool {
+	select {
+	case <-s.over:
+		return true
+	default:
+		return false
+	}
+}
+
+func (s *Session) end(why string) {
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	if s.isOver() {
+		return
+	}
+	close(s.over)
+	for _, each := range s.claims {
+		if each.lock == nil {
+			each.askAgain()
+		} else {
+			each.lock.lose(why, s.age())
+		}
+	}
+	s.tellChange()
+}
+
+// tellChange needs the mutex.
+func (s *Session) tellChange() {
+	close(s.changed)
+	s.changed = make(chan struct{})
+}
+
+func (c *claim) askAgain() {
+	select {
+	case c.interrupt <- struct{}{}:
+	default:
+	}
+}
+
+func (s *Session) claim(names []string) (*claim, error) {
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	c := &claim{interrupt: make(chan struct{}, 1), doomed: map[string]int64{}}
+	for _, name := range names {
+		if s.claims[name] != nil {
+			return nil, failure(nil, "already-held", "session %s has %s, or waits for it", s.id, name)
+		}
+		c.doomed[name] = s.released[name]
+	}
+	for _, name := range names {
+		s.claims[name] = c
+	}
+	return c, nil
+}
+
+func (s *Session) forget(names []string) {
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	for _, name := range names {
+		delete(s.claims, name)
+	}
+}
+
+// release is for a shared session, whose claim on the names the caller has. False: one was not held.
+func (s *Session) release(names []string, token int64) bool {
+	wereHeld := true
+	for _, name := range names {
+		s.mutex.Lock()
+		s.released[name] = token
+		s.mutex.Unlock()
+		wereHeld = s.sendRelease(context.Background(), name, token) != wasGone && wereHeld
+	}
+	return wereHeld
+}
+
+// sendRelease names the token, which keeps a late request off the next hold.
+func (s *Session) sendRelease(ctx context.Context, name string, token int64) tidied {
+	result := s.tidy(ctx, fmt.Sprintf("/v1/locks/%s?session=%s&token=%d", quote(name), s.id, token))
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	if result != isUnknown && s.released[name] == token {
+		delete(s.released, name)
+	}
+	return result
+}
+
+type tidied int
+
+const (
+	isDone tidied = iota
+	wasGone
+	isUnknown
+)
+
+func (s *Session) tidy(ctx context.Context, target string) tidied {
+	r := newRequest("DELETE", target)
+	_, err := s.client.members.call(ctx, r, tidyPatience, tidyPatience/3)
+	status := partsOf(err).Status
+	isGone := status == 404 || status == 409
+	switch {
+	case isGone && r.timesSent == 1: // A repeat may find the work of the first try.
+		return wasGone
+	case isGone || err == nil:
+		return isDone
+	case ctx.Err() == nil:
+		s.client.log.Printf("gavel: DELETE %s failed, so the TTL has to do it: %v", target, err)
+	}
+	return isUnknown
+}

@@ -1,0 +1,140 @@
+package gavel
+
+import (
+	"context"
+	"encoding/base64"
+	"fmt"
+)
+
+// A Transaction does Then if all of If holds, and else Else, at one revision.
+type Transaction struct {
+	If         []Condition
+	Then, Else []Operation
+}
+
+// An Outcome tells what a transaction did.
+type Outcome struct {
+	Succeeded bool // Then was done, and not Else.
+	Revision  int64
+	Got       map[string]Entry // What OpGet found. A key that was not there is not in it.
+}
+
+// A Condition is for Transaction.If.
+type Condition struct{ fields object }
+
+// Exists holds if there is such a key. RevisionIs with 0 asks for the opposite.
+func Exists(key string) Condition { return Condition{object{"key": key, "exists": true}} }
+
+// RevisionIs holds if the key was last written at that revision. 0 asks that there is no such key.
+func RevisionIs(key string, revision int64) Condition {
+	return Condition{object{"key": key, "revision": revision}}
+}
+
+// VersionIs holds if the key has that version. 0 asks that there is no such key.
+func VersionIs(key string, version int64) Condition {
+	return Condition{object{"key": key, "version": version}}
+}
+
+// ValueIs holds if the key has that value.
+func ValueIs(key string, value []byte) Condition { return Condition{withValue(key, value, "")} }
+
+// HeldWith holds if the lock is held with that token.
+func HeldWith(name string, token int64) Condition {
+	return Condition{object{"lock": name, "token": token}}
+}
+
+// An Operation is for Transaction.Then and Transaction.Else.
+type Operation struct {
+	kind    string
+	fields  object
+	isUnfit bool // It has an option that it does not take.
+}
+
+// OpGet reads a key into Outcome.Got. It sees what the operations before it did.
+func OpGet(key string) Operation { return Operation{kind: "get", fields: object{"key": key}} }
+
+// OpPut takes the options ContentType and Ephemeral.
+func OpPut(key string, value []byte, options ...WriteOption) Operation {
+	w := writingOf(options)
+	fields := withValue(key, value, w.contentType)
+	if w.session != nil {
+		fields["session"] = w.session.id
+	}
+	return Operation{"put", fields, w != writing{contentType: w.contentType, session: w.session}}
+}
+
+// OpDelete takes the option Recursive.
+func OpDelete(key string, options ...WriteOption) Operation {
+	w := writingOf(options)
+	return Operation{"delete", object{"key": key, "recursive": w.recursive}, w != writing{recursive: w.recursive}}
+}
+
+func withValue(key string, value []byte, contentType string) object {
+	return object{"key": key, "value": base64.StdEncoding.EncodeToString(value), "encoding": "base64",
+		"content_type": either(contentType, octetStream)}
+}
+
+// Transact takes the option Guard. Conditions that do not hold are no error.
+func (c *Client) Transact(ctx context.Context, t Transaction, options ...WriteOption) (Outcome, error) {
+	w := writingOf(options)
+	if w != (writing{guard: w.guard}) {
+		return Outcome{}, misuse("Transact takes no option but Guard")
+	}
+	r, err := t.request()
+	if err != nil {
+		return Outcome{}, err
+	}
+	var done struct {
+		Succeeded bool
+		Revision  int64
+		Results   []struct {
+			Get struct {
+				Entry
+				Exists bool
+			}
+		}
+	}
+	if err := c.write(ctx, r, w, &done); err != nil {
+		return Outcome{}, err
+	}
+	outcome := Outcome{done.Succeeded, done.Revision, map[string]Entry{}}
+	for _, result := range done.Results {
+		entry := result.Get.Entry
+		if !result.Get.Exists {
+			delete(outcome.Got, entry.Key)
+			continue
+		}
+		if entry.Value == nil { // The answer to a repeat has only present values.
+			if entry, err = c.get(ctx, entry.Key, fmt.Sprintf("?revision=%d", entry.Revision)); err != nil {
+				return outcome, err
+			}
+		}
+		outcome.Got[entry.Key] = entry
+	}
+	return outcome, nil
+}
+
+func (t Transaction) request() (*request, error) {
+	conditions := []object{}
+	for _, each := range t.If {
+		if err := checkNames(each.fields["key"], each.fields["lock"]); err != nil {
+			return nil, err
+		}
+		conditions = append(conditions, each.fields)
+	}
+	document := object{"if": conditions}
+	for name, branch := range map[string][]Operation{"then": t.Then, "else": t.Else} {
+		operations := []object{}
+		for _, each := range branch {
+			if each.isUnfit {
+				return nil, misuse("the %s of %s has an option that it does not take", each.kind, each.fields["key"])
+			}
+			if err := checkNames(each.fields["key"]); err != nil {
+				return nil, err
+			}
+			operations = append(operations, object{each.kind: each.fields})
+		}
+		document[name] = operations
+	}
+	return withJSON("POST", "/v1/transactions?values=base64", document)
+}

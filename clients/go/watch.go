@@ -1,0 +1,131 @@
+package gavel
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+)
+
+// An Update has all changes of one revision, or a page of a snapshot.
+type Update struct {
+	// Reset is set on the first page of a snapshot: forget all keys, then take the changes. It is
+	// "start", "compacted" or "other-cluster".
+	Reset    string
+	Revision int64
+	Changes  []Change
+	// Position is where a later watch can go on. It is empty while more of a snapshot follows.
+	Position string
+}
+
+// A Change has no Entry if the key was deleted.
+type Change struct {
+	Key   string
+	Entry *Entry
+}
+
+// Watch iterates over a snapshot of the keys with a prefix, and then over each change once, through any
+// outage. With since, a Position, it goes on from there. An error, also that of ctx, is its last step.
+//
+//	for update, err := range client.Watch(ctx, "app/", "") { … }
+//
+// Go before 1.23 calls it with a function, which returns false to stop.
+func (c *Client) Watch(ctx context.Context, prefix, since string) func(yield func(Update, error) bool) {
+	return func(yield func(Update, error) bool) {
+		w := &watching{client: c, prefix: prefix, position: since, reason: "start", yield: yield}
+		if err := w.run(ctx); err != nil {
+			yield(Update{}, err)
+		}
+	}
+}
+
+type watching struct {
+	client           *Client
+	prefix           string
+	position, reason string // The reason is that of the next snapshot, which is due when there is no position.
+	yield            func(Update, error) bool
+	isStopped        bool
+}
+
+type polled struct {
+	Position string
+	Events   []struct {
+		Entry
+		Event string
+	}
+}
+
+func (w *watching) run(ctx context.Context) error {
+	// A wrong address must not look like silence.
+	_, err := w.poll(ctx, "", 0, usualPatience)
+	for err == nil && !w.isStopped {
+		if w.position == "" {
+			err = w.snapshot(ctx)
+		} else {
+			err = w.follow(ctx)
+		}
+		if gone := partsOf(err); gone.Status == 410 {
+			w.position, w.reason, err = "", gone.Code, nil
+		}
+	}
+	return err
+}
+
+func (w *watching) snapshot(ctx context.Context) error {
+	now, err := w.poll(ctx, "", 0, forever)
+	if err != nil {
+		return err
+	}
+	return w.client.pages(ctx, w.prefix, forever, func(p page) bool {
+		if p.NextCursor == "" {
+			w.position = now.positionOf(p.Revision)
+		}
+		update := Update{Reset: w.reason, Revision: p.Revision, Position: w.position}
+		w.reason = ""
+		for i := range p.Items {
+			update.Changes = append(update.Changes, Change{p.Items[i].Key, &p.Items[i]})
+		}
+		return w.tell(update)
+	})
+}
+
+func (w *watching) follow(ctx context.Context) error {
+	got, err := w.poll(ctx, "&since="+quote(w.position), longestWait-usualAttempt, forever)
+	if err != nil {
+		return err
+	}
+	w.position = got.Position
+	var changes []Change
+	for i := range got.Events {
+		event := &got.Events[i]
+		change := Change{Key: event.Key}
+		if event.Event == "put" {
+			change.Entry = &event.Entry
+		}
+		changes = append(changes, change)
+		if i+1 < len(got.Events) && got.Events[i+1].Revision == event.Revision {
+			continue
+		}
+		if !w.tell(Update{Revision: event.Revision, Changes: changes, Position: got.positionOf(event.Revision)}) {
+			break
+		}
+		changes = nil
+	}
+	return nil
+}
+
+func (w *watching) tell(update Update) bool {
+	w.isStopped = !w.yield(update, nil)
+	return !w.isStopped
+}
+
+func (w *watching) poll(ctx context.Context, more string, wait, patience time.Duration) (got polled, err error) {
+	r := newRequest("GET", "/v1/watch?prefix="+quote(w.prefix)+"&values=base64&wait="+milliseconds(wait)+more)
+	err = w.client.members.ask(ctx, r, patience, wait+usualAttempt, &got)
+	return got, err
+}
+
+func (p polled) positionOf(revision int64) string {
+	_, history, _ := strings.Cut(p.Position, ".")
+	return fmt.Sprintf("%d.%s", revision, history)
+}

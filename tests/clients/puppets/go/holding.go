@@ -1,0 +1,86 @@
+package main
+
+import (
+	"context"
+	"time"
+
+	gavel "gavel.invalid/gavel.git/clients/go"
+)
+
+func (o order) lockOptions() (options []gavel.LockOption) {
+	if o.TTL != nil {
+		options = append(options, gavel.TTL(seconds(*o.TTL)))
+	}
+	if o.Timeout != nil {
+		options = append(options, gavel.Timeout(seconds(*o.Timeout)))
+	}
+	if o.HoldAtMost != nil {
+		options = append(options, gavel.HoldAtMost(seconds(*o.HoldAtMost)))
+	}
+	if o.Shared {
+		options = append(options, gavel.Shared())
+	}
+	if o.Limit != nil {
+		options = append(options, gavel.Limit(*o.Limit))
+	}
+	if o.OnLost == "exit" {
+		options = append(options, gavel.ExitOnLoss())
+	}
+	if o.Session != "" {
+		options = append(options, gavel.InSession(o.session()))
+	}
+	return options
+}
+
+func (o order) hold(ctx context.Context) error {
+	if o.Lead != nil {
+		return client.Lead(ctx, o.Names[0], *o.Lead, o.withinBlock, o.lockOptions()...)
+	}
+	return client.WithLocks(ctx, o.Names, o.withinBlock, o.lockOptions()...)
+}
+
+func (o order) withinBlock(ctx context.Context, lock *gavel.Lock) error {
+	o.tell("held", fields{"token": lock.Token(), "session": lock.Session().ID()})
+	for ended := ctx.Done(); ; {
+		select {
+		case <-ended:
+			if lock.Err() == nil {
+				return ctx.Err()
+			}
+			ended = nil
+			o.tell("lost", nil)
+		case do := <-o.inbox:
+			var err error
+			switch do {
+			case "leave":
+				return nil
+			case "fail":
+				return errOwn
+			case "check":
+				err = lock.Check()
+			case "confirm":
+				err = lock.Confirm(ctx)
+			case "guarded":
+				_, err = client.Put(ctx, "guarded", nil, gavel.Guard(lock))
+			}
+			o.finish("done", nil, err)
+		}
+	}
+}
+
+func (o order) churn(ctx context.Context) error {
+	for ctx.Err() == nil {
+		client.WithLock(ctx, o.Name, func(_ context.Context, lock *gavel.Lock) error {
+			for i := 0; i < 3; i++ {
+				at := float64(time.Now().UnixMicro()) / 1e6
+				if err := lock.Check(); err != nil {
+					return err
+				}
+				o.tell("believes", fields{"token": lock.Token(), "at": at})
+				time.Sleep(50 * time.Millisecond)
+			}
+			return nil
+		}, o.lockOptions()...)
+	}
+	return ctx.Err()
+}
