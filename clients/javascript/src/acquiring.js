@@ -1,0 +1,188 @@
+// The way to a lock.
+
+import {GavelError, LockTimeout, Unavailable, codeOf} from './errors.js';
+import {Lock} from './lock.js';
+import {ATTEMPT, LONGEST_WAIT, PATIENCE, Request, inPath, withJson} from './members.js';
+import {Session, TIDYING, openSession} from './session.js';
+import {after, pause} from './waiting.js';
+
+/** @import {LockOptions} from '../index.js' */
+/** @import {Context} from './client.js' */
+
+// Even a timeout of 0 has to leave time for an answer.
+const LEAST_PATIENCE = 2000;
+
+// One acquire. Whatever ends it without a lock takes its place in the queue away.
+export class Acquire {
+    #context;
+    #names;
+    #options;
+    #end;
+    #interrupt = new AbortController();
+    /** @type {GavelError | undefined} The latest. */
+    #refusal;
+
+    /** @param {Context} context @param {string | readonly string[]} names @param {LockOptions} options */
+    constructor(context, names, options) {
+        this.#context = context;
+        this.#names = typeof names === 'string' ? [names] : [...names];
+        this.#names.forEach(inPath);
+        this.#options = options;
+        this.#end = performance.now() + (options.timeout ?? Infinity);
+    }
+
+    async run() {
+        this.#options.signal?.throwIfAborted();
+        if (this.#options.session) return this.#inShared(this.#options.session);
+        // A wrong address must not look like a queue. Later a cluster that is away is waited for.
+        for (let patience = PATIENCE; ; patience = Infinity) {
+            const session = await this.#open(patience);
+            let lock;
+            try {
+                session.claim(this.#names, () => this.#interrupt.abort());
+                lock = await this.#in(session);
+                if (lock) return lock;
+            } finally {
+                if (!lock) await session.close();
+            }
+            if (this.#left() <= 0) throw await this.#timeout();
+        }
+    }
+
+    /** @param {object} session */
+    async #inShared(session) {
+        if (!(session instanceof Session)) throw new TypeError('a session comes from session()');
+        session.claim(this.#names, () => this.#interrupt.abort());
+        let lock;
+        try {
+            lock = await this.#in(session);
+        } catch (error) {
+            await this.#withdraw(session);
+            throw error;
+        } finally {
+            if (!lock) session.forget(this.#names);
+        }
+        if (!lock) throw new GavelError('session-not-found', `session ${session.id} has ended`);
+        return lock;
+    }
+
+    /** @param {number} patience */
+    async #open(patience) {
+        try {
+            return await openSession(this.#context, this.#options, true, this.#patience(patience));
+        } catch (failure) {
+            if (!(failure instanceof Unavailable) || this.#left() > 0) throw failure;
+            this.#refusal = failure;
+            throw await this.#timeout();
+        }
+    }
+
+    /** Undefined: the session is over. @param {Session} session */
+    async #in(session) {
+        const {signal} = this.#options;
+        let queues = false, rest = 50;
+        while (!session.isOver) {
+            try {
+                const token = await this.#ask(session, queues);
+                if (this.#names.some((name) => session.wasReleased(name, token))) {
+                    await session.release(this.#names, token);  // Its last release may yet arrive.
+                    if (this.#left() > -LEAST_PATIENCE) continue;
+                } else {
+                    const end = Math.max(this.#end, performance.now() + LEAST_PATIENCE);
+                    while (!session.isFresh() && !session.isOver && performance.now() < end) await pause(50, signal);
+                    signal?.throwIfAborted();
+                    if (session.isFresh()) return new Lock(this.#context, session, this.#names, token, this.#options);
+                }
+            } catch (refusal) {
+                signal?.throwIfAborted();
+                if (codeOf(refusal) === 'session-not-found') return undefined;
+                if (!isPassing(refusal)) throw refusal;
+                if (!this.#refusal || refusal.status) this.#refusal = refusal;
+                if (queues && !this.#interrupt.signal.aborted) {
+                    await pause(Math.min(rest, this.#left()), signal);
+                    rest = Math.min(2 * rest, 1000);
+                }
+            }
+            if (this.#left() <= 0) throw await this.#timeout();
+            queues = true;
+        }
+        return undefined;
+    }
+
+    /**
+     * The wait at the server is long, because one that ends there loses its place.
+     * @param {Session} session @param {boolean} queues
+     * @returns {Promise<number>} The token.
+     */
+    async #ask(session, queues) {
+        const {members} = this.#context, {signal} = this.#options;
+        const request = this.#request(session, queues ? '10m' : '0s');
+        if (!queues) {
+            const patience = this.#patience(PATIENCE), limit = Math.min(ATTEMPT, patience / members.count);
+            return (await members.call(request, {patience, limit, signal})).json().token;
+        }
+        request.waits = true;
+        request.isUrgent = this.#interrupt.signal.aborted;
+        const interrupt = this.#interrupt = new AbortController();
+        // Timers count whole milliseconds, and this one must not be early.
+        const timer = after(this.#left() + 2, () => interrupt.abort());
+        try {
+            return (await members.attempt(request, LONGEST_WAIT, signal, interrupt.signal)).json().token;
+        } finally {
+            clearTimeout(timer);
+        }
+    }
+
+    /** @param {Session} session @param {string} wait */
+    #request(session, wait) {
+        const {shared, limit, metadata = {}} = this.#options;
+        const wish = {mode: shared ? 'shared' : undefined, limit}, body = {session: session.id, metadata};
+        if (this.#names.length === 1) {
+            return withJson('PUT', `/v1/locks/${inPath(this.#names[0])}?wait=${wait}`, {...body, ...wish});
+        }
+        return withJson('POST', '/v1/locks', {...body, locks: this.#names.map((name) => ({name, ...wish})), wait});
+    }
+
+    /**
+     * An acquire that does not wait gives the place up. A late DELETE could hit the next hold.
+     * @param {Session} session
+     */
+    async #withdraw(session) {
+        try {
+            const answer = await this.#context.members.call(this.#request(session, '0s'), TIDYING);
+            await session.release(this.#names, answer.json().token);
+        } catch (error) {
+            if (!(error instanceof GavelError)) throw error;
+        }
+    }
+
+    #left() {
+        return this.#end - performance.now();
+    }
+
+    /** @param {number} most */
+    #patience(most) {
+        return Math.min(most, Math.max(this.#left(), LEAST_PATIENCE));
+    }
+
+    async #timeout() {
+        const refusal = this.#refusal;
+        let why = refusal?.message ?? 'no keep-alive was confirmed';
+        if (refusal?.code === 'lock-held') {
+            const name = refusal.problem.lock ?? this.#names[0];
+            const request = new Request('GET', `/v1/locks/${inPath(name)}`);
+            const present = await this.#context.members.call(request, {patience: 500, limit: 250})
+                .then((answer) => answer.json().holders, () => []);
+            /** @type {{session: string, session_name?: string}[]} */
+            const holders = present.length > 0 ? present : refusal.problem.holders ?? [];
+            const shown = holders.slice(0, 3).map((each) => `${each.session} (${each.session_name ?? ''})`);
+            if (shown.length > 0) why = `${name} is held by ${shown.join(', ')}`;
+        }
+        return new LockTimeout('timed-out', `waiting for ${this.#names.join(', ')}: ${why}`);
+    }
+}
+
+/** @param {unknown} refusal @returns {refusal is GavelError} */
+function isPassing(refusal) {
+    return refusal instanceof Unavailable || ['lock-held', 'stale-token'].includes(codeOf(refusal));
+}

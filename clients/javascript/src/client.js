@@ -1,0 +1,113 @@
+// The client. index.d.ts describes the methods.
+
+import {Acquire} from './acquiring.js';
+import {Config} from './config.js';
+import {isToken} from './endpoints.js';
+import {refuseUnknown} from './errors.js';
+import {Members, PATIENCE} from './members.js';
+import {openSession} from './session.js';
+
+/** @import * as Api from '../index.js' */
+/** @import {Platform} from './platform.js' */
+/** @typedef {{platform: Platform, members: Members, clock?: () => number, warn(message: string): void}} Context */
+
+const OF_SESSIONS = ['signal', 'ttl', 'lockDelay'];
+const OF_LEADERS = [...OF_SESSIONS, 'timeout', 'metadata', 'holdAtMost', 'onLost'];
+const OF_LOCKS = [...OF_LEADERS, 'shared', 'limit', 'session'];
+
+export class Client extends Config {
+    #context;
+
+    /** @param {Platform} platform @param {Api.ClientOptions} options */
+    constructor(platform, options) {
+        refuseUnknown(options, ['endpoints', 'token', 'tokenFile', 'ca', 'cert', 'certKey', 'clock', 'warn']);
+        if (!isToken(options.token ?? '')) throw new TypeError('a token is one line of ASCII');
+        const settings = platform.settings(options);
+        /** @type {Context} */
+        const context = {platform, members: new Members(settings, platform.transport(settings)),
+                         clock: options.clock, warn: options.warn ?? ((message) => console.warn(`gavel: ${message}`))};
+        super(context);
+        this.#context = context;
+    }
+
+    /**
+     * @template T
+     * @param {string | readonly string[]} names @param {Api.LockOptions | Api.Block<T>} options
+     * @param {Api.Block<T>} [block] @returns {Promise<T>}
+     */
+    async lock(names, options, block) {
+        if (typeof options === 'function') return this.lock(names, {}, options);
+        if (typeof block !== 'function') throw new TypeError('lock() runs a function; acquire() needs none');
+        return holding(await this.acquire(names, options), block);
+    }
+
+    /** @param {string | readonly string[]} names @param {Api.LockOptions} options @returns {Promise<Api.Lock>} */
+    async acquire(names, options = {}) {
+        refuseBad(options, OF_LOCKS);
+        const {session, ttl, lockDelay, holdAtMost, onLost} = options;
+        if (session && (ttl ?? lockDelay ?? holdAtMost) !== undefined) {
+            throw new TypeError('ttl, lockDelay and holdAtMost need a session of the lock alone');
+        }
+        if (onLost === 'exit' ? !this.#context.platform.exit : onLost !== undefined && typeof onLost !== 'function') {
+            throw new TypeError('onLost is a function, or "exit" in the main thread of Node');
+        }
+        return new Acquire(this.#context, names, options).run();
+    }
+
+    /**
+     * @template T
+     * @param {string} name @param {unknown} value @param {Api.LeadOptions | Api.Block<T>} options
+     * @param {Api.Block<T>} [block] @returns {Promise<T>}
+     */
+    async lead(name, value, options, block) {
+        if (typeof options === 'function') return this.lead(name, value, {}, options);
+        if (typeof block !== 'function') throw new TypeError('lead() runs a function');
+        refuseUnknown(options, OF_LEADERS);
+        return this.lock(name, options, async (lock) => {
+            await this.put(name, value, {guard: lock, session: lock.session, signal: options.signal});
+            lock.check();
+            return block(lock);
+        });
+    }
+
+    /** @param {Api.SessionOptions} options @returns {Promise<Api.Session>} */
+    async session(options = {}) {
+        refuseBad(options, OF_SESSIONS);
+        return openSession(this.#context, options, false, PATIENCE);
+    }
+
+    close() {
+        this.#context.members.close();
+    }
+}
+
+/** @param {Api.LockOptions} options @param {string[]} known */
+function refuseBad(options, known) {
+    refuseUnknown(options, known);
+    for (const name of /** @type {const} */ (['ttl', 'lockDelay', 'timeout', 'holdAtMost'])) {
+        const time = options[name];
+        // NaN would never be reached, and a text would be appended to the clock.
+        if (time !== undefined && (typeof time !== 'number' || Number.isNaN(time))) {
+            throw new TypeError(`${name} is a number of milliseconds`);
+        }
+    }
+}
+
+/**
+ * @template T
+ * @param {Api.Lock} lock @param {Api.Block<T>} block
+ */
+async function holding(lock, block) {
+    let result;
+    try {
+        result = await block(lock);
+    } catch (error) {
+        await lock.release();
+        // Node's own functions wrap the reason of a signal.
+        const isLoss = error instanceof Error && error.name === 'AbortError' && lock.signal.aborted
+            && error.cause === lock.signal.reason;
+        throw isLoss ? lock.signal.reason : error;
+    }
+    if (!await lock.release()) lock.check();
+    return result;
+}

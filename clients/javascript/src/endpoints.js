@@ -1,0 +1,43 @@
+// Where the members are.
+
+/**
+ * @typedef {object} Endpoint
+ * @property {string} url
+ * @property {string} scheme
+ * @property {string} host The path of a Unix socket.
+ * @property {number} port
+ */
+
+/**
+ * @param {string | readonly string[]} given @param {string} scheme For those that name none.
+ * @param {boolean} hasToken
+ */
+export function parseEndpoints(given, scheme, hasToken) {
+    const texts = (typeof given === 'string' ? given.split(',') : given).map((text) => text.trim());
+    const endpoints = texts.filter(Boolean).map((text) => parse(text, scheme));
+    if (endpoints.length === 0) throw new TypeError('there is no endpoint');
+    if (hasToken && !endpoints.every(isPrivate)) {
+        throw new TypeError('a token goes only over TLS, or to this machine');
+    }
+    return endpoints;
+}
+
+/** @param {string} text */
+export function isToken(text) {
+    return /^[ -~]*$/.test(text);
+}
+
+/** @param {string} text @param {string} scheme @returns {Endpoint} */
+function parse(text, scheme) {
+    if (text.startsWith('unix:/')) return {url: text, scheme: 'unix', host: text.replace(/^unix:\/+/, '/'), port: 0};
+    const parts = /^(?:(https?):\/\/)?(\[[\da-f:.]+\]|[^\s/:@?#[\]\\]+)(?::(\d+))?\/*$/i.exec(text);
+    if (!parts) throw new TypeError(`${text} is no endpoint such as http://HOST:PORT or unix:/PATH`);
+    const port = Number(parts[3] ?? 7400);
+    const url = new URL(`${parts[1] ?? scheme}://${parts[2]}:${port}`);
+    return {url: url.origin, scheme: url.protocol.slice(0, -1), host: url.hostname.replace(/[[\]]/g, ''), port};
+}
+
+/** @param {Endpoint} endpoint */
+function isPrivate({scheme, host}) {
+    return scheme !== 'http' || /^(localhost|::1|127(\.\d+){3})$/.test(host);
+}

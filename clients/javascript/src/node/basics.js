@@ -1,0 +1,102 @@
+// Node's clocks and connections.
+
+import {existsSync, readFileSync} from 'node:fs';
+import http from 'node:http';
+import https from 'node:https';
+import {uptime} from 'node:os';
+import tls from 'node:tls';
+
+import {isToken} from '../endpoints.js';
+import {GavelError} from '../errors.js';
+import {Answer, LONGEST_WAIT} from '../members.js';
+import {idlyAfter, onAbort} from '../waiting.js';
+
+/** @import {Basics, Settings, Transport} from '../platform.js' */
+
+const CONNECTING = 2000;
+
+/** @type {Basics} */
+export const basics = {
+    now: () => Number(process.hrtime.bigint()) / 1e6,
+    clock: () => uptime() * 1000,
+    transport,
+    // process.exit() in a worker would end only the worker.
+    kill: () => process.kill(process.pid, 'SIGKILL'),
+};
+
+/** @param {Settings} settings @returns {Transport} */
+function transport(settings) {
+    // Node does not stay for the idle connections of an agent.
+    const pool = {keepAlive: true, maxFreeSockets: 8, timeout: LONGEST_WAIT};
+    const plain = new http.Agent(pool);
+    const secure = Object.assign(new https.Agent(pool), {
+        // The files are read for each connection, so a held lock outlives their renewal.
+        createConnection: (/** @type {object} */ options) => tls.connect({...options, ...certificates(settings)}),
+    });
+    return {
+        exchange: ({scheme, host, port}, {method, target, body, headers}, signal, onProgress) =>
+            new Promise((resolve, reject) => {
+                signal.throwIfAborted();
+                const request = (scheme === 'https' ? https : http).request({
+                    ...(scheme === 'unix' ? {socketPath: host} : {host, port}),
+                    agent: scheme === 'https' ? secure : plain, method, path: target,
+                    headers: {...headers, ...authorization(settings)}});
+                const fail = (/** @type {unknown} */ error) => {
+                    reject(error);
+                    request.destroy();
+                };
+                request.on('error', fail).on('close', onAbort(signal, () => fail(signal.reason)));
+                request.on('socket', (socket) => {
+                    if (!socket.connecting) return;
+                    const timer = idlyAfter(CONNECTING, () => socket.connecting && fail(new Error('no connection')));
+                    request.on('close', () => clearTimeout(timer));
+                });
+                request.on('response', (response) => {
+                    /** @type {Buffer[]} */
+                    const pieces = [];
+                    const header = (/** @type {string} */ name) => String(response.headers[name] ?? '');
+                    response.on('error', fail).on('data', (piece) => {
+                        pieces.push(piece);
+                        onProgress();
+                    }).on('end', () => {
+                        resolve(new Answer(response.statusCode ?? 0, header, new Uint8Array(Buffer.concat(pieces))));
+                    });
+                });
+                request.end(body);
+            }),
+        close() {
+            for (const agent of [plain, secure]) {
+                for (const socket of Object.values(agent.freeSockets).flat()) socket?.destroy();
+            }
+        },
+    };
+}
+
+/** @param {Settings} settings */
+function certificates({ca, cert, certKey}) {
+    const beside = cert?.replace(/(\.[^./\\]*)?$/, '.key');
+    const key = cert && (certKey ?? (beside && existsSync(beside) ? beside : cert));
+    const [trusted, own, ownKey] = [ca, cert, key].map((path) => path ? read(path) : undefined);
+    return {ca: trusted, cert: own, key: ownKey};
+}
+
+/** @param {Settings} settings */
+function authorization({token, tokenFile}) {
+    if (tokenFile) {
+        const saved = read(tokenFile);
+        // Editors and shells of Windows save a byte order mark, and some UTF-16.
+        if (saved[0] === 0xfe && saved.length % 2 === 0) saved.swap16();
+        token = saved.toString(saved[0] === 0xff ? 'utf16le' : 'utf8').trim();
+        if (!isToken(token)) throw new GavelError('bad-file', `${tokenFile} holds more than a token`);
+    }
+    return token ? {Authorization: `Bearer ${token}`} : {};
+}
+
+/** @param {string} path */
+function read(path) {
+    try {
+        return readFileSync(path);
+    } catch (error) {
+        throw new GavelError('bad-file', `${path}: ${error}`);
+    }
+}

@@ -1,0 +1,72 @@
+// The package as Node loads it.
+
+import {randomUUID} from 'node:crypto';
+import {existsSync} from 'node:fs';
+import {hostname} from 'node:os';
+import {Worker, isMainThread} from 'node:worker_threads';
+
+import {Client} from '../client.js';
+import {parseEndpoints} from '../endpoints.js';
+import {Keepers} from '../keepers.js';
+import {basics} from './basics.js';
+
+export {Conflict, GavelError, LockLost, LockTimeout, Unavailable} from '../errors.js';
+
+/** @import {ClientOptions} from '../../index.js' */
+/** @import {Platform} from '../platform.js' */
+
+const OWN_SOCKET = '/run/gavel/gaveld.sock';
+
+/** @type {Promise<Keepers> | undefined} */
+let started;
+
+/** @returns {Promise<Keepers>} */
+function startWorker() {
+    return new Promise((resolve, reject) => {
+        // The program's own flags, such as --input-type, would keep the worker from starting.
+        const worker = new Worker(new URL('./worker.js', import.meta.url), {execArgv: []});
+        const keepers = new Keepers((key, order) => worker.postMessage({key, order}));
+        worker.on('error', reject).on('exit', () => {
+            started = undefined;
+            keepers.fail();
+        }).on('message', ({isReady, key, news}) => {
+            if (!isReady) return keepers.hear(key, news);
+            worker.unref();
+            resolve(keepers);
+        });
+    });
+}
+
+/** @param {ClientOptions} options */
+function settings({endpoints, token, tokenFile, ca, cert, certKey}) {
+    const environment = (/** @type {string} */ name) => process.env[name] || undefined;
+    tokenFile ||= token ? undefined : environment('GAVEL_TOKEN_FILE');
+    certKey ||= cert ? undefined : environment('GAVEL_CERT_KEY');
+    cert ||= environment('GAVEL_CERT');
+    ca ||= environment('GAVEL_CA');
+    const hasTls = Boolean(ca || cert);
+    if (endpoints === undefined && environment('GAVEL_CLUSTER')) {
+        throw new TypeError('GAVEL_CLUSTER is only for the command line: give the endpoints');
+    }
+    endpoints ??= environment('GAVEL_ENDPOINTS')
+        ?? (!hasTls && existsSync(OWN_SOCKET) ? `unix:${OWN_SOCKET}` : '127.0.0.1');
+    return {endpoints: parseEndpoints(endpoints, hasTls ? 'https' : 'http', Boolean(token || tokenFile)),
+            token, tokenFile, ca, cert, certKey};
+}
+
+/** @type {Platform} */
+const platform = {
+    ...basics,
+    settings,
+    name: () => `${hostname()}:${process.pid}`,
+    randomKey: () => randomUUID(),
+    keepers: () => started ??= startWorker(),
+    exit: isMainThread ? (code) => process.exit(code) : undefined,
+};
+
+export class Gavel extends Client {
+    /** @param {ClientOptions} options */
+    constructor(options = {}) {
+        super(platform, options);
+    }
+}

@@ -1,0 +1,224 @@
+// A client's life in the cluster, as the program sees it. The keeper keeps it alive.
+
+import {GavelError} from './errors.js';
+import {CLOSED, ENDED, JEOPARDY, LEFT, LOST, Lease, SHARES_MEMORY} from './lease.js';
+import {Request, duration, inPath, withJson} from './members.js';
+import {idlyAfter, pause, unlessAborted} from './waiting.js';
+
+/** @import {SessionOptions} from '../index.js' */
+/** @import {Context} from './client.js' */
+/** @import {Held, News} from './keeper.js' */
+/** @import {Keepers} from './keepers.js' */
+/** @import {Lock} from './lock.js' */
+/** @import {Timer} from './waiting.js' */
+
+export const TIDYING = {patience: 2000, limit: 2000 / 3};
+// The time in which a page takes the messages that have piled up while it was blocked.
+const CATCHING_UP = 100;
+
+/**
+ * @param {Context} context @param {SessionOptions} options @param {boolean} isOfOneLock
+ * @param {number} patience
+ */
+export async function openSession(context, {ttl, lockDelay = 0, signal}, isOfOneLock, patience) {
+    const {platform, members} = context;
+    const keepers = await unlessAborted(platform.keepers(), signal);
+    ttl ??= keepers.ttl;
+    if (ttl < 5000) context.warn(`a TTL of ${ttl} ms may not outlast the election of a leader`);
+    const lease = new Lease(ttl, () => [platform.now(), (context.clock ?? platform.clock)()]);
+    const request = withJson('POST', '/v1/sessions', {
+        name: platform.name().slice(-200), ttl: duration(ttl), lock_delay: duration(lockDelay),
+        ends_with_locks: isOfOneLock});
+    request.headers['Idempotency-Key'] = platform.randomKey();
+    lease.confirm(lease.now());  // A repeat gets the session of the first attempt.
+    const limit = Math.max(Math.min(lease.attemptLimit, patience / members.count), 100);
+    const {id} = (await members.call(request, {patience, limit, signal})).json();
+    return new Session(context, keepers, id, lease, isOfOneLock);
+}
+
+export class Session {
+    isOver = false;
+    #context;
+    #isOfOneLock;
+    #callOffBeacon;
+    #wasInJeopardy = false;
+    /** @type {Map<string, () => void>} Names whose acquire is under way, with what makes it ask again. */
+    #wanted = new Map();
+    /** @type {Map<string, Lock>} */
+    #locks = new Map();
+    /** @type {Map<string, number>} The highest tokens whose release may still be on its way. */
+    #released = new Map();
+    /** @type {Promise<boolean> | undefined} */
+    #closing;
+    /** @type {Timer | undefined} */
+    #timer;
+
+    /**
+     * @param {Context} context @param {Keepers} keepers @param {string} id @param {Lease} lease
+     * @param {boolean} isOfOneLock
+     */
+    constructor(context, keepers, id, lease, isOfOneLock) {
+        this.id = id;
+        this.ttl = lease.ttl;
+        this.lease = lease;
+        this.#context = context;
+        this.#isOfOneLock = isOfOneLock;
+        const {settings, present} = context.members;
+        this.order = keepers.line((news) => this.#hear(news));
+        this.order({do: 'keep', id, ttl: lease.ttl, cells: lease.cells, skew: this.#skew(), settings, present});
+        this.#callOffBeacon = context.platform.postAtLeaving?.(settings, `/v1/sessions/${id}/end`, () => {
+            this.#end(LEFT);
+            this.#stop();
+        });
+        this.#watchLater();
+    }
+
+    close() {
+        if (!this.#closing) {
+            this.#closing = this.#tidy(new Request('DELETE', `/v1/sessions/${this.id}`))
+                .then((wasThere) => wasThere !== false).finally(this.#callOffBeacon);
+            this.#end(CLOSED);
+            this.#stop();
+        }
+        return this.#closing;
+    }
+
+    // The lease may only seem old, because the worker's news has not been taken yet.
+    mayBeBehind() {
+        return !SHARES_MEMORY && !this.isOver && this.lease.age() >= LOST;
+    }
+
+    async catchUp() {
+        if (this.mayBeBehind()) await pause(CATCHING_UP);
+    }
+
+    isFresh() {
+        return !this.isOver && this.lease.age() < JEOPARDY;
+    }
+
+    /** @param {readonly string[]} names @param {() => void} askAgain */
+    claim(names, askAgain) {
+        const taken = names.find((name) => this.#wanted.has(name) || this.#locks.has(name));
+        if (taken) throw new GavelError('already-held', `session ${this.id} has ${taken}, or waits for it`);
+        for (const name of names) this.#wanted.set(name, askAgain);
+    }
+
+    /** @param {Lock} lock */
+    adopt(lock) {
+        for (const name of lock.names) {
+            this.#wanted.delete(name);
+            this.#released.delete(name);
+            this.#locks.set(name, lock);
+        }
+    }
+
+    /** @param {readonly string[]} names */
+    forget(names) {
+        for (const name of names) {
+            this.#wanted.delete(name);
+            this.#locks.delete(name);
+        }
+    }
+
+    /** @param {string} name @param {number} token */
+    wasReleased(name, token) {
+        return token <= (this.#released.get(name) ?? 0);
+    }
+
+    /**
+     * Of a shared session. The token keeps a late request off the next hold. False: one was not held.
+     * @param {readonly string[]} names @param {number} token
+     */
+    async release(names, token) {
+        const outcomes = await Promise.all(names.map(async (name) => {
+            if (!this.wasReleased(name, token)) this.#released.set(name, token);
+            const target = `/v1/locks/${inPath(name)}?session=${this.id}&token=${token}`;
+            const wasHeld = await this.#tidy(new Request('DELETE', target));
+            // An acquire that is under way may yet be answered with this token.
+            if (wasHeld !== undefined && this.#released.get(name) === token && !this.#wanted.has(name)) {
+                this.#released.delete(name);
+            }
+            return wasHeld;
+        }));
+        return !outcomes.includes(false);
+    }
+
+    /**
+     * Undefined: no member has answered. False: the first attempt found nothing to let go of.
+     * @param {Request} request
+     */
+    async #tidy(request) {
+        try {
+            await this.#context.members.call(request, TIDYING);
+            return true;
+        } catch (error) {
+            if (error instanceof GavelError && [404, 409].includes(error.status)) return request.attempts > 1;
+            this.#context.warn(`${request.method} ${request.target} failed, so the TTL has to do it: ${error}`);
+            return undefined;
+        }
+    }
+
+    /** @param {News} news */
+    #hear(news) {
+        if (news.is === 'over') {
+            this.#end(ENDED);
+        } else if (news.is === 'lost') {
+            const lock = this.#locks.get(news.name);
+            if (lock?.token === news.token) lock.lose(news.why);
+        } else {
+            if (!SHARES_MEMORY) this.lease.confirm(news.sent);
+            news.held.forEach((held) => this.#account(held));
+        }
+    }
+
+    /** @param {Held} held */
+    #account({name, token}) {
+        const askAgain = this.#wanted.get(name);
+        if (askAgain) askAgain();  // The member at which it waits may be frozen.
+        // A request that was given up may yet be executed.
+        else if (!this.#locks.has(name) && !this.#isOfOneLock) void this.release([name], token);
+    }
+
+    /** @param {number} why */
+    #end(why) {
+        this.isOver = true;
+        this.#locks.forEach((lock) => lock.lose(why));
+        this.#wanted.forEach((askAgain) => askAgain());
+    }
+
+    #stop() {
+        clearTimeout(this.#timer);
+        this.#timer = undefined;
+        // The keeper still has to end a program that goes on working under a lock of this session.
+        if (![...this.#locks.values()].some((lock) => lock.mayExit())) this.order({do: 'drop'});
+    }
+
+    // A lock has been released, so the keeper may have nothing left to do.
+    settle() {
+        if (this.#closing) this.#stop();
+    }
+
+    #skew() {
+        const {clock, platform} = this.#context;
+        return clock ? clock() - platform.clock() : 0;
+    }
+
+    // Timers stand still while the machine sleeps, so it looks every second.
+    #watchLater() {
+        const ahead = [JEOPARDY, LOST].map((mark) => this.lease.timeUntil(mark)).filter((ms) => ms > 0);
+        this.#timer = idlyAfter(Math.min(1000, ...ahead), () => this.#watch());
+    }
+
+    async #watch() {
+        await this.catchUp();
+        if (this.isOver) return;
+        this.#watchLater();
+        if (this.#context.clock) this.order({do: 'skew', skew: this.#skew()});
+        const isInJeopardy = !this.isFresh(), isNews = isInJeopardy && !this.#wasInJeopardy;
+        this.#wasInJeopardy = isInJeopardy;
+        if (isInJeopardy) this.#locks.forEach((lock) => lock.judge());
+        if (isNews && this.#locks.size > 0) {
+            this.#context.warn(`session ${this.id} is in jeopardy: no keep-alive is confirmed`);
+        }
+    }
+}

@@ -1,0 +1,59 @@
+// Values on their way to the cluster and back, byte for byte.
+
+export class Entry {
+    /**
+     * @param {string} key @param {Uint8Array} value @param {string} contentType @param {number} revision
+     * @param {number} version
+     */
+    constructor(key, value, contentType, revision, version) {
+        this.key = key;
+        this.value = value;
+        this.contentType = contentType;
+        this.revision = revision;
+        this.version = version;
+    }
+
+    text() {
+        return new TextDecoder('utf-8', {fatal: true, ignoreBOM: true}).decode(this.value);
+    }
+
+    /** @returns {unknown} */
+    json() {
+        return JSON.parse(new TextDecoder().decode(this.value));
+    }
+}
+
+/** @param {any} item Of a list, a watch or a transaction. */
+export function entryOf(item) {
+    const text = atob(item.value), value = new Uint8Array(text.length);
+    for (let at = 0; at < text.length; at++) value[at] = text.charCodeAt(at);
+    return new Entry(item.key, value, item.content_type, item.revision, item.version);
+}
+
+/**
+ * Bytes are copied, so that a repeat sends the same ones.
+ * @param {unknown} value @returns {[body: Uint8Array, contentType: string]}
+ */
+export function encoded(value) {
+    if (value instanceof ArrayBuffer) return encoded(new Uint8Array(value));
+    if (ArrayBuffer.isView(value)) {
+        return [new Uint8Array(value.buffer, value.byteOffset, value.byteLength).slice(), 'application/octet-stream'];
+    }
+    if (typeof value === 'string') return [new TextEncoder().encode(value), 'text/plain; charset=utf-8'];
+    const json = JSON.stringify(value, (_, each) => {
+        if (typeof each === 'number' && !Number.isFinite(each)) throw new TypeError(`JSON has no ${each}`);
+        return each;
+    });
+    if (json === undefined) throw new TypeError('a value is bytes, text or what JSON can hold');
+    return [new TextEncoder().encode(json), 'application/json'];
+}
+
+/** A condition or an operation, as the HTTP API takes it. @param {Record<string, any>} part @returns {object} */
+export function sent(part) {
+    if ('put' in part) return {...part, put: sent(part.put)};
+    if (!('value' in part)) return part;
+    const [body, contentType] = encoded(part.value);
+    let text = '';
+    for (let at = 0; at < body.length; at += 8192) text += String.fromCharCode(...body.subarray(at, at + 8192));
+    return {content_type: contentType, ...part, value: btoa(text), encoding: 'base64'};
+}

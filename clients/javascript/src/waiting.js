@@ -1,0 +1,67 @@
+// Timers and signals.
+
+/** @typedef {ReturnType<typeof setTimeout>} Timer */
+
+/**
+ * setTimeout would fire at once for more than 24 days.
+ * @param {number} ms @param {() => void} work
+ */
+export function after(ms, work) {
+    return setTimeout(work, Math.min(Math.max(Math.ceil(ms), 0), 2 ** 31 - 1));
+}
+
+/**
+ * The same, but Node does not stay for it.
+ * @param {number} ms @param {() => void} work
+ */
+export function idlyAfter(ms, work) {
+    const timer = after(ms, work);
+    timer.unref?.();
+    return timer;
+}
+
+/** @type {WeakMap<AbortSignal, Set<() => void>>} */
+const listeners = new WeakMap();
+
+/**
+ * A signal gets one listener however many calls share it, for Node warns of more than ten.
+ * @param {AbortSignal | undefined} signal @param {() => void} listener
+ * @returns {() => void} It takes the listener away.
+ */
+export function onAbort(signal, listener) {
+    if (signal?.aborted) listener();
+    if (!signal || signal.aborted) return () => {};
+    const all = listeners.get(signal) ?? new Set();
+    if (!listeners.has(signal)) {
+        listeners.set(signal, all);
+        signal.addEventListener('abort', () => all.forEach((each) => each()), {once: true});
+    }
+    all.add(listener);
+    return () => all.delete(listener);
+}
+
+/**
+ * @template T
+ * @param {Promise<T>} promise @param {AbortSignal} [signal]
+ * @returns {Promise<T>}
+ */
+export function unlessAborted(promise, signal) {
+    return new Promise((resolve, reject) => {
+        const forget = onAbort(signal, () => reject(signal?.reason));
+        promise.then(resolve, reject).finally(forget);
+    });
+}
+
+/** @param {number} ms @param {AbortSignal} [signal] @returns {Promise<void>} */
+export function pause(ms, signal) {
+    return new Promise((resolve, reject) => {
+        const timer = after(ms, () => {
+            forget();
+            resolve();
+        });
+        const forget = onAbort(signal, () => {
+            clearTimeout(timer);
+            reject(signal?.reason);
+        });
+    });
+}

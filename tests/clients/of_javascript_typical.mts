@@ -1,0 +1,46 @@
+// A typical TypeScript program. It is compiled, never run.
+
+import {Conflict, Gavel, LockLost, type Lock} from 'gavel-client';
+import type * as Declared from 'gavel-client';
+import type * as InBrowser from './client/src/browser/index.js';
+import type * as InNode from './client/src/node/index.js';
+
+const gavel = new Gavel({endpoints: ['127.0.0.1:7400'], token: 'secret'});
+const signal = AbortSignal.timeout(60_000);
+
+try {
+    const revision: number = await gavel.lock('deploy', {signal, ttl: 5000, onLost: 'exit'}, async (lock) => {
+        lock.check();
+        await fetch(`/store?token=${lock.token}`, {signal: lock.signal});
+        return gavel.put('build', {number: 7}, {guard: lock, ifRevision: 0});
+    });
+    await gavel.transact([{key: 'build', revision}], [{delete: {key: 'build'}}], [{get: {key: 'build'}}]);
+} catch (error) {
+    if (error instanceof LockLost) console.log(error.detail);
+    else if (error instanceof Conflict) console.log(error.problem.revision);
+}
+
+const session = await gavel.session({ttl: 30_000});
+const lock: Lock = await gavel.acquire(['disk/a', 'disk/b'], {session, shared: true, timeout: 0});
+const wasHeld: boolean = await lock.release();
+const led: string = await gavel.lead('web/leader', 'me', (term) => term.session.id);
+for await (const entry of gavel.entries('app/')) console.log(entry.text(), wasHeld, led);
+for await (const step of gavel.watch('app/', {signal})) {
+    console.log(step.type === 'reset' ? step.reason : step.changes[0].entry?.value.length);
+}
+
+// @ts-expect-error A time is a number.
+await gavel.acquire('deploy', {ttl: '15s'});
+// @ts-expect-error A key may be missing.
+(await gavel.get('build')).text();
+// @ts-expect-error A leader shares nothing.
+await gavel.lead('web/leader', 'me', {shared: true}, () => {});
+
+// The code has all that is declared, with these types, and nothing more.
+type Same<A, B> = [A] extends [B] ? [B] extends [A] ? true : false : false;
+declare const inNode: typeof InNode, inBrowser: typeof InBrowser;
+export const fitting: (typeof Declared)[] = [inNode, inBrowser];
+export const whole: [
+    Same<keyof typeof Declared, keyof typeof InNode>, Same<keyof typeof Declared, keyof typeof InBrowser>,
+    Same<keyof Declared.Gavel, keyof InNode.Gavel>,
+] = [true, true, true];
