@@ -14,6 +14,7 @@ ROOT = pathlib.Path(__file__).resolve().parent.parent
 DOCUMENT = ROOT / 'docs/openapi.yaml'
 PAGE = ROOT / 'docs/http-reference.md'
 METHODS = ('get', 'put', 'post', 'delete')
+BYTES = 'application/octet-stream'
 HEAD = '''# HTTP reference
 
 Every operation, parameter, field and status. Made from [openapi.yaml](openapi.yaml) by
@@ -100,8 +101,9 @@ class Reference:
         schema = media.get('schema', {})
         optional = '' if body.get('required') else ' It may be absent.'
         lines = []
-        if kind == '*/*':
-            lines += [one_line(body.get('description', '')), '']
+        if kind == BYTES:
+            types = ', '.join(f'`{each}`' for each in body['content'])
+            lines += [f'Body: {types}. {one_line(body["description"])}', '']
         elif '$ref' in schema:
             lines += [f'Body, JSON: {self.type_of(schema)}.{optional}', '']
         else:
@@ -113,6 +115,8 @@ class Reference:
         bodies = []
         for kind, media in said.get('content', {}).items():
             if kind == '*/*':
+                continue
+            if kind == BYTES:
                 bodies.append('the value')
             elif kind in ('application/json', 'application/problem+json') and 'schema' in media:
                 bodies.append(self.type_of(media['schema']))

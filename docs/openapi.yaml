@@ -9,7 +9,8 @@ info:
     the conventions. Where access control is on, `x-needs` says which right an operation takes.
     A flag in a query is `true` or `false`, in upper or lower case.
 servers:
-  - url: http://127.0.0.1:7400
+  - url: /
+    description: The member that serves this document. A generated client has to be given a member's address.
 security:
   - {}
   - token: []
@@ -75,7 +76,7 @@ paths:
         - $ref: '#/components/parameters/Consistency'
         - $ref: '#/components/parameters/MinRevision'
         - $ref: '#/components/parameters/Limit'
-        - $ref: '#/components/parameters/Cursor'
+        - $ref: '#/components/parameters/CursorInQuery'
       responses:
         '200':
           description: One page, read at one revision.
@@ -106,7 +107,7 @@ paths:
 
   /v1/sessions/{id}:
     parameters:
-      - $ref: '#/components/parameters/SessionId'
+      - $ref: '#/components/parameters/SessionIdInPath'
     get:
       tags: [sessions]
       operationId: getSession
@@ -160,7 +161,7 @@ paths:
 
   /v1/sessions/{id}/keepalive:
     parameters:
-      - $ref: '#/components/parameters/SessionId'
+      - $ref: '#/components/parameters/SessionIdInPath'
     post:
       tags: [sessions]
       operationId: keepSessionAlive
@@ -210,7 +211,7 @@ paths:
 
   /v1/sessions/{id}/end:
     parameters:
-      - $ref: '#/components/parameters/SessionId'
+      - $ref: '#/components/parameters/SessionIdInPath'
     post:
       tags: [sessions]
       operationId: endSessionByPost
@@ -245,7 +246,7 @@ paths:
         - $ref: '#/components/parameters/Consistency'
         - $ref: '#/components/parameters/MinRevision'
         - $ref: '#/components/parameters/Limit'
-        - $ref: '#/components/parameters/Cursor'
+        - $ref: '#/components/parameters/CursorInQuery'
         - $ref: '#/components/parameters/Prefix'
         - name: waited
           in: query
@@ -453,8 +454,8 @@ paths:
                 type: object
                 required: [revision]
                 properties:
-                  released: {const: true}
-                  left_queue: {const: true}
+                  released: {type: boolean, const: true}
+                  left_queue: {type: boolean, const: true}
                   revision: {$ref: '#/components/schemas/Revision'}
         '202':
           description: With `ask_first`, the holders were asked to let go. They still hold the lock.
@@ -468,7 +469,7 @@ paths:
                 type: object
                 required: [asked, revision]
                 properties:
-                  asked: {const: true}
+                  asked: {type: boolean, const: true}
                   revision: {$ref: '#/components/schemas/Revision'}
         '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
@@ -531,7 +532,7 @@ paths:
         - $ref: '#/components/parameters/Consistency'
         - $ref: '#/components/parameters/MinRevision'
         - $ref: '#/components/parameters/Limit'
-        - $ref: '#/components/parameters/Cursor'
+        - $ref: '#/components/parameters/CursorInQuery'
         - $ref: '#/components/parameters/Prefix'
         - name: keys_only
           in: query
@@ -612,7 +613,7 @@ paths:
         - $ref: '#/components/parameters/IfNoneMatch'
       responses:
         '200':
-          description: The value.
+          description: The value, under the Content-Type that it was put with. With `meta` it is an Item as JSON.
           headers:
             Gavel-Revision: {$ref: '#/components/headers/Revision'}
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
@@ -629,7 +630,8 @@ paths:
             Gavel-Reason: {description: Absent when not given., schema: {type: string}}
             Gavel-Session: {description: Of an ephemeral key., schema: {$ref: '#/components/schemas/SessionId'}}
           content:
-            '*/*': {}
+            application/octet-stream: {schema: {type: string, format: binary}}
+            '*/*': {schema: {type: string, format: binary}}
         '304':
           description: The key is at a revision named in If-None-Match.
           headers:
@@ -675,12 +677,14 @@ paths:
         - $ref: '#/components/parameters/Author'
         - $ref: '#/components/parameters/Reason'
       requestBody:
-        required: false
+        required: true
         description: |
-          The value, at most 1 MiB; kept with its Content-Type, which may be any. Without one, or with `*/*`,
-          it is kept as `application/octet-stream`. A Content-Encoding is refused.
+          The value, 0 bytes to 1 MiB; kept with its Content-Type, which may be any, `application/json` too.
+          Without one, or with `*/*`, it is kept as `application/octet-stream`. A Content-Encoding is refused.
         content:
-          '*/*': {}
+          # Text comes first and JSON is not listed, or generated clients would send a Blob as `{}`.
+          text/plain; charset=utf-8: {schema: {type: string}}
+          application/octet-stream: {schema: {type: string, format: binary}}
       responses:
         '200':
           description: The key was there.
@@ -790,7 +794,7 @@ paths:
         - $ref: '#/components/parameters/Consistency'
         - $ref: '#/components/parameters/MinRevision'
         - $ref: '#/components/parameters/Limit'
-        - $ref: '#/components/parameters/Cursor'
+        - $ref: '#/components/parameters/CursorInQuery'
       responses:
         '200':
           description: One page of changes, or the difference.
@@ -986,7 +990,7 @@ paths:
 
   /v1/schemas/{prefix}:
     parameters:
-      - $ref: '#/components/parameters/RulePrefix'
+      - $ref: '#/components/parameters/RulePrefixInPath'
     get:
       tags: [config]
       operationId: getSchema
@@ -1004,10 +1008,10 @@ paths:
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
             Last-Modified: {$ref: '#/components/headers/LastModified'}
             Cache-Control: {$ref: '#/components/headers/CacheControl'}
-            X-Content-Type-Options: {schema: {const: nosniff}}
-            Content-Security-Policy: {schema: {const: sandbox}}
+            X-Content-Type-Options: {schema: {type: string, const: nosniff}}
+            Content-Security-Policy: {schema: {type: string, const: sandbox}}
           content:
-            application/schema+json: {}
+            application/schema+json: {schema: {}}
         '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
         '403': {$ref: '#/components/responses/Problem'}
@@ -1036,7 +1040,7 @@ paths:
         required: true
         description: A JSON Schema of draft-07 or 2020-12, at most 64 KiB.
         content:
-          application/schema+json: {}
+          application/schema+json: {schema: {}}
       responses:
         '200':
           description: Set; or, with `check`, what was found.
@@ -1183,7 +1187,7 @@ paths:
 
   /v1/quotas/{prefix}:
     parameters:
-      - $ref: '#/components/parameters/RulePrefix'
+      - $ref: '#/components/parameters/RulePrefixInPath'
     put:
       tags: [config]
       operationId: setQuotaOfPrefix
@@ -1267,7 +1271,6 @@ paths:
           description: Answer one JSON document, at once if there is something, else within this time (at most 10m).
           schema: {$ref: '#/components/schemas/Duration'}
         - $ref: '#/components/parameters/Values'
-        - $ref: '#/components/parameters/LastEventIdInQuery'
         - $ref: '#/components/parameters/LastEventId'
       responses:
         '200':
@@ -1280,11 +1283,6 @@ paths:
             Cache-Control: {description: no-store; of a stream., schema: {type: string}}
             X-Accel-Buffering: {description: no; of a stream., schema: {type: string}}
           content:
-            text/event-stream:
-              schema:
-                description: Each event as StreamEvent says.
-                type: string
-                contentSchema: {$ref: '#/components/schemas/StreamEvent'}
             application/json:
               schema:
                 type: object
@@ -1297,6 +1295,11 @@ paths:
                   position:
                     description: The same and the history, `since` of the next request.
                     allOf: [{$ref: '#/components/schemas/Position'}]
+            text/event-stream:
+              schema:
+                description: Each event as StreamEvent says.
+                type: string
+                contentSchema: {$ref: '#/components/schemas/StreamEvent'}
         '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
         '403': {$ref: '#/components/responses/Problem'}
@@ -1322,7 +1325,6 @@ paths:
         - $ref: '#/components/parameters/WatchedMembers'
         - $ref: '#/components/parameters/Since'
         - $ref: '#/components/parameters/Snapshot'
-        - $ref: '#/components/parameters/LastEventIdInQuery'
         - $ref: '#/components/parameters/LastEventId'
       responses:
         '200':
@@ -1609,7 +1611,7 @@ paths:
 
   /v1/members/{id}:
     parameters:
-      - $ref: '#/components/parameters/MemberId'
+      - $ref: '#/components/parameters/MemberIdInPath'
     get:
       tags: [members]
       operationId: getMember
@@ -1824,7 +1826,7 @@ paths:
 
   /v1/members/{id}/promote:
     parameters:
-      - $ref: '#/components/parameters/MemberId'
+      - $ref: '#/components/parameters/MemberIdInPath'
     post:
       tags: [members]
       operationId: promoteMember
@@ -1872,7 +1874,7 @@ paths:
 
   /v1/members/{id}/demote:
     parameters:
-      - $ref: '#/components/parameters/MemberId'
+      - $ref: '#/components/parameters/MemberIdInPath'
     post:
       tags: [members]
       operationId: demoteMember
@@ -1987,7 +1989,7 @@ paths:
           in: query
           description: What the verb is about.
           required: true
-          schema: {enum: [config, locks, members]}
+          schema: {type: string, enum: [config, locks, members]}
         - name: verb
           in: query
           description: One of that realm.
@@ -2029,7 +2031,7 @@ paths:
         - $ref: '#/components/parameters/Consistency'
         - $ref: '#/components/parameters/MinRevision'
         - $ref: '#/components/parameters/Limit'
-        - $ref: '#/components/parameters/Cursor'
+        - $ref: '#/components/parameters/CursorInQuery'
       responses:
         '200':
           description: One page.
@@ -2050,7 +2052,7 @@ paths:
 
   /v1/access/policies/{name}:
     parameters:
-      - $ref: '#/components/parameters/AccessName'
+      - $ref: '#/components/parameters/AccessNameInPath'
     get:
       tags: [access]
       operationId: getPolicy
@@ -2163,7 +2165,7 @@ paths:
         - $ref: '#/components/parameters/Consistency'
         - $ref: '#/components/parameters/MinRevision'
         - $ref: '#/components/parameters/Limit'
-        - $ref: '#/components/parameters/Cursor'
+        - $ref: '#/components/parameters/CursorInQuery'
       responses:
         '200':
           description: One page.
@@ -2184,7 +2186,7 @@ paths:
 
   /v1/access/identities/{name}:
     parameters:
-      - $ref: '#/components/parameters/AccessName'
+      - $ref: '#/components/parameters/AccessNameInPath'
     get:
       tags: [access]
       operationId: getIdentity
@@ -2303,7 +2305,7 @@ paths:
         - $ref: '#/components/parameters/Consistency'
         - $ref: '#/components/parameters/MinRevision'
         - $ref: '#/components/parameters/Limit'
-        - $ref: '#/components/parameters/Cursor'
+        - $ref: '#/components/parameters/CursorInQuery'
       responses:
         '200':
           description: One page.
@@ -2634,7 +2636,7 @@ paths:
             Gavel-Leader: {$ref: '#/components/headers/Leader'}
             X-Request-Id: {$ref: '#/components/headers/RequestId'}
             Cache-Control: {$ref: '#/components/headers/CacheControl'}
-          content: {application/json: {schema: {type: object}}}
+          content: {application/json: {schema: {type: object, additionalProperties: true}}}
         '400': {$ref: '#/components/responses/Problem'}
         default: {$ref: '#/components/responses/AnyProblem'}
 
@@ -2703,7 +2705,7 @@ components:
       description: It speaks for the identity that lists its URI, else its DNS name, else its common name.
 
   parameters:
-    AccessName:
+    AccessNameInPath:
       name: name
       in: path
       required: true
@@ -2714,7 +2716,7 @@ components:
       in: query
       description: Also end the sessions that the change leaves without a right. Of a token, all sessions of its identity.
       schema: {type: boolean}
-    SessionId:
+    SessionIdInPath:
       name: id
       in: path
       required: true
@@ -2732,7 +2734,7 @@ components:
       required: true
       description: The rest of the path, slashes included.
       schema: {$ref: '#/components/schemas/Name'}
-    RulePrefix:
+    RulePrefixInPath:
       name: prefix
       in: path
       required: true
@@ -2742,7 +2744,7 @@ components:
       name: consistency
       in: query
       description: '`stale` answers at once from the state of this member.'
-      schema: {enum: [linearizable, stale], default: linearizable}
+      schema: {type: string, enum: [linearizable, stale], default: linearizable}
     MinRevision:
       name: min_revision
       in: query
@@ -2753,7 +2755,7 @@ components:
       in: query
       description: Entries of a page.
       schema: {type: integer, minimum: 1, maximum: 1000, default: 100}
-    Cursor:
+    CursorInQuery:
       name: cursor
       in: query
       description: '`next_cursor` of the page before, in the same list; opaque.'
@@ -2769,7 +2771,7 @@ components:
       description: Say what was looked at.
       allowEmptyValue: true
       schema: {type: boolean, default: false}
-    MemberId:
+    MemberIdInPath:
       name: id
       in: path
       required: true
@@ -2808,7 +2810,7 @@ components:
       name: values
       in: query
       description: Each value of the answer is in base64, whatever its content type, and so byte for byte. Of a watch only with `wait`.
-      schema: {enum: [base64]}
+      schema: {type: string, enum: [base64]}
     Author:
       name: Gavel-Author
       in: header
@@ -2890,18 +2892,15 @@ components:
         comes back with `Last-Event-ID` resumes, and gets it only behind a `reset`.
       allowEmptyValue: true
       schema: {type: boolean, default: false}
-    LastEventIdInQuery:
+    # The header field is no parameter of its own: generators would give both the same name.
+    LastEventId:
       name: last_event_id
       in: query
       description: |
-        The same as `Last-Event-ID`, for a client that cannot set the header field. It is not looked at
-        where that field is there; an empty one counts as absent.
+        The id last seen; wins over `since`. Of another cluster, it gets a `reset`. An empty one counts as
+        absent. The header field `Last-Event-ID`, which an EventSource sends when it comes back, says the
+        same, and is read in its place.
       allowEmptyValue: true
-      schema: {$ref: '#/components/schemas/Position'}
-    LastEventId:
-      name: Last-Event-ID
-      in: header
-      description: The id last seen; wins over `since`. Of another cluster, it gets a `reset`.
       schema: {$ref: '#/components/schemas/Position'}
 
   headers:
@@ -2934,7 +2933,7 @@ components:
       schema: {type: string}
     Partial:
       description: The caller's rights do not cover the question, whatever is there.
-      schema: {const: 'true'}
+      schema: {type: string, const: 'true'}
     Link:
       description: rel="next" when there is another page (RFC 8288).
       schema: {type: string}
@@ -2951,7 +2950,7 @@ components:
         Allow: {description: With 405., schema: {type: string}}
         WWW-Authenticate: {description: With 401., schema: {type: string}}
         Gavel-Partial: {$ref: '#/components/headers/Partial'}
-        Accept-Encoding: {description: 'With 415, `unsupported-encoding`.', schema: {const: identity}}
+        Accept-Encoding: {description: 'With 415, `unsupported-encoding`.', schema: {type: string, const: identity}}
       content:
         application/problem+json:
           schema: {$ref: '#/components/schemas/Problem'}
@@ -3022,6 +3021,7 @@ components:
       maxLength: 400
     Metadata:
       type: object
+      additionalProperties: true
       description: Anything, at most 4096 bytes of JSON without numbers that a double does not hold (`1e400`).
     OpenSession:
       type: object
@@ -3048,7 +3048,7 @@ components:
         lock_delay: {$ref: '#/components/schemas/Duration'}
         metadata: {$ref: '#/components/schemas/Metadata'}
         identity: {description: 'Its owner, unless that is anonymous or was removed.', type: string}
-        ends_with_locks: {const: true}
+        ends_with_locks: {type: boolean, const: true}
         asked_to_let_go: {$ref: '#/components/schemas/AskedToLetGo'}
         created_at: {type: string, format: date-time}
         expires_in: {$ref: '#/components/schemas/ExpiresIn'}
@@ -3087,7 +3087,7 @@ components:
       type: object
       required: [mode, limit]
       properties:
-        mode: {const: exclusive}
+        mode: {type: string, const: exclusive}
         limit: {type: integer}
     AcquireLocks:
       type: object
@@ -3134,6 +3134,7 @@ components:
         ttl: {$ref: '#/components/schemas/Duration'}
     LockMode:
       description: As asked for, `exclusive` when absent, or `shared` where there is a limit.
+      type: string
       enum: [exclusive, shared]
     LockLimit:
       description: At most so many share the lock, a semaphore. Belongs to the lock for as long as anybody shares it or waits to.
@@ -3144,7 +3145,7 @@ components:
       type: object
       required: [held, name, token, session]
       properties:
-        held: {const: true}
+        held: {type: boolean, const: true}
         name: {$ref: '#/components/schemas/Name'}
         token: {$ref: '#/components/schemas/Token'}
         mode: {$ref: '#/components/schemas/LockMode'}
@@ -3159,7 +3160,7 @@ components:
       type: object
       required: [held, locks, token, session, since]
       properties:
-        held: {const: true}
+        held: {type: boolean, const: true}
         locks: {description: As they were asked for., type: array, items: {$ref: '#/components/schemas/Name'}}
         token: {$ref: '#/components/schemas/Token'}
         session: {$ref: '#/components/schemas/SessionId'}
@@ -3226,7 +3227,7 @@ components:
             session_name: {description: 'From format level 4 on, if it had one.', type: string}
             token: {$ref: '#/components/schemas/Token'}
             at: {type: string, format: date-time}
-            reason: {enum: [released, expired, ended, forced]}
+            reason: {type: string, enum: [released, expired, ended, forced]}
             author: {description: Who forced it., type: string}
             comment: {description: Why it was forced., type: string}
             identity: {$ref: '#/components/schemas/ByIdentity'}
@@ -3243,7 +3244,7 @@ components:
       properties:
         key: {$ref: '#/components/schemas/Name'}
         value: {description: 'JSON as JSON, other UTF-8 as a string, the rest in base64.'}
-        encoding: {const: base64}
+        encoding: {type: string, const: base64}
         content_type: {type: string}
         create_revision: {$ref: '#/components/schemas/Revision'}
         revision: {$ref: '#/components/schemas/Revision'}
@@ -3269,7 +3270,7 @@ components:
       type: object
       required: [kind, revision, version, time, author, reason]
       properties:
-        kind: {enum: [put, delete]}
+        kind: {type: string, enum: [put, delete]}
         revision: {$ref: '#/components/schemas/Revision'}
         version: {description: 'Of a deletion, that of the value it ended.', type: integer}
         time: {type: string, format: date-time}
@@ -3278,7 +3279,7 @@ components:
         reason: {type: string}
         content_type: {type: string}
         value: {description: 'Of a put; as in lists.'}
-        encoding: {const: base64}
+        encoding: {type: string, const: base64}
     KeyDifference:
       type: object
       required: [key, from_revision, to_revision, same, from, to]
@@ -3299,7 +3300,7 @@ components:
             Numbers that are equal as such do not differ here. Left out when it would be larger than
             1 MiB, or a value has a member twice or a number that 64 bits do not hold as written.
           type: array
-          items: {type: object}
+          items: {type: object, additionalProperties: true}
     IfAsAt:
       description: |
         Only if the keys are still what they were at this revision, such as that of a dry run; else 412.
@@ -3330,7 +3331,7 @@ components:
       type: object
       required: [revision, to_revision, restored, deleted]
       properties:
-        dry_run: {const: true}
+        dry_run: {type: boolean, const: true}
         revision:
           description: Of the change; of a dry run, that at which it was looked at.
           allOf: [{$ref: '#/components/schemas/Revision'}]
@@ -3345,7 +3346,7 @@ components:
             required: [key, kind]
             properties:
               key: {$ref: '#/components/schemas/Name'}
-              kind: {enum: [put, delete]}
+              kind: {type: string, enum: [put, delete]}
     Transaction:
       type: object
       additionalProperties: false
@@ -3391,7 +3392,7 @@ components:
         value:
           description: |
             As in a put. JSON is compared without the blanks between its tokens, all else byte for byte.
-        encoding: {const: base64}
+        encoding: {type: string, const: base64}
         content_type: {type: string, maxLength: 256}
     LockCondition:
       description: The lock is held with this token, by that session if one is named.
@@ -3423,7 +3424,7 @@ components:
               description: |
                 As in lists: JSON as JSON, which is kept as it is written here; a text; or a text of
                 base64 with `encoding`. A text is JSON, too, where `content_type` says JSON.
-            encoding: {const: base64}
+            encoding: {type: string, const: base64}
             content_type:
               description: |
                 application/json, text/plain; charset=utf-8 or application/octet-stream when absent,
@@ -3490,7 +3491,7 @@ components:
                   key: {$ref: '#/components/schemas/Name'}
                   exists: {type: boolean}
                   value: {description: 'JSON as JSON, other UTF-8 as a string, the rest in base64.'}
-                  encoding: {const: base64}
+                  encoding: {type: string, const: base64}
                   content_type: {type: string}
                   create_revision: {$ref: '#/components/schemas/Revision'}
                   revision: {$ref: '#/components/schemas/Revision'}
@@ -3513,7 +3514,7 @@ components:
           description: Empty for everything.
           oneOf:
             - $ref: '#/components/schemas/RulePrefix'
-            - const: ''
+            - {type: string, const: ''}
         revision: {$ref: '#/components/schemas/Revision'}
     Violations:
       description: At most ten.
@@ -3570,7 +3571,7 @@ components:
           description: Empty for everything.
           oneOf:
             - $ref: '#/components/schemas/RulePrefix'
-            - const: ''
+            - {type: string, const: ''}
         bytes: {$ref: '#/components/schemas/QuotaUse'}
         keys: {$ref: '#/components/schemas/QuotaUse'}
         sessions: {$ref: '#/components/schemas/QuotaUse'}
@@ -3613,7 +3614,7 @@ components:
       type: object
       required: [event, revision, key, value, content_type, version]
       properties:
-        event: {const: put}
+        event: {type: string, const: put}
         revision: {$ref: '#/components/schemas/Revision'}
         time: {$ref: '#/components/schemas/EventTime'}
         author: {description: 'As the client said, if it did.', type: string}
@@ -3622,7 +3623,7 @@ components:
         snapshot: {$ref: '#/components/schemas/OfSnapshot'}
         key: {$ref: '#/components/schemas/Name'}
         value: {description: 'JSON as JSON, other UTF-8 as a string, all else in base64.'}
-        encoding: {const: base64}
+        encoding: {type: string, const: base64}
         content_type: {type: string}
         version: {type: integer, minimum: 1}
         session: {description: Whose end deletes it., allOf: [{$ref: '#/components/schemas/SessionId'}]}
@@ -3631,7 +3632,7 @@ components:
       type: object
       required: [event, revision, key]
       properties:
-        event: {const: delete}
+        event: {type: string, const: delete}
         revision: {$ref: '#/components/schemas/Revision'}
         time: {$ref: '#/components/schemas/EventTime'}
         author: {description: 'As the client said, if it did; from format level 4 on.', type: string}
@@ -3644,13 +3645,14 @@ components:
       type: object
       required: [event, revision, lock, change, session, token, mode]
       properties:
-        event: {const: lock}
+        event: {type: string, const: lock}
         revision: {$ref: '#/components/schemas/Revision'}
         time: {$ref: '#/components/schemas/EventTime'}
         snapshot: {$ref: '#/components/schemas/OfSnapshot'}
         lock: {$ref: '#/components/schemas/Name'}
         change:
           description: '`broken` and `delay_ended` are an operator''s; of the latter `session` and `token` are those of the last release.'
+          type: string
           enum: [acquired, released, expired, broken, delay_ended]
         session: {$ref: '#/components/schemas/SessionId'}
         token: {$ref: '#/components/schemas/Token'}
@@ -3666,7 +3668,7 @@ components:
       type: object
       required: [event, revision, member_id, name, change, role, peer_address, epoch, from_slot]
       properties:
-        event: {const: member}
+        event: {type: string, const: member}
         revision: {$ref: '#/components/schemas/Revision'}
         time: {$ref: '#/components/schemas/EventTime'}
         author: {description: 'As the client said, if it did; from format level 4 on.', type: string}
@@ -3675,8 +3677,8 @@ components:
         snapshot: {$ref: '#/components/schemas/OfSnapshot'}
         member_id: {$ref: '#/components/schemas/MemberId'}
         name: {type: string}
-        change: {enum: [added, removed, promoted, demoted, moved]}
-        role: {description: 'From then on; of one that was removed, until then.', enum: [voter, learner]}
+        change: {type: string, enum: [added, removed, promoted, demoted, moved]}
+        role: {description: 'From then on; of one that was removed, until then.', type: string, enum: [voter, learner]}
         peer_address: {type: string}
         epoch: {type: integer}
         from_slot: {description: Where the set begins to govern., allOf: [{$ref: '#/components/schemas/Revision'}]}
@@ -3685,7 +3687,7 @@ components:
       type: object
       required: [event, revision]
       properties:
-        event: {const: bookmark}
+        event: {type: string, const: bookmark}
         revision: {$ref: '#/components/schemas/Revision'}
         snapshot: {description: It closes what is there., allOf: [{$ref: '#/components/schemas/OfSnapshot'}]}
     ResetEvent:
@@ -3693,19 +3695,19 @@ components:
       type: object
       required: [event, revision, oldest_revision, reason]
       properties:
-        event: {const: reset}
+        event: {type: string, const: reset}
         revision: {$ref: '#/components/schemas/Revision'}
         oldest_revision: {$ref: '#/components/schemas/Revision'}
-        reason: {enum: [compacted, other-cluster]}
+        reason: {type: string, enum: [compacted, other-cluster]}
     AccessEvent:
       description: The stream ends, for its caller may now see something else.
       type: object
       required: [event, reason, detail]
       properties:
-        event: {const: access}
-        reason: {enum: [unauthenticated, rights-changed]}
+        event: {type: string, const: access}
+        reason: {type: string, enum: [unauthenticated, rights-changed]}
         detail: {type: string}
-    OfSnapshot: {description: 'Of what is there, told first.', const: true}
+    OfSnapshot: {description: 'Of what is there, told first.', type: boolean, const: true}
     EventTime:
       description: When it happened. Of a snapshot's events only those of keys have it.
       type: string
@@ -3716,7 +3718,7 @@ components:
       type: object
       required: [event, revision, key, content_type, version]
       properties:
-        event: {const: put}
+        event: {type: string, const: put}
         revision: {$ref: '#/components/schemas/Revision'}
         time: {$ref: '#/components/schemas/EventTime'}
         author: {description: 'As the client said, if it did.', type: string}
@@ -3764,7 +3766,7 @@ components:
       type: object
       required: [event, time, cluster_id, leader_id, ready]
       properties:
-        event: {const: beat}
+        event: {type: string, const: beat}
         time: {description: By the clock that dates the changes., type: string, format: date-time}
         cluster_id: {type: string}
         cluster_name: {description: 'From `--cluster-name`.', type: string}
@@ -3776,7 +3778,7 @@ components:
       type: object
       required: [event, revision]
       properties:
-        event: {const: changed}
+        event: {type: string, const: changed}
         revision: {$ref: '#/components/schemas/Revision'}
 
     HealthEvent:
@@ -3784,7 +3786,7 @@ components:
       type: object
       required: [event, member_id, leader_id, newest_epoch, voters, alive, quorum, members, findings]
       properties:
-        event: {const: health}
+        event: {type: string, const: health}
         member_id: {description: Of the member that tells it., type: integer}
         leader_id: {description: '0: none is known.', type: integer}
         newest_epoch: {description: Pending ones included., type: integer}
@@ -3799,7 +3801,7 @@ components:
       type: object
       required: [event, sessions]
       properties:
-        event: {const: leases}
+        event: {type: string, const: leases}
         sessions:
           type: array
           items:
@@ -3829,7 +3831,7 @@ components:
       properties:
         member_id: {$ref: '#/components/schemas/MemberId'}
         name: {type: string}
-        role: {enum: [voter, learner]}
+        role: {type: string, enum: [voter, learner]}
         wants_vote: {type: boolean}
         heard: {description: Within the last 2.4 seconds., type: boolean}
         last_heard: {description: 'Of one that is not heard, and was in this run.', type: string, format: date-time}
@@ -3842,7 +3844,7 @@ components:
       type: object
       required: [level, code, who, what, advice]
       properties:
-        level: {enum: [problem, warning, note]}
+        level: {type: string, enum: [problem, warning, note]}
         code: {description: 'As `gavel doctor` has them. More may come.', type: string}
         who: {description: 'Names of members, with commas; empty for the cluster.', type: string}
         what: {type: string}
@@ -3854,7 +3856,7 @@ components:
       properties:
         member_id: {type: integer}
         name: {type: string}
-        role: {description: 'Now. Of one that comes with a pending epoch, what it will be.', enum: [voter, learner]}
+        role: {description: 'Now. Of one that comes with a pending epoch, what it will be.', type: string, enum: [voter, learner]}
         wants_vote: {description: A learner that the cluster gives a vote once it has caught up., type: boolean}
         peer_address: {description: 'Where it is now, as far as this member knows.', type: string}
         recorded_address: {description: The peer address in the replicated state., type: string}
@@ -3878,6 +3880,7 @@ components:
         client_address: {description: Checked; the member itself tells how clients reach it., type: string}
         role:
           description: A `voter`, too, is a learner first, and gets its vote once it has caught up.
+          type: string
           enum: [learner, voter]
           default: learner
         incarnation:
@@ -3892,7 +3895,7 @@ components:
         name: {type: string}
         peer_address: {type: string}
         recorded_address: {description: The peer address in the replicated state if that is another one., type: string}
-        role: {enum: [voter, learner]}
+        role: {type: string, enum: [voter, learner]}
         wants_vote: {type: boolean}
     MemberAdded:
       type: object
@@ -3900,14 +3903,14 @@ components:
       properties:
         member_id: {$ref: '#/components/schemas/MemberId'}
         name: {type: string}
-        role: {enum: [voter, learner]}
+        role: {type: string, enum: [voter, learner]}
         wants_vote: {type: boolean}
         epoch: {type: integer}
         from_slot: {description: Where the epoch begins., allOf: [{$ref: '#/components/schemas/Revision'}]}
         cluster_id: {type: string}
         alpha: {type: integer}
         format_level: {type: integer}
-        access_control: {description: The cluster has it., const: true}
+        access_control: {description: The cluster has it., type: boolean, const: true}
         initial_cluster: {description: 'As the cluster was made: name=host:port,…', type: string}
         directories:
           description: For a member that joins, the data directories by which the cluster knows the others.
@@ -3962,7 +3965,7 @@ components:
       type: object
       required: [verdict, based_on, epoch, from_slot, before, after, members, reasons]
       properties:
-        verdict: {enum: [safe, unsafe, impossible]}
+        verdict: {type: string, enum: [safe, unsafe, impossible]}
         based_on: {description: The newest epoch., type: integer}
         epoch: {type: integer}
         from_slot: {description: 'Where the epoch begins, at the earliest.', allOf: [{$ref: '#/components/schemas/Revision'}]}
@@ -3977,7 +3980,7 @@ components:
             properties:
               member_id: {description: 'null: it is given one when it is added.', type: [integer, 'null']}
               name: {type: string}
-              role: {enum: [voter, learner]}
+              role: {type: string, enum: [voter, learner]}
               wants_vote: {type: boolean}
               reachable: {description: Heard from within 5 seconds., type: boolean}
               caught_up: {description: At most 4096 slots behind this member., type: boolean}
@@ -3990,7 +3993,7 @@ components:
             required: [code, level, detail]
             properties:
               code: {type: string, examples: [no-live-majority]}
-              level: {enum: [impossible, unsafe, warning, note]}
+              level: {type: string, enum: [impossible, unsafe, warning, note]}
               detail: {type: string}
               member_id: {$ref: '#/components/schemas/MemberId'}
     Status:
@@ -3999,7 +4002,7 @@ components:
       properties:
         member_id: {type: integer}
         name: {type: string}
-        role: {enum: [leader, follower, learner]}
+        role: {type: string, enum: [leader, follower, learner]}
         leader_id: {type: integer}
         ballot: {type: integer}
         applied: {$ref: '#/components/schemas/Revision'}
@@ -4069,7 +4072,7 @@ components:
       type: object
       required: [mode, needs_certificate, plain, authorities]
       properties:
-        mode: {enum: ['off', prefer, require]}
+        mode: {type: string, enum: ['off', prefer, require]}
         needs_certificate: {description: Of whoever speaks TLS there., type: boolean}
         plain: {description: 'With `prefer`: the members that speak plain now, or the addresses of up to 16 clients that did within ten minutes.', type: array, items: {type: string}}
         authorities:
@@ -4085,7 +4088,7 @@ components:
               used_by: {description: 'This member, if its certificate comes from that CA; and up to 16 clients that showed one within ten minutes.', type: array, items: {type: string}}
     AccessName: {type: string, pattern: '^[a-z0-9][a-z0-9._-]{0,62}$'}
     ByIdentity: {description: 'That made the change, as it has proved. Absent for anonymous and the cluster.', type: string}
-    Verb: {enum: [read, write, acquire, break, quota, schema, history, backup]}
+    Verb: {type: string, enum: [read, write, acquire, break, quota, schema, history, backup]}
     Rule:
       description: |
         `app/` covers all names below it, `app` that one name, and the empty name everything.
@@ -4112,7 +4115,7 @@ components:
       additionalProperties: false
       required: [members]
       properties:
-        members: {description: '`write` includes `read`.', enum: [read, write]}
+        members: {description: '`write` includes `read`.', type: string, enum: [read, write]}
     PolicyToSet:
       type: object
       additionalProperties: false
@@ -4229,7 +4232,7 @@ components:
       type: object
       required: [enabled, changed, revision]
       properties:
-        enabled: {const: true}
+        enabled: {type: boolean, const: true}
         changed: {description: It was off before., type: boolean}
         revision: {$ref: '#/components/schemas/Revision'}
     AccessChanged:
@@ -4267,7 +4270,7 @@ components:
         detail: {type: string}
         code: {type: string, examples: [lock-held]}
         retryable: {description: 'Whether the same request may succeed later, under another Idempotency-Key if it had one. Never with `repeated`.', type: boolean}
-        repeated: {description: 'The answer of the first try under this Idempotency-Key, which nothing changes any more. What it tells is of then.', const: true}
+        repeated: {description: 'The answer of the first try under this Idempotency-Key, which nothing changes any more. What it tells is of then.', type: boolean, const: true}
         request_id: {type: string}
         holders: {description: The one that has held it longest., type: array, items: {$ref: '#/components/schemas/Holder'}}
         holder_count: {type: integer}
@@ -4298,7 +4301,7 @@ components:
           required: [prefix, what, limit, used, asked]
           properties:
             prefix: {description: Empty for everything., type: string}
-            what: {enum: [bytes, keys, sessions]}
+            what: {type: string, enum: [bytes, keys, sessions]}
             limit: {type: integer}
             used: {type: integer}
             asked: {description: On top of what is in use., type: integer}
@@ -4321,7 +4324,7 @@ components:
           type: object
           required: [realm, verbs]
           properties:
-            realm: {enum: [config, locks, members]}
+            realm: {type: string, enum: [config, locks, members]}
             verbs: {type: array, items: {$ref: '#/components/schemas/Verb'}}
             name: {type: string}
             prefix: {type: string}
@@ -4334,7 +4337,7 @@ components:
             type: object
             required: [code, detail, remedy]
             properties:
-              code: {enum: [not-in-touch, old-program, cannot-write, members-change]}
+              code: {type: string, enum: [not-in-touch, old-program, cannot-write, members-change]}
               detail: {type: string}
               remedy: {type: string}
               member_id: {$ref: '#/components/schemas/MemberId'}

@@ -59,13 +59,16 @@ export class Document {
                 const parameters = [...(item.parameters ?? []), ...(operation.parameters ?? [])]
                     .map(each => this.resolve(each));
                 const body = this.resolve(operation.requestBody);
-                const members = this.resolve(body?.content['application/json']?.schema)?.properties ?? {};
+                // A value may be JSON, too, but need not be.
+                const json = body?.content['application/octet-stream'] ? undefined : body?.content['application/json']?.schema;
+                const members = this.resolve(json)?.properties ?? {};
                 found.push({
                     id: operation.operationId,
                     method: method.toUpperCase(),
                     path,
                     parameters,
                     body,
+                    json,
                     responses: operation.responses,
                     // The components that a request is made of.
                     components: [...parameters.map(({schema}) => schema), ...Object.values(members)]

@@ -51,6 +51,7 @@ async function drive() {
         const answer = await call(members.endpoints[0], {method, target: '/v1/config/goes', headers: {}});
         if (answer.status >= 300) throw new Error(`${method} of a key: ${answer.body}`);
     }
+    await askToLetGo(operations, judge);
     await hearAll(watches, judge);
     for (let count = 0; count < wanted; ++count) {
         if (count === Math.floor(wanted / 2)) {
@@ -87,6 +88,26 @@ async function drive() {
     for (const fault of judge.judge(revoked, answer).faults) found(revoked, fault, members.endpoints[1], revoked);
     const kinds = document.content.components.schemas.StreamEvent.discriminator.mapping;
     unseen = Object.keys(kinds).filter(kind => !events.has(kind));
+}
+
+// Chance seldom asks one who holds a lock.
+async function askToLetGo(operations, judge) {
+    const [endpoint] = members.endpoints;
+    const ask = async (id, target, status, member) => {
+        const operation = operations.find(one => one.id === id);
+        const request = {operation, method: operation.method, kind: 'fit', target, headers: {}};
+        const answer = await call(endpoint, request);
+        const {faults} = judge.judge(request, answer);
+        if (answer.status !== status || !answer.body.includes(`"${member}":`)) faults.push(`no ${status} with ${member}`);
+        for (const fault of faults) found(request, fault, endpoint, request);
+        return JSON.parse(answer.body);
+    };
+    const {session} = await ask('acquireLock', '/v1/locks/asked?ttl=60s', 201, 'session');
+    await ask('keepSessionAlive', `/v1/sessions/${session}/keepalive`, 200, 'held');
+    await ask('releaseLock', '/v1/locks/asked?force=True&ask_first=TRUE&reason=stuck', 202, 'asked');
+    await ask('explainLock', '/v1/locks/asked', 200, 'asked_to_let_go');
+    await ask('getSession', `/v1/sessions/${session}`, 200, 'asked_to_let_go');
+    await ask('keepSessionAlive', `/v1/sessions/${session}/keepalive`, 404, 'code');
 }
 
 // At each member, for one of them leads.

@@ -88,7 +88,7 @@ export class Judge {
             const kinds = (contentSchema ?? media.schema).$ref.split('/').at(-1);
             return contentSchema ? this.events(body.toString(), faults, kinds) : this.unnamedEvents(body.toString(), faults, kinds);
         }
-        if (!media.schema || !/json/.test(type)) return undefined;
+        if (!media.schema || media.schema.format === 'binary' || !/json/.test(type)) return undefined;
         let parsed;
         try {
             parsed = JSON.parse(body);

@@ -3,7 +3,7 @@
 import {targetOf} from './requests.mjs';
 
 const writes = ['PUT', 'POST', 'DELETE'];
-const takesJson = request => request.operation.body?.content['application/json'] !== undefined;
+const takesJson = request => request.operation.json !== undefined;
 
 const oddities = [
     ['a parameter that there is not', request => {

@@ -51,7 +51,7 @@ export class Requests {
             request.what = `${parameter.in} parameter ${parameter.name} is ${JSON.stringify(made)?.slice(0, 60)}`;
             return true;
         });
-        const schema = operation.body?.content['application/json']?.schema;
+        const schema = operation.json;
         for (let i = 0; schema && i < 4; ++i) {
             sites.push(() => {
                 const made = values.unfit(schema);
@@ -125,11 +125,10 @@ export class Requests {
 
     addBody(request) {
         const {chance, values} = this;
-        const {body} = request.operation;
+        const {body, json} = request.operation;
         if (!body || (!body.required && chance.often(15))) return;
-        const json = body.content['application/json'];
         if (json) {
-            request.body = Buffer.from(JSON.stringify(values.valid(json.schema)));
+            request.body = Buffer.from(JSON.stringify(values.valid(json)));
             if (chance.often(50)) request.headers['Content-Type'] = 'application/json';
             return;
         }
@@ -143,6 +142,7 @@ export class Requests {
                 request.body = Buffer.from(chance.sample(fc.string({unit: 'grapheme'})));
                 break;
             default:
+                if (chance.often(50)) request.headers['Content-Type'] = chance.pick(['application/octet-stream', '*/*']);
                 request.body = Buffer.from(chance.sample(fc.uint8Array({maxLength: 40})));
         }
     }
