@@ -19,19 +19,24 @@ constexpr std::string_view reads[] = {"consistency", "min_revision"};
 constexpr std::string_view pages[] = {"consistency", "min_revision", "limit", "cursor"};
 constexpr std::string_view locks_list[] = {"consistency", "min_revision", "limit",
                                            "cursor",      "prefix",       "waited"};
-constexpr std::string_view keys_list[] = {"consistency", "min_revision", "limit",    "cursor",
-                                          "prefix",      "keys_only",    "revision", "delimiter"};
+constexpr std::string_view keys_list[] = {"consistency", "min_revision", "limit",
+                                          "cursor",      "prefix",       "keys_only",
+                                          "revision",    "delimiter",    "values"};
 constexpr std::string_view key_history[] = {"consistency", "min_revision", "limit", "cursor",
                                             "key",         "from",         "to",    "keys_only"};
 constexpr std::string_view trials[] = {"dry_run"};
-constexpr std::string_view acquire[] = {"wait", "ttl"};
-constexpr std::string_view release[] = {"session", "token", "force", "reason", "author"};
+constexpr std::string_view acquire[] = {"wait", "ttl", "leave_after"};
+constexpr std::string_view release[] = {"session", "token",  "force",
+                                        "reason",  "author", "ask_first"};
 constexpr std::string_view explain[] = {"consistency", "min_revision", "token", "session"};
 constexpr std::string_view key_read[] = {"consistency", "min_revision", "meta", "wait", "revision"};
 constexpr std::string_view key_put[] = {"session"};
 constexpr std::string_view key_remove[] = {"recursive"};
-constexpr std::string_view watches[] = {"prefix", "key",      "locks", "members",
-                                        "since",  "snapshot", "wait"};
+constexpr std::string_view watches[] = {"prefix",   "key",  "locks",  "members",      "since",
+                                        "snapshot", "wait", "values", "last_event_id"};
+constexpr std::string_view streams[] = {"prefix", "key",      "locks",        "members",
+                                        "since",  "snapshot", "last_event_id"};
+constexpr std::string_view encoded[] = {"values"};
 constexpr std::string_view watches_many[] = {"prefix", "key", "locks"};
 constexpr std::string_view pulses[] = {"prefix", "key", "locks", "lock", "session", "members"};
 constexpr std::string_view newest[] = {"consistency", "min_revision", "limit"};
@@ -89,7 +94,7 @@ constexpr std::array table{
           Capture::none,
           "",
           "",
-          {},
+          encoded,
           {},
           true,
           transact,
@@ -118,6 +123,9 @@ constexpr std::array table{
           get_session,
           any_caller},
     Route{remove, "/v1/sessions/", Capture::segment, "", "id", {}, {}, false, end_session, lets_go},
+    // A page that closes can send only a POST.
+    Route{
+        post, "/v1/sessions/", Capture::segment, "/end", "id", {}, {}, false, end_session, lets_go},
     Route{get, "/v1/locks", Capture::none, "", "", locks_list, {}, false, list_locks, any_caller},
     Route{post, "/v1/locks", Capture::none, "", "", {}, {}, true, acquire_locks, any_caller},
     Route{get, "/v1/config", Capture::none, "", "", keys_list, {}, false, list_keys, any_caller},
@@ -135,6 +143,8 @@ constexpr std::array table{
           any_caller,
           guarded},
     Route{get, "/v1/watch", Capture::none, "", "", watches, watches_many, false, watch, any_caller},
+    Route{get, "/v1/events", Capture::none, "", "", streams, watches_many, false, stream_events,
+          any_caller},
     Route{get, "/v1/pulse", Capture::none, "", "", pulses, watches_many, false, get_pulse,
           any_caller},
     Route{get,
@@ -422,6 +432,9 @@ std::optional<Problem> prepare(Call& call, const Route& route, std::string_view 
     auto parameters = Parameters::parse(call.request.query(), route.parameters, route.repeatable);
     if (!parameters) return parameters.error();
     call.parameters = *std::move(parameters);
+    const auto* values = call.parameters.find("values");
+    if (values != nullptr && *values != "base64")
+        return bad_parameter("values", "is base64 or absent");
     if (!route.takes_body && !call.request.body.empty()) {
         return Problem{ProblemCode::malformed_body, "this request takes no body"};
     }

@@ -99,6 +99,13 @@ void print_explanation(const Context& context, const nlohmann::json& lock) {
                    text_of(*last, "at")});
     }
     table.print(context);
+    for (const auto& holder : lock.value("holders", nlohmann::json::array())) {
+        const auto asked = holder.find("asked_to_let_go");
+        if (asked == holder.end()) continue;
+        context.out << text_of(holder, "session") << " was asked to let go by "
+                    << printable(text_of(*asked, "author") + ": " + text_of(*asked, "reason"))
+                    << '\n';
+    }
     const std::string limit = text_of(lock, "limit");
     if (!limit.empty()) context.out << lock_mode(lock) << " hold it\n";
     if (last != lock.end() && text_of(*last, "reason") == "forced") {
@@ -129,6 +136,7 @@ struct ReleaseOptions {
     std::string session{};
     std::optional<std::uint64_t> token{};
     bool force = false;
+    bool asks_first = false;
     std::string reason{};
     std::string author{};
 };
@@ -139,6 +147,7 @@ int release(const Context& context, const ReleaseOptions& options) {
     if (!options.session.empty()) query += "&session=" + percent_encode(options.session);
     if (options.token) query += "&token=" + std::to_string(*options.token);
     if (options.force) query += "&force=true&reason=" + percent_encode(options.reason);
+    if (options.asks_first) query += "&ask_first=true";
     if (options.force) {
         const std::string& named = options.author.empty() ? context.author : options.author;
         query += "&author=" + percent_encode(named.empty() ? login_name() : named);
@@ -155,6 +164,9 @@ int release(const Context& context, const ReleaseOptions& options) {
         context.out << text_of(*answer, "revision") << '\n';
     } else if (answer->value("left_queue", false)) {
         context.out << "left the queue of " << options.name << '\n';
+    } else if (options.asks_first) {
+        context.out << "asked for " << options.name
+                    << ": it is free when its holder has let go, or within its TTL\n";
     } else if (options.force) {
         context.out << "broke " << options.name << '\n';
     } else {
@@ -185,6 +197,8 @@ void add_break(CLI::App& group, Action& action) {
     command->add_option("--reason", options->reason, "Why; shown with the lock")->required();
     command->add_option("--author", options->author,
                         "Who does it (GAVEL_AUTHOR, else the login name)");
+    command->add_flag("--ask-first", options->asks_first,
+                      "End the holder's session gently: the lock stays until it lets go or lapses");
     add_name(*command, "--session", options->session, "Only from this session");
     add_number(*command, "--token", options->token, "Only from those with this fencing token");
     command->callback([&action, options] {

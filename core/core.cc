@@ -69,6 +69,7 @@ Core::Core(Config config, statemachine::Machine machine, const paxos::Durable& d
     // Outstanding numbers stay less than a request window apart, or a repeat could not be told.
     config_.limits.submissions =
         std::min(config_.limits.submissions, machine_.limits().request_window - 1);
+    for (const auto& waiter : machine_.waiters()) absences_.note(waiter);
     note_named_slots();
     step(paxos::Start{});
     // Nobody waits for a turn yet.
@@ -118,6 +119,7 @@ void Core::tick(Tick now, statemachine::TimeMs wall) {
     run_leader_timers();
     sluice_.tick(now_);
     expire_requests();
+    end_waits_of_the_absent();
     resend();
     seek_comparison();
     report_to_others();

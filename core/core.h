@@ -15,6 +15,7 @@
 
 #include "api/gateway.h"
 #include "api/member_plan.h"
+#include "core/absences.h"
 #include "core/clock_book.h"
 #include "core/dirty_rows.h"
 #include "core/hash_book.h"
@@ -261,6 +262,9 @@ public:
     void check_invariants() const;
 
 private:
+    // Of a member's silence: two of its reports are missing.
+    static constexpr std::uint64_t overdue_ms = 2'400;
+
     struct Pending {             // A command of an own client, not yet executed.
         std::uint64_t ticket{};  // 0: the client was answered already.
         statemachine::RequestId request{};
@@ -269,7 +273,7 @@ private:
         paxos::Tick deadline{};
         paxos::Tick last_sent{};
         bool sent{};
-        bool is_filler{};  // An empty command of seek_comparison().
+        bool is_filler{};  // No client's: whoever sent it sends another if it is lost.
         statemachine::DurationMs wait{};
         std::optional<std::weak_ptr<void>> asker{};
 
@@ -429,6 +433,7 @@ private:
     void promote_who_caught_up();
     statemachine::Revision settled() const;
     void expire_requests();
+    void end_waits_of_the_absent();
     void resend();
     void serve_ready_reads();
     void report_to_others();
@@ -508,6 +513,7 @@ private:
     std::optional<statemachine::RequestId> leader_start_;  // Proposed at this ballot.
     bool leader_started_ = false;  // ... and executed, no other one behind it.
     bool starts_anew_ = false;     // Its start is to be proposed once more.
+    Absences absences_{};
     LeaseBook leases_;
     // Of the sessions that the command in hand lets lapse: once it is executed they may be gone.
     std::map<statemachine::SessionId, statemachine::DurationMs> lock_delays_;

@@ -226,6 +226,20 @@ void Core::expire_requests() {
     });
 }
 
+// A member knows which of its own requests are open. The leader speaks for one that is silent.
+void Core::end_waits_of_the_absent() {
+    const auto unasked = [this](const statemachine::Waiter& waiter) -> std::optional<Tick> {
+        if (waiter.member == config_.self.number)
+            return waits_.contains(waiter.place) ? std::nullopt : std::optional(now_);
+        const auto contact = contact_.find({waiter.member});
+        const Tick heard =
+            std::max(led_since_, contact != contact_.end() ? contact->second : Tick{});
+        return leader_started_ && now_ - heard > overdue_ms ? std::optional(heard) : std::nullopt;
+    };
+    for (auto& command : absences_.due(now_, unasked))
+        send_off(0, {.command = std::move(command), .timeout = std::chrono::seconds(1)});
+}
+
 // ---- Reads --------------------------------------------------------------------------------------
 
 void Core::read(std::uint64_t ticket, const api::ReadOptions& options) {

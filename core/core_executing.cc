@@ -271,6 +271,11 @@ void Core::tell_who_waits(const statemachine::Entry& entry, const statemachine::
 
     for (const auto& row : applied.changed) {
         if (row.key.table != Table::waiters) continue;
+        if (const auto* waiter = std::get_if<Ptr<Waiter>>(&row.value)) {
+            absences_.note(*waiter);
+        } else {
+            absences_.forget(place_in(row.key));
+        }
         const auto found = waits_.find(place_in(row.key));
         if (found == waits_.end()) continue;
         Waits& waits = found->second;

@@ -240,7 +240,7 @@ void Core::confirm_keep_alive(const Confirming& confirming) {
         return answer_keep_alive(confirming, {.verdict = verdict});
     }
     const auto session = machine_.session(confirming.session);
-    if (session == nullptr ||
+    if (session == nullptr || session->dismissed != 0 ||
         !leases_.renew(session->id, static_cast<std::uint64_t>(session->ttl), now_)) {
         answer_keep_alive(confirming, {.verdict = Verdict::not_found});
         return;

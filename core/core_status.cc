@@ -18,7 +18,6 @@ using statemachine::Revision;
 constexpr std::uint64_t report_every_ms = 1'000;
 constexpr std::uint64_t forget_after_ms = 60'000;
 constexpr std::uint64_t silence_ms = 10'000;
-constexpr std::uint64_t overdue_ms = 2'400;  // Two reports are missing.
 
 // Each once, as the first epoch that has it says.
 std::vector<statemachine::Member> members_of_window(const statemachine::Globals& globals) {

@@ -46,7 +46,7 @@ void put(const ExpireSession& from, schema::Entry& to) {
 }
 
 void put(const AcquireLock& from, schema::Entry& to) {
-    static_assert(fields_of<AcquireLock> == 7);
+    static_assert(fields_of<AcquireLock> == 8);
     auto& command = *to.mutable_acquire_lock();
     command.set_name(from.name);
     command.set_session(from.session);
@@ -55,10 +55,11 @@ void put(const AcquireLock& from, schema::Entry& to) {
     command.set_mode(static_cast<schema::LockMode>(from.mode));
     command.set_limit(from.limit);
     command.set_ttl_ms(from.ttl);
+    command.set_leave_after_ms(from.leave_after);
 }
 
 void put(const AcquireLocks& from, schema::Entry& to) {
-    static_assert(fields_of<AcquireLocks> == 5);
+    static_assert(fields_of<AcquireLocks> == 6);
     static_assert(fields_of<AcquireLocks::Wanted> == 3);
     auto& command = *to.mutable_acquire_locks();
     command.set_session(from.session);
@@ -71,15 +72,17 @@ void put(const AcquireLocks& from, schema::Entry& to) {
     put_details(from.details, command);
     command.set_wait_ms(from.wait);
     command.set_ttl_ms(from.ttl);
+    command.set_leave_after_ms(from.leave_after);
 }
 
 void put(const ReleaseLock& from, schema::Entry& to) {
-    static_assert(fields_of<ReleaseLock> == 6);
+    static_assert(fields_of<ReleaseLock> == 7);
     auto& command = *to.mutable_release_lock();
     command.set_name(from.name);
     if (from.session) command.set_session(*from.session);
     if (from.token) command.set_token(*from.token);
     command.set_force(from.force);
+    command.set_asks_first(from.asks_first);
     command.set_reason(from.reason);
     command.set_author(from.author);
 }
@@ -350,24 +353,26 @@ LockMode take_mode(const M& from, Check& check) {
 }
 
 AcquireLock take(schema::AcquireLock& from, Check& check) {
-    static_assert(fields_of<AcquireLock> == 7);
+    static_assert(fields_of<AcquireLock> == 8);
     return {.name = check.text(from.mutable_name(), name_bytes_max),
             .session = from.session(),
             .details = take_details(from, check),
             .wait = check.duration(from.wait_ms()),
             .mode = take_mode(from, check),
             .limit = from.limit(),
-            .ttl = check.duration(from.ttl_ms())};
+            .ttl = check.duration(from.ttl_ms()),
+            .leave_after = check.duration(from.leave_after_ms())};
 }
 
 AcquireLocks take(schema::AcquireLocks& from, Check& check) {
-    static_assert(fields_of<AcquireLocks> == 5);
+    static_assert(fields_of<AcquireLocks> == 6);
     static_assert(fields_of<AcquireLocks::Wanted> == 3);
     AcquireLocks command{.session = from.session(),
                          .locks = {},
                          .details = take_details(from, check),
                          .wait = check.duration(from.wait_ms()),
-                         .ttl = check.duration(from.ttl_ms())};
+                         .ttl = check.duration(from.ttl_ms()),
+                         .leave_after = check.duration(from.leave_after_ms())};
     const auto count = static_cast<std::size_t>(from.locks_size());
     check.that(count >= 1 && count <= locks_per_command_max);
     std::set<std::string> names;
@@ -383,11 +388,12 @@ AcquireLocks take(schema::AcquireLocks& from, Check& check) {
 }
 
 ReleaseLock take(schema::ReleaseLock& from, Check& check) {
-    static_assert(fields_of<ReleaseLock> == 6);
+    static_assert(fields_of<ReleaseLock> == 7);
     ReleaseLock command{.name = check.text(from.mutable_name(), name_bytes_max)};
     if (from.has_session()) command.session = from.session();
     if (from.has_token()) command.token = from.token();
     command.force = from.force();
+    command.asks_first = from.asks_first();
     command.reason = check.text(from.mutable_reason(), label_bytes_max);
     command.author = check.text(from.mutable_author(), label_bytes_max);
     return command;

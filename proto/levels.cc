@@ -40,6 +40,15 @@ struct LevelOfCommand {
         static_assert(fields_of<RollBack> == 8);
         return command.if_as_at ? signature_level : first_level;
     }
+    template <OneOf<AcquireLock, AcquireLocks> Acquire>
+    FormatLevel operator()(const Acquire& command) const {
+        static_assert(fields_of<AcquireLock> == 8 && fields_of<AcquireLocks> == 6);
+        return command.leave_after != 0 ? courtesy_level : first_level;
+    }
+    FormatLevel operator()(const ReleaseLock& command) const {
+        static_assert(fields_of<ReleaseLock> == 7);
+        return command.asks_first ? courtesy_level : first_level;
+    }
     FormatLevel operator()(const AddMember& change) const {
         static_assert(fields_of<AddMember> == 5);
         return change.newest_level != 0 ? 2 : 1;
@@ -57,22 +66,21 @@ struct LevelOfCommand {
         return access_level;
     }
 
-    template <OneOf<LeaderStart, OpenSession, EndSession, ExpireSession, AcquireLock, ReleaseLock,
-                    LeaveQueue, EndLockDelay, PutKey, DeleteKey, PinMembers, AcquireLocks, Transact,
-                    DeletePrefix, ExpireSessions, SetRole, RemoveMember>
-                  Unchanged>
+    template <
+        OneOf<LeaderStart, OpenSession, EndSession, ExpireSession, LeaveQueue, EndLockDelay, PutKey,
+              DeleteKey, PinMembers, Transact, DeletePrefix, ExpireSessions, SetRole, RemoveMember>
+            Unchanged>
     FormatLevel operator()(const Unchanged&) const {
         static_assert(
             fields_of<LeaderStart> + fields_of<OpenSession> + fields_of<EndSession> +
-                fields_of<ExpireSession> + fields_of<AcquireLock> + fields_of<LockDetails> +
-                fields_of<ReleaseLock> + fields_of<LeaveQueue> + fields_of<EndLockDelay> +
-                fields_of<PutKey> + fields_of<Precondition> + fields_of<Guard> +
-                fields_of<DeleteKey> + fields_of<PinMembers> + fields_of<PinMembers::Pin> +
-                fields_of<AcquireLocks> + fields_of<AcquireLocks::Wanted> + fields_of<Transact> +
+                fields_of<ExpireSession> + fields_of<LockDetails> + fields_of<LeaveQueue> +
+                fields_of<EndLockDelay> + fields_of<PutKey> + fields_of<Precondition> +
+                fields_of<Guard> + fields_of<DeleteKey> + fields_of<PinMembers> +
+                fields_of<PinMembers::Pin> + fields_of<AcquireLocks::Wanted> + fields_of<Transact> +
                 fields_of<Compare> + fields_of<PutOperation> + fields_of<DeleteOperation> +
                 fields_of<GetOperation> + fields_of<DeletePrefix> + fields_of<ExpireSessions> +
                 fields_of<SetRole> + fields_of<RemoveMember> ==
-            86);
+            68);
         return first_level;
     }
 };

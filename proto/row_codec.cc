@@ -18,7 +18,7 @@ namespace {
 using namespace statemachine;  // NOLINT(google-build-using-namespace)
 
 void put_into(const Session& from, schema::Session& to) {
-    static_assert(fields_of<Session> == 9);
+    static_assert(fields_of<Session> == 12);
     to.set_id(from.id);
     to.set_name(from.name);
     to.set_ttl_ms(from.ttl);
@@ -27,6 +27,9 @@ void put_into(const Session& from, schema::Session& to) {
     to.set_created_at(from.created_at);
     to.set_ends_with_locks(from.ends_with_locks);
     to.set_owner(from.owner);
+    to.set_dismissed(from.dismissed);
+    to.set_dismissed_by(from.dismissed_by);
+    to.set_dismissed_for(from.dismissed_for);
     if (from.ending) to.set_ending(static_cast<schema::LastRelease::Reason>(*from.ending));
 }
 
@@ -64,7 +67,7 @@ void put_into(const Lock& from, schema::Lock& to) {
 }
 
 void put_into(const Waiter& from, schema::Waiter& to) {
-    static_assert(fields_of<Waiter> == 12);
+    static_assert(fields_of<Waiter> == 14);
     to.set_lock(from.lock);
     to.set_session(from.session);
     to.set_place(from.place);
@@ -77,6 +80,8 @@ void put_into(const Waiter& from, schema::Waiter& to) {
     to.set_limit(from.limit);
     put_caller(from.caller, to);
     to.set_identity(from.identity);
+    to.set_leave_after_ms(from.leave_after);
+    to.set_member(from.member);
 }
 
 void put_into(const KeyValue& from, schema::KeyValue& to) {
@@ -213,7 +218,7 @@ void put_into(const Quota& from, schema::Quota& to) {
 }
 
 Session take(schema::Session& from, Check& check) {
-    static_assert(fields_of<Session> == 9);
+    static_assert(fields_of<Session> == 12);
     Session session{.id = from.id(),
                     .name = check.text(from.mutable_name(), label_bytes_max),
                     .ttl = check.duration(from.ttl_ms()),
@@ -221,7 +226,10 @@ Session take(schema::Session& from, Check& check) {
                     .metadata = check.text(from.mutable_metadata(), metadata_bytes_max),
                     .created_at = from.created_at(),
                     .ends_with_locks = from.ends_with_locks(),
-                    .owner = from.owner()};
+                    .owner = from.owner(),
+                    .dismissed = from.dismissed(),
+                    .dismissed_by = check.text(from.mutable_dismissed_by(), label_bytes_max),
+                    .dismissed_for = check.text(from.mutable_dismissed_for(), label_bytes_max)};
     if (from.has_ending()) {
         session.ending = check.alternative<ReleaseReason::forced>(from.ending());
         check.that(session.ending == ReleaseReason::session_ended ||
@@ -268,7 +276,7 @@ Lock take(schema::Lock& from, Check& check) {
 }
 
 Waiter take(schema::Waiter& from, Check& check) {
-    static_assert(fields_of<Waiter> == 12);
+    static_assert(fields_of<Waiter> == 14);
     return {
         .lock = check.text(from.mutable_lock(), name_bytes_max),
         .session = from.session(),
@@ -281,7 +289,9 @@ Waiter take(schema::Waiter& from, Check& check) {
         .mode = check.alternative<LockMode::shared>(from.mode()),
         .limit = from.limit(),
         .caller = take_caller(from, check),
-        .identity = from.identity()};
+        .identity = from.identity(),
+        .leave_after = check.duration(from.leave_after_ms()),
+        .member = check.member(from.member())};
 }
 
 KeyValue take(schema::KeyValue& from, Check& check) {

@@ -52,6 +52,8 @@ struct AcquireLock {
     // At most so many share the lock: a semaphore. 0: as many as may share any lock.
     std::uint64_t limit{};
     DurationMs ttl{};  // Of the session that is opened.
+    // The wait ends when no request for it was open for so long. 0: the place stays.
+    DurationMs leave_after{};
     bool operator==(const AcquireLock&) const = default;
 };
 
@@ -65,6 +67,8 @@ struct ReleaseLock {
     bool force{};
     std::string reason{};  // Of force: why, and by whom, in words.
     std::string author{};
+    // Of force: the holders' sessions are only dismissed, and the outcome is LockHeld.
+    bool asks_first{};
     bool operator==(const ReleaseLock&) const = default;
 };
 
@@ -282,6 +286,7 @@ struct AcquireLocks {
     LockDetails details{};        // Of each.
     DurationMs wait{};            // 0: do not queue.
     DurationMs ttl{};             // Of the session that is opened.
+    DurationMs leave_after{};     // As in AcquireLock.
     bool operator==(const AcquireLocks&) const = default;
 };
 

@@ -12,7 +12,8 @@ using FormatLevel = std::uint64_t;
 inline constexpr FormatLevel first_level = 1;
 inline constexpr FormatLevel access_level = 3;
 inline constexpr FormatLevel signature_level = 4;
+inline constexpr FormatLevel courtesy_level = 5;
 // This program executes all levels up to here.
-inline constexpr FormatLevel newest_level = 4;
+inline constexpr FormatLevel newest_level = 5;
 
 }  // namespace gavel::statemachine

@@ -17,6 +17,7 @@ Outcome Locks::acquire(Step& step, const AcquireLock& command, std::string_view 
                                .details = command.details,
                                .wait = command.wait,
                                .ttl = command.ttl,
+                               .leave_after = command.leave_after,
                                .idempotency_key = idempotency_key});
 }
 
@@ -26,11 +27,13 @@ Outcome Locks::acquire(Step& step, const AcquireLocks& command, std::string_view
                                .details = command.details,
                                .wait = command.wait,
                                .ttl = command.ttl,
+                               .leave_after = command.leave_after,
                                .idempotency_key = idempotency_key});
 }
 
 Outcome Locks::acquire(Step& step, const Asked& asked) {
-    if (asked.session != 0 && !sessions_.contains(asked.session)) {
+    // A grant would give a dismissed session its time anew.
+    if (asked.session != 0 && !sessions_.is_welcome(asked.session)) {
         return SessionNotFound{asked.session};
     }
     if (asked.session == 0) {
@@ -144,7 +147,9 @@ Outcome Locks::enqueue(Step& step, const Asked& asked, const std::string& blocke
                    .mode = wanted.mode,
                    .limit = wanted.limit,
                    .caller = step.caller != nullptr ? *step.caller : Caller{},
-                   .identity = step.owner()});
+                   .identity = step.owner(),
+                   .leave_after = asked.leave_after,
+                   .member = asked.leave_after > 0 ? step.member : MemberNumber{}});
         count_wait(*waiter);
         step.rows.put(waiter_row(*waiter), waiter);
         touches_.note(step.revision, at->first, session);
@@ -212,6 +217,8 @@ Outcome Locks::ask_again(Step& step, Revision place, const Asked& asked) {
         waiter.idempotency_key = asked.idempotency_key;
         waiter.caller = step.caller != nullptr ? *step.caller : Caller{};
         waiter.identity = step.owner();
+        waiter.leave_after = asked.leave_after;
+        waiter.member = asked.leave_after > 0 ? step.member : MemberNumber{};
         count_wait(waiter);
         uncount_wait(*present);
         present = std::make_shared<const Waiter>(std::move(waiter));
@@ -220,16 +227,16 @@ Outcome Locks::ask_again(Step& step, Revision place, const Asked& asked) {
     return LockQueued{.attempt = step.revision, .position = position};
 }
 
-void Locks::change_caller(Step& step, const std::string& lock, SessionId session,
-                          Revision attempt) {
+void Locks::change_asker(Step& step, const std::string& lock, SessionId session, Revision attempt) {
     const auto place = claims_.place(session, lock);
     if (!place) return;
     Ptr<Waiter>& present = locks_.find(lock)->second.queue[*place];
-    if (present->attempt != attempt || present->caller == *step.caller) return;
+    Waiter waiter = *present;
+    if (step.caller != nullptr) waiter.caller = *step.caller;
+    if (waiter.leave_after > 0) waiter.member = step.member;
+    if (present->attempt != attempt || waiter == *present) return;
     RowKey row = waiter_row(*present);
     const std::uint64_t replaced = row_hash(row, present);
-    Waiter waiter = *present;
-    waiter.caller = *step.caller;
     present = std::make_shared<const Waiter>(std::move(waiter));
     step.rows.put(std::move(row), present, replaced);
 }

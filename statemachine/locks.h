@@ -53,7 +53,7 @@ public:
                           std::size_t most, Names& touched);
     void hand_on(Step& step, Names touched);
     // If that attempt still waits there, it does so by the step's caller from now on.
-    void change_caller(Step& step, const std::string& lock, SessionId session, Revision attempt);
+    void change_asker(Step& step, const std::string& lock, SessionId session, Revision attempt);
     // Ends the waits that `may_go_on` refuses. Others move up only by hand_on(), so that none of
     // these is granted anything on the way.
     void end_waits(Step& step, const std::function<bool(const Waiter&)>& may_go_on, Names& touched);
@@ -113,6 +113,7 @@ private:
         const LockDetails& details;
         DurationMs wait{};
         DurationMs ttl{};
+        DurationMs leave_after{};
         std::string_view idempotency_key{};
     };
     struct Letting {  // Why and how a holder lets go.

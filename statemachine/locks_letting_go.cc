@@ -65,10 +65,17 @@ Outcome Locks::break_lock(Step& step, Table::iterator at, const ReleaseLock& com
         if (meant) broken.push_back(key);
     }
     const bool everything = !command.session && !command.token;
-    const bool ends_delay = everything && is_delayed(at->second);
+    const bool ends_delay = everything && !command.asks_first && is_delayed(at->second);
     if (broken.empty() && !ends_delay) {
         const auto& holders = at->second.holders;
         return NotHolder{holders.empty() ? 0 : holders.begin()->second.holder->session};
+    }
+    if (command.asks_first) {
+        for (const auto& [token, session] : broken) {
+            sessions_.dismiss(step, session, command.author, command.reason);
+            touches_.note(step.revision, at->first, session);
+        }
+        return refusal(command.name, 0, false);
     }
     for (const auto& [token, session] : broken) {
         vacate(step, at, session,

@@ -71,7 +71,8 @@ public:
                   .time = globals_.time,
                   .age_clock = age_clock(globals_),
                   .spares_room = entry.spares_room,
-                  .rows = rows_};
+                  .rows = rows_,
+                  .member = entry.request.member};
         idempotency_.expire(step);
         versions_.expire(step);
         if (!globals_.removed.empty()) {
@@ -182,11 +183,11 @@ private:
         return answer;
     }
 
-    // The token of the first try may be on its way out.
+    // The token of the first try may be on its way out, and its member may be gone.
     void pass_wait_on(Step& step, const Command& command, const LockQueued& queued) {
         const auto pass_on = [&](const std::string& lock, SessionId session) {
-            locks_.change_caller(step, lock, session != 0 ? session : queued.session,
-                                 queued.attempt);
+            locks_.change_asker(step, lock, session != 0 ? session : queued.session,
+                                queued.attempt);
         };
         if (const auto* one = std::get_if<AcquireLock>(&command)) pass_on(one->name, one->session);
         if (const auto* several = std::get_if<AcquireLocks>(&command)) {
@@ -204,8 +205,7 @@ private:
         if (const auto seen = idempotency_.find(step, key)) {
             if (seen->fingerprint != key.fingerprint) return {IdempotencyKeyReused{}, now, false};
             const auto* queued = std::get_if<LockQueued>(&seen->outcome);
-            if (queued != nullptr && step.caller != nullptr)
-                pass_wait_on(step, entry.command, *queued);
+            if (queued != nullptr) pass_wait_on(step, entry.command, *queued);
             return {seen->outcome, seen->revision, true};
         }
         const Idempotency::Room room = idempotency_.make_room(step, key.key, entry.command);

@@ -31,12 +31,15 @@ struct Fields {
     void add(std::monostate) {}
 
     void add(const Session& session) {
-        static_assert(fields_of<Session> == 9);
+        static_assert(fields_of<Session> == 12);
         digest.number(session.id).text(session.name).number(unsigned_of(session.ttl));
         digest.number(unsigned_of(session.lock_delay)).text(session.metadata);
         digest.number(unsigned_of(session.created_at)).number(session.ends_with_locks ? 1 : 0);
         digest.number(session.ending ? 1 + ordinal(*session.ending) : 0);
         add_if_set(digest, 12, session.owner);
+        add_if_set(digest, 13, session.dismissed);
+        add_if_set(digest, 14, session.dismissed_by);
+        add_if_set(digest, 15, session.dismissed_for);
     }
 
     void add(const LockDetails& details) {
@@ -71,7 +74,7 @@ struct Fields {
     }
 
     void add(const Waiter& waiter) {
-        static_assert(fields_of<Waiter> == 12);
+        static_assert(fields_of<Waiter> == 14);
         digest.text(waiter.lock).number(waiter.session).number(waiter.place);
         digest.number(waiter.attempt).number(unsigned_of(waiter.wait));
         digest.number(unsigned_of(waiter.since));
@@ -86,6 +89,8 @@ struct Fields {
             for (const auto& name : waiter.caller.names) digest.text(name);
         }
         add_if_set(digest, 12, waiter.identity);
+        add_if_set(digest, 13, unsigned_of(waiter.leave_after));
+        add_if_set(digest, 14, waiter.member);
     }
 
     void add(const KeyValue& value) {

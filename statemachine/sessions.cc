@@ -58,6 +58,25 @@ void Sessions::end(Step& step, SessionId id, ReleaseReason reason) {
     step.rows.put(std::move(row), ended, replaced);
 }
 
+void Sessions::dismiss(Step& step, SessionId id, const std::string& author,
+                       const std::string& reason) {
+    if (!is_welcome(id)) return;
+    Ptr<Session>& present = sessions_.at(id);
+    RowKey row = session_row(id);
+    const std::uint64_t replaced = row_hash(row, present);
+    Session session = *present;
+    session.dismissed = step.revision;
+    session.dismissed_by = author;
+    session.dismissed_for = reason;
+    present = std::make_shared<const Session>(std::move(session));
+    step.rows.put(std::move(row), present, replaced);
+}
+
+bool Sessions::is_welcome(SessionId id) const {
+    const auto at = sessions_.find(id);
+    return at != sessions_.end() && at->second->dismissed == 0;
+}
+
 void Sessions::close(Step& step, SessionId id) {
     const auto at = ending_.find(id);
     invariant(at != ending_.end(), "only a session that has ended is forgotten");

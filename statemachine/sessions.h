@@ -24,12 +24,16 @@ public:
     Outcome open(Step& step, const OpenSession& command);
     // It ends here. What it held is still its own until it is freed; then close() forgets it.
     void end(Step& step, SessionId id, ReleaseReason reason);
+    // See Session::dismissed. The first dismissal stands, and one that is ending needs none.
+    void dismiss(Step& step, SessionId id, const std::string& author, const std::string& reason);
     std::optional<Outcome> forbids_another(const Step& step) const;
     void close(Step& step, SessionId id);
 
     void load(Ptr<Session> session);
 
     bool contains(SessionId id) const { return sessions_.contains(id); }
+    // It lives, and is not dismissed.
+    bool is_welcome(SessionId id) const;
     Ptr<Session> find(SessionId id) const;
     const std::map<SessionId, Ptr<Session>>& all() const { return sessions_; }
     Ptr<Session> find_ending(SessionId id) const;

@@ -24,6 +24,11 @@ struct Session {
     // Why it has ended, while commands still free what it held; none: it lives.
     std::optional<ReleaseReason> ending{};
     IdentityId owner{};
+    // An operator wants one of its locks. It is kept alive no more and acquires nothing, and has
+    // all that it has until it lets go or lapses. 0: nobody has asked.
+    Revision dismissed{};
+    std::string dismissed_by{};
+    std::string dismissed_for{};
     bool operator==(const Session&) const = default;
 };
 
@@ -79,6 +84,8 @@ struct Waiter {
     std::uint64_t limit{};
     Caller caller{};  // Of the latest acquire: the wait ends with its right.
     IdentityId identity{};
+    DurationMs leave_after{};  // Of the latest acquire.
+    MemberNumber member{};     // That its latest request came through; only with `leave_after`.
     bool operator==(const Waiter&) const = default;
 };
 

@@ -34,7 +34,9 @@ Result<statemachine::PutKey, Problem> parse_put(Call& call) {
     static_assert(fields_of<statemachine::PutKey> == 9);
     statemachine::PutKey command;
     const auto* type = call.request.header("content-type");
-    command.content_type = type != nullptr && !type->empty() ? *type : default_content_type;
+    // Generated clients send the wildcard, which is no type.
+    const bool has_type = type != nullptr && !type->empty() && *type != "*/*";
+    command.content_type = has_type ? *type : default_content_type;
     if (const auto unfit = check_content_type(command.content_type)) {
         return Problem{ProblemCode::bad_header, "Content-Type: " + unfit->why};
     }
@@ -94,16 +96,16 @@ Response was_deleted(const Call& call, const Executed& executed) {
 
 }  // namespace
 
-void write_item(JsonWriter& json, const KeyValue& value, bool with_value) {
+void write_item(JsonWriter& json, const KeyValue& value) {
     json.open('{');
-    write_item_members(json, value, with_value);
+    write_item_members(json, value, Values::with);
     json.close('}');
 }
 
-void write_item_members(JsonWriter& json, const KeyValue& value, bool with_value) {
+void write_item_members(JsonWriter& json, const KeyValue& value, Values values) {
     static_assert(fields_of<KeyValue> == 13);
     json.text("key", value.key);
-    if (with_value) write_value(json, value);
+    write_value(json, value, values);
     json.text("content_type", value.content_type).number("create_revision", value.created);
     json.number("revision", value.modified).number("version", value.version);
     json.text("author", value.author).text("reason", value.reason);
@@ -167,7 +169,7 @@ Response key_response(const Call& call, const Ptr<KeyValue>& value,
     }
     if (conditions.meta) {
         JsonWriter json;
-        write_item(json, *value, true);
+        write_item(json, *value);
         response.add("Content-Type", "application/json");
         response.body = json.take();
         return response;

@@ -91,7 +91,7 @@ Response children_listed(const Call& call, const Children& children) {
     std::size_t count = 0;
     for (; count < children.all.size() && json.size() < page_bytes_max; ++count) {
         if (const auto& value = children.all[count].value)
-            write_listed_item(json, *value, !children.keys_only);
+            write_listed_item(json, *value, values_for(call.parameters, children.keys_only));
     }
     json.close(']').key("folders").open('[');
     for (const Child& child : std::span(children.all).first(count)) {

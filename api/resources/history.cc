@@ -159,7 +159,7 @@ struct Pair {
 void write_side(JsonWriter& json, std::string_view name, const Ptr<KeyValue>& value) {
     json.key(name);
     if (value) {
-        write_item(json, *value, true);
+        write_item(json, *value);
     } else {
         json.null();
     }

@@ -126,7 +126,7 @@ Response render(Call& call, const Listed& listed) {
     json.open('{').number("revision", listed.revision).key("items").open('[');
     std::size_t count = 0;
     for (; count < keys.size() && json.size() < page_bytes_max; ++count) {
-        write_listed_item(json, *keys[count], !listed.keys_only);
+        write_listed_item(json, *keys[count], values_for(call.parameters, listed.keys_only));
     }
     std::string next;
     if (count < keys.size()) {
@@ -141,8 +141,8 @@ Response render(Call& call, const Listed& listed) {
 
 }  // namespace
 
-void write_listed_item(JsonWriter& json, const KeyValue& value, bool with_value) {
-    write_item_members(json.open('{'), value, with_value);
+void write_listed_item(JsonWriter& json, const KeyValue& value, Values values) {
+    write_item_members(json.open('{'), value, values);
     json.number("size", value.value.size()).close('}');
 }
 

@@ -4,6 +4,7 @@
 
 #include "api/etag.h"
 #include "api/resources/resources.h"
+#include "api/watch/event_text.h"
 #include "statemachine/state.h"
 
 namespace gavel::api {
@@ -31,9 +32,9 @@ Response key_response(const Call& call, const statemachine::Ptr<statemachine::Ke
 Problem in_the_future(statemachine::Revision asked, statemachine::Revision newest);
 
 // A key as lists show it: the members, or the object that has them.
-void write_item_members(JsonWriter& json, const statemachine::KeyValue& value, bool with_value);
+void write_item_members(JsonWriter& json, const statemachine::KeyValue& value, Values values);
 // As a list has it: with its size.
-void write_listed_item(JsonWriter& json, const statemachine::KeyValue& value, bool with_value);
-void write_item(JsonWriter& json, const statemachine::KeyValue& value, bool with_value);
+void write_listed_item(JsonWriter& json, const statemachine::KeyValue& value, Values values);
+void write_item(JsonWriter& json, const statemachine::KeyValue& value);
 
 }  // namespace gavel::api

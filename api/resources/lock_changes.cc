@@ -24,6 +24,8 @@ using std::chrono::milliseconds;
 using Wanted = statemachine::AcquireLocks::Wanted;
 
 const std::uint64_t limit_max = statemachine::Limits{}.holders_per_lock;
+constexpr milliseconds leave_after_min = std::chrono::seconds(1);
+constexpr milliseconds leave_after_max = std::chrono::minutes(10);
 
 // A lock as a body asks for it; the mode may follow from the limit.
 struct LockWish {
@@ -86,13 +88,23 @@ Result<std::optional<milliseconds>, Problem> ttl_of(const Call& call) {
     return ttl;
 }
 
+Result<milliseconds, Problem> leave_after_of(const Call& call) {
+    const auto time = call.parameters.duration("leave_after", leave_after_max);
+    if (!time) return time.error();
+    if (*time && **time < leave_after_min)
+        return bad_parameter("leave_after", "is at least " + format_duration(leave_after_min));
+    return time->value_or(milliseconds(0));
+}
+
 Result<statemachine::AcquireLock, Problem> parse_acquire(const Call& call) {
-    static_assert(fields_of<statemachine::AcquireLock> == 7);
+    static_assert(fields_of<statemachine::AcquireLock> == 8);
     const auto wait = wait_of(call);
     if (!wait) return wait.error();
     const auto ttl = ttl_of(call);
     if (!ttl) return ttl.error();
-    statemachine::AcquireLock command;
+    const auto leave_after = leave_after_of(call);
+    if (!leave_after) return leave_after.error();
+    statemachine::AcquireLock command{.leave_after = leave_after->count()};
     LockWish wish{.name = call.name, .mode = {}, .limit = {}};
     std::vector<JsonField> fields;
     if (!call.request.body.empty() || !*ttl) {
@@ -170,7 +182,7 @@ Result<std::vector<Wanted>, Problem> parse_locks(const JsonField& field) {
 }
 
 Result<statemachine::AcquireLocks, Problem> parse_acquire_several(const Call& call) {
-    static_assert(fields_of<statemachine::AcquireLocks> == 5);
+    static_assert(fields_of<statemachine::AcquireLocks> == 6);
     static_assert(fields_of<statemachine::AcquireLocks::Wanted> == 3);
     const auto& options = call.services.options;
     statemachine::AcquireLocks command;
@@ -187,12 +199,16 @@ Result<statemachine::AcquireLocks, Problem> parse_acquire_several(const Call& ca
             const auto wait = duration_field(field, milliseconds(0), options.wait_max);
             if (!wait) return wait.error();
             command.wait = wait->count();
+        } else if (field.name == "leave_after") {
+            const auto time = duration_field(field, leave_after_min, leave_after_max);
+            if (!time) return time.error();
+            command.leave_after = time->count();
         } else if (field.name == "ttl") {
             const auto ttl = duration_field(field, options.ttl_min, options.ttl_max);
             if (!ttl) return ttl.error();
             command.ttl = ttl->count();
-        } else if (auto unfit =
-                       read_lock_detail(field, "session ttl locks wait", command.details)) {
+        } else if (auto unfit = read_lock_detail(field, "session ttl locks wait leave_after",
+                                                 command.details)) {
             return *std::move(unfit);
         }
     }
@@ -239,6 +255,11 @@ void answer_acquire(const CallPtr& call, Command command, WriteWhat write_what) 
 Response released(const Call& call, const Executed& executed) {
     static_assert(fields_of<statemachine::LockReleased> == 1);
     static_assert(fields_of<statemachine::LeftQueue> == 0);
+    if (std::holds_alternative<statemachine::LockHeld>(executed.outcome)) {
+        JsonWriter json;
+        json.open('{').flag("asked", true).number("revision", executed.revision).close('}');
+        return json_response(202, json.take());
+    }
     const bool released = std::holds_alternative<statemachine::LockReleased>(executed.outcome);
     if (!released && !std::holds_alternative<statemachine::LeftQueue>(executed.outcome)) {
         return problem_response(call, refusal(call, executed));
@@ -254,6 +275,10 @@ std::optional<Problem> read_force(const Call& call, statemachine::ReleaseLock& i
     const auto force = call.parameters.permission("force");
     if (!force) return force.error();
     into.force = *force;
+    const auto asks_first = call.parameters.flag("ask_first");
+    if (!asks_first) return asks_first.error();
+    if (*asks_first && !into.force) return bad_parameter("ask_first", "goes with force=true");
+    into.asks_first = *asks_first;
     for (const auto& [name, text] :
          {std::pair<std::string_view, std::string&>{"reason", into.reason},
           {"author", into.author}}) {
@@ -270,7 +295,7 @@ std::optional<Problem> read_force(const Call& call, statemachine::ReleaseLock& i
 }
 
 Result<statemachine::ReleaseLock, Problem> parse_release(const Call& call) {
-    static_assert(fields_of<statemachine::ReleaseLock> == 6);
+    static_assert(fields_of<statemachine::ReleaseLock> == 7);
     statemachine::ReleaseLock command{.name = call.name};
     if (const auto* session = call.parameters.find("session")) {
         command.session = parse_session_id(*session);

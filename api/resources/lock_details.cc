@@ -26,4 +26,10 @@ void write_lock_details(JsonWriter& json, const statemachine::LockDetails& detai
     json.raw("metadata", details.metadata.empty() ? "{}" : details.metadata);
 }
 
+void write_dismissal(JsonWriter& json, const statemachine::Session& session) {
+    if (session.dismissed == 0) return;
+    json.key("asked_to_let_go").open('{').number("revision", session.dismissed);
+    json.text("author", session.dismissed_by).text("reason", session.dismissed_for).close('}');
+}
+
 }  // namespace gavel::api

@@ -5,6 +5,7 @@
 
 #include "api/json/json.h"
 #include "api/problem.h"
+#include "statemachine/state.h"
 #include "statemachine/types.h"
 
 namespace gavel::api {
@@ -16,5 +17,8 @@ std::optional<Problem> read_lock_detail(const JsonField& field, std::string_view
 
 // Writes the details into the open object of a holder or a waiter.
 void write_lock_details(JsonWriter& json, const statemachine::LockDetails& details);
+
+// Nothing, unless an operator has asked the session to let go.
+void write_dismissal(JsonWriter& json, const statemachine::Session& session);
 
 }  // namespace gavel::api

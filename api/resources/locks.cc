@@ -32,7 +32,7 @@ constexpr Machine::LockShown shown_in_a_list{.holders = 16, .waiters = 1};
 // A lock with the names of the sessions around it, copied out of the state.
 struct LockView {
     Machine::LockView lock{};  // Without holders and queue: never held, or forgotten.
-    std::vector<std::string> holder_names{};
+    std::vector<Ptr<statemachine::Session>> holder_sessions{};  // Null: it is ending.
     std::vector<std::string> queue_names{};
     statemachine::TimeMs now{};
     statemachine::Revision revision{};  // Of the state.
@@ -60,7 +60,7 @@ LockView named(const Machine& state, Machine::LockView lock, statemachine::TimeM
                   .logged = std::min(state.globals().time, date_at(state.globals(), now)),
                   .age_clock = age_clock(state.globals())};
     for (const auto& holder : view.lock.holders) {
-        view.holder_names.push_back(session_name(state, holder->session));
+        view.holder_sessions.push_back(state.session(holder->session));
     }
     for (const auto& waiter : view.lock.queue) {
         view.queue_names.push_back(session_name(state, waiter->session));
@@ -100,7 +100,9 @@ void write_head(JsonWriter& json, const LockView& view, const Leases& leases) {
     for (std::size_t i = 0; i < view.lock.holders.size(); ++i) {
         const Holder& holder = *view.lock.holders[i];
         json.open('{').text("session", session_id(holder.session));
-        json.text("session_name", view.holder_names[i]).text("mode", word_for(holder.mode));
+        const auto& session = view.holder_sessions[i];
+        json.text("session_name", session ? session->name : "").text("mode", word_for(holder.mode));
+        if (session) write_dismissal(json, *session);
         json.number("token", holder.token).text("since", format_time(holder.since));
         const auto held_for = std::max<std::int64_t>(view.now - holder.since, 0);
         json.text("held_for", format_duration(milliseconds(held_for)));
@@ -152,7 +154,7 @@ void write_delay(JsonWriter& json, const statemachine::Lock& lock, const LockVie
 
 Response explained(const LockView& view, const Leases& leases) {
     static_assert(fields_of<statemachine::Lock> == 6);
-    static_assert(fields_of<statemachine::Waiter> == 12);
+    static_assert(fields_of<statemachine::Waiter> == 14);
     JsonWriter json;
     write_head(json, view, leases);
     json.key("queue").open('[');
@@ -161,6 +163,8 @@ Response explained(const LockView& view, const Leases& leases) {
         json.open('{').text("session", session_id(waiter.session));
         json.text("session_name", view.queue_names[i]).number("position", i + 1);
         json.text("mode", word_for(waiter.mode)).text("since", format_time(waiter.since));
+        if (waiter.leave_after > 0)
+            json.text("leave_after", format_duration(milliseconds(waiter.leave_after)));
         write_lock_details(json, waiter.details);
         json.close('}');
     }

@@ -61,6 +61,7 @@ void remove_quota(const CallPtr& call);
 
 // watch.cc
 void watch(const CallPtr& call);
+void stream_events(const CallPtr& call);
 void wait_for_key(const CallPtr& call, ReadOptions options, std::chrono::milliseconds wait);
 
 // pulse.cc, latest_changes.cc

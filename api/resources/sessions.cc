@@ -5,6 +5,7 @@
 #include "api/json/json.h"
 #include "api/names.h"
 #include "api/numbers.h"
+#include "api/resources/lock_details.h"
 #include "api/resources/resources.h"
 #include "api/watch/event_text.h"
 #include "base/complete.h"
@@ -128,7 +129,7 @@ void write_names(JsonWriter& json, std::string_view field, const std::vector<std
 
 void write_session(JsonWriter& json, const SessionView& view, const Leases& leases,
                    bool listed = false) {
-    static_assert(fields_of<Session> == 9);
+    static_assert(fields_of<Session> == 12);
     const auto& session = *view.session;
     json.open('{').text("id", session_id(session.id)).text("name", session.name);
     json.text("ttl", format_duration(milliseconds(session.ttl)));
@@ -136,6 +137,7 @@ void write_session(JsonWriter& json, const SessionView& view, const Leases& leas
     json.raw("metadata", session.metadata.empty() ? "{}" : session.metadata);
     write_identity(json, view.identity);
     if (session.ends_with_locks) json.flag("ends_with_locks", true);
+    write_dismissal(json, session);
     json.text("created_at", format_time(session.created_at));
     write_expires_in(json, leases, session.id);
     json.number("leader_start", view.leader_start);
@@ -265,12 +267,47 @@ void answer_opened(const CallPtr& call, SessionId id, const Executed& executed) 
         [id](const CallPtr& back, Failure) { back->respond(opened_once(id, {})); });
 }
 
+// What a session holds, as far as this member has come.
+struct Holds {
+    std::vector<statemachine::Ptr<statemachine::Holder>> first{};
+    std::size_t count{};
+    statemachine::Revision revision{};
+};
+
+// None: this member does not know the session yet, or the caller may not see all of it.
+std::optional<Holds> holds_of(const Machine& state, const Call& call, SessionId id) {
+    constexpr std::size_t shown_max = 1'024;
+    const SessionView view = view_for(*rights_in(state, call.pass), state, id, shown_max);
+    if (view.session == nullptr || view.is_partial) return std::nullopt;
+    Holds holds{.count = view.held_count, .revision = view.revision};
+    for (const std::string& lock : view.held) holds.first.push_back(state.holder(lock, id));
+    return holds;
+}
+
 // What a keep-alive gives is the whole TTL.
-Response kept(SessionId id, const KeptAlive& kept) {
+Response kept(SessionId id, const KeptAlive& kept, const std::optional<Holds>& holds) {
     const auto whole = format_duration(kept.expires_in);
     JsonWriter json;
     json.open('{').text("id", session_id(id)).text("ttl", whole).text("expires_in", whole);
-    return json_response(200, json.number("leader_start", kept.leader_start).close('}').take());
+    json.number("leader_start", kept.leader_start);
+    if (holds) {
+        json.key("held").open('[');
+        for (const auto& holder : holds->first)
+            json.open('{').text("name", holder->lock).number("token", holder->token).close('}');
+        json.close(']').number("held_count", holds->count).number("revision", holds->revision);
+    }
+    return json_response(200, json.close('}').take());
+}
+
+// The read is of this member's state: a keep-alive must not wait for a second round.
+void answer_kept(const CallPtr& call, SessionId id, const KeptAlive& answer) {
+    query(
+        call, {.stale = true, .timeout = call->services.options.request_timeout},
+        [call, id](const Machine& state) { return holds_of(state, *call, id); },
+        [id, answer](const CallPtr& back, const std::optional<Holds>& holds, std::uint64_t) {
+            back->respond(kept(id, answer, holds));
+        },
+        [id, answer](const CallPtr& back, Failure) { back->respond(kept(id, answer, {})); });
 }
 
 }  // namespace
@@ -346,7 +383,7 @@ void keep_session_alive(const CallPtr& call) {
                 }
                 const auto& answer = std::get<KeptAlive>(result);
                 if (!answer.found) return respond(call, not_found(id));
-                call->respond(kept(id, answer));
+                answer_kept(call, id, answer);
             });
         });
 }

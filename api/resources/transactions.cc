@@ -29,10 +29,10 @@ bool only_gets(const std::vector<statemachine::Operation>& branch) {
 }
 
 void write_got(JsonWriter& json, const std::string& key, std::uint64_t revision,
-               const Ptr<KeyValue>& value) {
+               const Ptr<KeyValue>& value, Values values) {
     json.open('{').flag("exists", revision != 0);
     if (value != nullptr) {
-        write_item_members(json, *value, true);
+        write_item_members(json, *value, values);
     } else {
         json.text("key", key);
         // Of a repeat: there was a value, and another one has taken its place.
@@ -72,7 +72,8 @@ Response transacted(const Call& call, const TransactionAsked& asked, const Execu
                 break;
             case Transacted::Result::Kind::got:
                 json.key("get");
-                write_got(json, keys[i], number, got != executed.got.end() ? *got++ : nullptr);
+                write_got(json, keys[i], number, got != executed.got.end() ? *got++ : nullptr,
+                          values_for(call.parameters));
                 break;
         }
         json.close('}');

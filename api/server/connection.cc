@@ -395,6 +395,7 @@ private:
         waiting.reset();
         watching.reset();
         asks_to_wait = false;
+        has_unnamed_events = false;
         route = routes().size();
         const auto given = given_request_id(request);
         request_id = given.empty() ? worker_->make_request_id() : std::string(given);

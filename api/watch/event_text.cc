@@ -1,5 +1,6 @@
 #include "api/watch/event_text.h"
 
+#include <algorithm>
 #include "api/base64.h"
 #include "api/durations.h"
 #include "api/numbers.h"
@@ -55,7 +56,7 @@ void write_body(JsonWriter& json, const KeyPutEvent& put, Values values) {
     static_assert(fields_of<KeyPutEvent> == 1);
     static_assert(fields_of<statemachine::KeyValue> == 13);
     json.text("key", put.value->key);
-    if (values == Values::with) write_value(json, *put.value);
+    write_value(json, *put.value, values);
     json.text("content_type", put.value->content_type).number("version", put.value->version);
     if (put.value->session != 0) json.text("session", session_id(put.value->session));
     write_note(json, *put.value);
@@ -112,12 +113,18 @@ void write_identity(JsonWriter& json, const std::string& identity) {
     if (!identity.empty()) json.text("identity", identity);
 }
 
-void write_value(JsonWriter& json, const statemachine::KeyValue& value) {
+Values values_for(const Parameters& parameters, bool keys_only) {
+    if (keys_only) return Values::without;
+    return parameters.find("values") != nullptr ? Values::in_base64 : Values::with;
+}
+
+void write_value(JsonWriter& json, const statemachine::KeyValue& value, Values values) {
+    if (values == Values::without) return;
     const auto bytes = value.value.view();
     // What was put as JSON was checked then.
-    if (is_json_type(value.content_type) && !bytes.empty()) {
+    if (values == Values::with && is_json_type(value.content_type) && !bytes.empty()) {
         json.raw("value", bytes);
-    } else if (valid_utf8(bytes)) {
+    } else if (values == Values::with && valid_utf8(bytes)) {
         json.text("value", bytes);
     } else {
         json.text("value", base64(bytes)).text("encoding", "base64");
@@ -152,6 +159,24 @@ std::string stream_event(const statemachine::Event& event, HistoryId history,
     return stream_event(
         event_name(event.body), json.take(),
         last_of_revision ? std::optional(Position{event.revision, history}) : std::nullopt);
+}
+
+std::string without_names(std::string_view events) {
+    constexpr std::string_view name_begin = "event: ";
+    constexpr std::string_view data_begin = "\ndata: {";
+    std::string text;
+    while (!events.empty()) {
+        if (events.starts_with(name_begin)) {
+            const std::size_t end = events.find(data_begin);
+            const auto name = events.substr(name_begin.size(), end - name_begin.size());
+            text.append(R"(data: {"event":")").append(name).append("\",");
+            events.remove_prefix(end + data_begin.size());
+        }
+        const auto line = events.substr(0, std::min(events.find('\n'), events.size() - 1) + 1);
+        text += line;
+        events.remove_prefix(line.size());
+    }
+    return text;
 }
 
 std::string snapshot_event(const statemachine::Event& event) {

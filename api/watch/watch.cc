@@ -93,6 +93,8 @@ Result<WatchRequest, Problem> parse_watch(const Call& call) {
     asked.wait = *wait;
     asked.wait_end = steady_clock::now() + wait->value_or(milliseconds(0));
     const auto* last = call.request.header("last-event-id");
+    // An EventSource that is made anew cannot set the field.
+    if (last == nullptr || last->empty()) last = call.parameters.find("last_event_id");
     if (last != nullptr && !last->empty()) {
         asked.since = parse_position(*last);
         if (!asked.since) {
@@ -100,6 +102,8 @@ Result<WatchRequest, Problem> parse_watch(const Call& call) {
         }
         asked.resumed = true;
     }
+    if (!asked.wait && call.parameters.find("values") != nullptr)
+        return bad_parameter("values", "goes with wait");
     const auto snapshot = call.parameters.flag("snapshot");
     if (!snapshot) return snapshot.error();
     if (*snapshot && (asked.wait || call.parameters.find("since") != nullptr)) {
@@ -184,14 +188,15 @@ private:
 };
 
 // Whole revisions, so that `since` is a place to go on from; the rest is had by asking again.
-Response poll_response(const std::vector<const Event*>& events, Position position) {
+Response poll_response(const std::vector<const Event*>& events, Position position,
+                       Values values = Values::with) {
     JsonWriter json;
     json.open('{').key("events").open('[');
     std::size_t count = 0;
     for (const auto* event : events) {
         const bool is_full = count >= poll_events_max || json.size() >= page_bytes_max;
         if (is_full && event->revision != events[count - 1]->revision) break;
-        write_event(json, *event);
+        write_event(json, *event, values);
         ++count;
     }
     if (count < events.size()) position.revision = events[count - 1]->revision;
@@ -267,13 +272,15 @@ bool end_poll(const CallPtr& call, const Matched* matched, Position since) {
     const auto& events = matched->events();
     const auto first = std::ranges::upper_bound(events, since.revision, {}, &Event::revision);
     if (first == events.end()) return false;
-    if (first == events.begin()) {
+    const Values values = values_for(call->parameters);
+    if (first == events.begin() && values == Values::with) {
         answer_poll(call, *matched, end);
         return true;
     }
     const std::vector<const Event*> rest(first, events.end());
-    call->services.answers.has_room_for(bytes_of(rest)) ? call->respond(poll_response(rest, end))
-                                                        : respond(call, no_room_for_answer());
+    call->services.answers.has_room_for(bytes_of(rest))
+        ? call->respond(poll_response(rest, end, values))
+        : respond(call, no_room_for_answer());
     return true;
 }
 
@@ -281,10 +288,10 @@ void search_for_poll(const CallPtr& call, const WatchRequest& asked, const Start
     const auto events = select(asked.filter, start.piece.changes);
     const Position position{start.piece.through, call->services.gateway.history_id()};
     if (!events.empty()) {
-        return answer_in_turn(call, bytes_of(events),
-                              [events, position, owners = start.piece.changes] {
-                                  return poll_response(events, position);
-                              });
+        return answer_in_turn(
+            call, bytes_of(events),
+            [events, position, values = values_for(call->parameters),
+             owners = start.piece.changes] { return poll_response(events, position, values); });
     }
     if (call->is_gone()) return;
     if (!start.piece.is_last) {
@@ -340,6 +347,8 @@ void start_stream(const CallPtr& call, const WatchRequest& asked, const Start& s
     } else if (!asked.since && !start.there) {
         first = stream_event("bookmark", position_data(start.applied), position);
     }
+    // Browsers would wait three seconds before they come again.
+    if (call->has_unnamed_events) first.insert(0, "retry: 500\n\n");
     if (call->services.hub.stopped()) return stopping(call, asked);
     if (!call->services.hub.has_room_for(asked.filter))
         return asked.resumed ? come_again(call) : respond(call, too_many_names());
@@ -419,6 +428,11 @@ void watch(const CallPtr& call) {
     if (asked.wait) OnceWatcher::announce(*call);
     asked.attention = call->services.hub.attend();
     ask(call, std::move(asked));
+}
+
+void stream_events(const CallPtr& call) {
+    call->has_unnamed_events = true;
+    watch(call);
 }
 
 namespace {

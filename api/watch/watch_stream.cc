@@ -7,6 +7,26 @@
 #include "api/watch/event_text.h"
 
 namespace gavel::api {
+namespace {
+
+using Text = std::shared_ptr<const std::string>;
+
+// Watchers of the same text are told one after the other, and share its other form, too. That
+// keeps the text, which has the share of the budget.
+Text as_asked(const Call& call, Text text) {
+    if (!call.has_unnamed_events) return text;
+    struct Both {
+        Text named;
+        std::string unnamed;
+    };
+    thread_local std::weak_ptr<const Both> latest;
+    auto both = latest.lock();
+    if (both == nullptr || both->named != text)
+        latest = both = std::make_shared<const Both>(Both{text, without_names(*text)});
+    return {both, &both->unnamed};
+}
+
+}  // namespace
 
 Response stream_head() {
     Response head;
@@ -70,7 +90,7 @@ void Stream::on_end() {
 
 void Stream::send(std::shared_ptr<const std::string> text) {
     if (!is_still_allowed()) return;
-    if (text == nullptr || !call_->write_stream(std::move(text))) cut();
+    if (text == nullptr || !call_->write_stream(as_asked(*call_, std::move(text)))) cut();
 }
 
 bool Stream::is_still_allowed() {
@@ -84,8 +104,8 @@ void Stream::end_with(const Problem& problem) {
     if (gone_) return;
     JsonWriter json;
     json.open('{').text("reason", slug(problem.code)).text("detail", problem.detail).close('}');
-    call_->write_stream(
-        std::make_shared<const std::string>(stream_event("access", json.take(), std::nullopt)));
+    call_->write_stream(as_asked(*call_, std::make_shared<const std::string>(
+                                             stream_event("access", json.take(), std::nullopt))));
     finish();
 }
 

@@ -12,7 +12,8 @@ BODIES: dict[str, object] = {
     'addMember': {'name': 'n9', 'peer_address': '127.0.0.1:1'}, 'createToken': {'identity': 'x'},
     'updateMember': {'peer_address': '127.0.0.1:1'}, 'inviteMember': {'name': 'n9'}}
 QUERIES = {'releaseLock': '?token=1', 'getHistory': '?key=x', 'eraseHistory': '?key=x',
-           'watch': '?prefix=&wait=25s', 'explainAccess': '?identity=socket&realm=config&verb=read'}
+           'watch': '?prefix=&wait=25s', 'streamEvents': '?prefix=',
+           'explainAccess': '?identity=socket&realm=config&verb=read'}
 
 
 @dataclass

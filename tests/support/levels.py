@@ -14,7 +14,7 @@ COMMITS = {1: '705a2b5cf90c5fa4f82aabcfa76594997e2759d2',
            3: 'ca575f4a78c06de16f2c58ca7069dba600d7e998',
            4: '127f7b27c34d1841b254738d4c636ac563c32fd9'}
 # A level has no commit while it may still change.
-LEVELS = [1, 2, 3, 4]
+LEVELS = [1, 2, 3, 4, 5]
 NEWEST = LEVELS[-1]
 GIT = ['git', '-C', str(ROOT)]
 

@@ -203,6 +203,20 @@ void print_what_level_4_changed(FormatLevel level) {
     Script::restart();
 }
 
+void print_what_level_5_changed(FormatLevel level) {
+    Script script("level-5", {}, 1, level);
+    const SessionId holder = script.run(OpenSession{.ttl = 1'000});
+    script.run(AcquireLock{.name = "l", .session = holder});
+    const AcquireLock wait{.name = "l", .wait = 9'000, .ttl = 1'000, .leave_after = 5'000};
+    for (const MemberNumber member : {MemberNumber{1}, MemberNumber{2}})
+        script.run({.request = {member, 1, 1}, .idempotency = {{"key", 7}}, .command = wait});
+    for (const char* reason : {"first", "second"})
+        script.run(ReleaseLock{.name = "l", .force = true, .reason = reason, .asks_first = true});
+    Script::restart();
+    script.run(AcquireLock{.name = "l", .session = holder});
+    script.run(ReleaseLock{.name = "l", .session = holder});
+}
+
 void print_access_at_its_bounds(FormatLevel level) {
     Script script("access", {}, 8, level);
     std::cout << "access-limits\n";
@@ -248,6 +262,7 @@ void print_written_scripts(FormatLevel level) {
     if (level > first_level) print_what_level_2_changed(level);
     if (level >= access_level) print_access_at_its_bounds(level);
     if (level >= signature_level) print_what_level_4_changed(level);
+    if (level >= courtesy_level) print_what_level_5_changed(level);
 }
 
 }  // namespace gavel::levels

@@ -226,7 +226,10 @@ std::vector<std::string> Contract::faults(std::string_view events) {
     std::string name;
     for (std::string line; std::getline(lines, line);) {
         if (line.starts_with("event: ")) name = line.substr(7);
-        if (line.starts_with("data: ")) inspection.check_event(name, line.substr(6));
+        if (line.empty()) name.clear();
+        if (!line.starts_with("data: ")) continue;
+        const std::string data = line.substr(6);
+        inspection.check_event(name.empty() ? json::parse(data).value("event", "") : name, data);
     }
     return inspection.faults();
 }

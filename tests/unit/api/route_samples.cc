@@ -41,7 +41,7 @@ RouteSample sample_of(const Route& route) {
     if (target != path) target += name + std::string(route.tail);
     if (members && route.method != Method::get) target += "?force";
     if (path == "/page/{file}") target = "/page/gavel.css";
-    if (path == "/v1/watch") target += "?prefix=";
+    if (path == "/v1/watch" || path == "/v1/events") target += "?prefix=";
     if (path == "/v1/history") target += "?key=a";
     if (path == "/v1/access/can") target += "?identity=anonymous&realm=config&verb=read";
     if (route.method == Method::remove && path.starts_with("/v1/locks")) target += "?token=1";

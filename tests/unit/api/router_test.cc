@@ -313,6 +313,13 @@ void see_sessions_and_locks(Rounds& rounds) {
     desk.gateway.spares_room = false;
     rounds.see(desk, M::remove, "/v1/sessions/s1");
     rounds.see(desk, M::remove, "/v1/sessions/s1");
+    desk.gateway.raise_level();
+    rounds.see(desk, M::put, "/v1/locks/d", two);
+    rounds.see(desk, M::remove, "/v1/locks/d?force=true&ask_first=true&reason=x");
+    rounds.see(desk, M::post, "/v1/sessions/s2/end");
+    rounds.see(desk, M::post, "/v1/sessions/s2/end");
+    rounds.see_failures(desk, M::post, "/v1/sessions/s1/end");
+    rounds.see_keys(M::post, "/v1/sessions/s1/end");
 
     rounds.see_failures(desk, M::post, "/v1/sessions");
     rounds.see_failures(desk, M::get, "/v1/sessions");
@@ -371,14 +378,14 @@ void see_keys_and_watches(Rounds& rounds) {
     rounds.see(desk, M::remove, "/v1/config/a", "", {{"if-match", "\"9\""}});
     rounds.see(desk, M::remove, "/v1/config/a");
     rounds.see(desk, M::remove, "/v1/config/a");
-    rounds.see(desk, M::get, "/v1/watch?prefix=");
-    rounds.see(desk, M::get, "/v1/watch");
-    rounds.see(desk, M::get, "/v1/watch?prefix=&since=99");
     for (int i = 0; i < 3; ++i) desk.gateway.put("a", "v");
-    rounds.see(desk, M::get, "/v1/watch?prefix=&since=1");
-    desk.gateway.failure = Failure{Failure::Kind::overloaded};
-    rounds.see(desk, M::get, "/v1/watch?prefix=");
-    desk.gateway.failure.reset();
+    for (const std::string path : {"/v1/watch", "/v1/events"}) {
+        for (const char* query : {"?prefix=", "", "?prefix=&since=99", "?prefix=&since=1"})
+            rounds.see(desk, M::get, path + query);
+        desk.gateway.failure = Failure{Failure::Kind::overloaded};
+        rounds.see(desk, M::get, path + "?prefix=");
+        desk.gateway.failure.reset();
+    }
 
     rounds.see_failures(desk, M::get, "/v1/config");
     rounds.see_failures(desk, M::get, "/v1/config/a");
@@ -700,6 +707,8 @@ TEST(OpenApi, HasEachHeaderFieldThatIsLookedAtAndNoOther) {
             // No note refuses a change of members: signatures_test.cc shows that they are read.
             if (given.value("$ref", "").starts_with("#/components/parameters/Member")) continue;
             if (parameter["in"] == "header") documented.insert(parameter["name"]);
+            // Generators would give both one name, so this parameter describes the field.
+            if (parameter["name"] == "last_event_id") documented.insert("Last-Event-ID");
         }
         Desk desk;
         const std::string path = route.template_text();

@@ -57,9 +57,12 @@ TEST(FirstContact, GetsHelpOrTheVersion) {
     EXPECT_EQ(run({"help", "lock", "a", "--", "false"}).out, run({"lock", "--help"}).out);
     EXPECT_EQ(run({"help", "nonsense"}).code, exit_usage);
 
-    const auto bare = run({"member"});
-    EXPECT_EQ(bare.code, exit_usage);
-    EXPECT_EQ(bare.err, run({"member", "--help"}).out);
+    for (const char* group : {"member", "quota", "schema", "session"}) {
+        const auto bare = run({group});
+        EXPECT_EQ(bare.code, exit_usage);
+        EXPECT_EQ(bare.err, run({group, "--help"}).out);
+    }
+    EXPECT_EQ(run({}).code, exit_usage);
     EXPECT_EQ(run({}).err, run({"--help"}).out);
 }
 

@@ -55,6 +55,18 @@ TEST(CodecAtLevelThree, NeitherWritesNorReadsWhatLevelFourBrought) {
     EXPECT_EQ(level_of(PeerMessage(Condition{})), 4U);
 }
 
+TEST(CodecAtLevelFour, NeitherWritesNorReadsWhatLevelFiveBrought) {
+    for (const Entry& entry :
+         {Entry{.command = AcquireLock{.leave_after = 1}},
+          Entry{.command = AcquireLocks{.locks = {{.name = "a"}}, .leave_after = 1}},
+          Entry{.command = ReleaseLock{.force = true, .asks_first = true}}}) {
+        EXPECT_FALSE(encode_at(4, entry));
+        const std::string bytes = encode_at(5, entry).value();
+        EXPECT_FALSE(decode_entry(bytes, 4));
+        EXPECT_EQ(decode_entry(bytes, 5).value(), entry);
+    }
+}
+
 TEST(CodecAtLevelTwo, RefusesALevelThatThisProgramDoesNotKnow) {
     EXPECT_FALSE(decode_entry(encode(Entry{.command = RaiseLevel{newest_level + 1, 1}})));
     EXPECT_FALSE(decode_globals(encode(Globals{.level = newest_level + 1})));

@@ -17,6 +17,7 @@ Entry Chance::entry(const Machine& machine) {
     if (level_ > first_level) add_level_2(machine, entry);
     if (level_ >= access_level) add_level_3(machine, entry);
     if (machine.globals().level >= signature_level) add_level_4(machine, entry);
+    if (machine.globals().level >= courtesy_level) add_level_5(entry);
     if (prng_.chance(10) && !sent_.empty()) return sent_[prng_.below(sent_.size())];
     sent_.push_back(entry);
     if (sent_.size() > 20) sent_.pop_front();
@@ -62,6 +63,16 @@ void Chance::add_level_4(const Machine& machine, Entry& entry) {
     if (back != nullptr && percent(50))
         back->if_as_at =
             machine.applied() + 1 - prng_.below(std::min<Revision>(machine.applied(), 30) + 1);
+}
+
+void Chance::add_level_5(Entry& entry) {
+    const auto add = [this]<class Kind>(Kind& command) {
+        if constexpr (requires { command.leave_after; })
+            command.leave_after = percent(30) ? 5'000 : 0;
+        if constexpr (requires { command.asks_first; })
+            command.asks_first = command.force && percent(30);
+    };
+    std::visit(add, entry.command);
 }
 
 std::string Chance::name(const char* prefix, std::uint64_t count) {

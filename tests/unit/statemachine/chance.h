@@ -74,6 +74,7 @@ private:
     void add_level_2(const Machine& machine, Entry& entry);
     void add_level_3(const Machine& machine, Entry& entry);
     void add_level_4(const Machine& machine, Entry& entry);
+    void add_level_5(Entry& entry);
     Caller caller(const Machine& machine, SessionId session);
     Policy policy();
     Identity identity();

@@ -1,0 +1,143 @@
+"""The way to a lock."""
+import contextlib
+import math
+import time
+from collections.abc import Sequence
+from typing import Any
+from urllib.parse import quote
+
+from .errors import GavelError, LockTimeout, Unavailable
+from .lock import Lock, LockOptions
+from .members import ATTEMPT, LONGEST_WAIT, PATIENCE, Members, Request, Stop, with_json
+from .session import TIDY_PATIENCE, TTL, Clock, Session, opened
+
+# Even a timeout of 0 has to leave time for an answer.
+LEAST_PATIENCE = 2.0
+
+
+class Acquire:
+    """One acquire. Whatever ends it without a lock takes its place in the queue away."""
+
+    def __init__(self, members: Members, clock: Clock, names: str | Sequence[str], options: LockOptions,
+                 stop: Stop) -> None:
+        self._members, self._clock, self._options, self._stop = members, clock, options, stop
+        self._names = [names] if isinstance(names, str) else list(names)
+        self._end = time.monotonic() + (math.inf if options.timeout is None else options.timeout)
+        self._refusal: GavelError | None = None  # The latest.
+
+    def run(self) -> Lock:
+        if session := self._options.session:
+            return self._in_shared(session)
+        # A wrong address must not look like a queue. Later a cluster that is away is waited for.
+        patience = PATIENCE
+        while True:
+            session = self._open(patience)
+            try:
+                with session.claiming(self._names, self._stop):
+                    if lock := self._in(session):
+                        return lock
+            except BaseException:
+                session.close()
+                raise
+            session.close()  # It has lapsed while it waited.
+            if self._left() <= 0:
+                raise self._timeout()
+            patience = math.inf
+
+    def _in_shared(self, session: Session) -> Lock:
+        if session.is_inherited():
+            raise GavelError('session-not-found', 'a forked child has no session')
+        with session.claiming(self._names, self._stop):
+            try:
+                if lock := self._in(session):
+                    return lock
+            except BaseException:
+                self._withdraw(session)
+                raise
+            raise GavelError('session-not-found', f'session {session.id} has ended')
+
+    def _open(self, patience: float) -> Session:
+        try:
+            return opened(self._members, self._clock, TTL if self._options.ttl is None else self._options.ttl,
+                          self._options.lock_delay, True, self._patience(patience), self._stop)
+        except Unavailable as failure:
+            if self._left() > 0:
+                raise
+            self._refusal = failure
+            raise self._timeout() from None
+
+    def _in(self, session: Session) -> Lock | None:
+        """None: the session is over."""
+        queues, pause = False, 0.05
+        while not session.is_over:
+            try:
+                token = self._ask(session, queues)
+            except GavelError as refusal:
+                if refusal.code == 'session-not-found':
+                    return None
+                if not isinstance(refusal, Unavailable) and refusal.code not in ('lock-held', 'stale-token'):
+                    raise
+                if not self._refusal or refusal.status:
+                    self._refusal = refusal
+                if queues:
+                    self._stop.pause(min(pause, self._left()))
+                    pause = min(2 * pause, 1)
+            else:
+                if stale := [name for name in self._names if session.was_released(name, token)]:
+                    session.release(stale[0], token)  # Its last release may yet arrive.
+                    continue
+                with session.changed:
+                    if session.await_freshness(max(self._end, time.monotonic() + LEAST_PATIENCE), self._stop):
+                        lock = Lock(self._members, session, self._names, token, self._options)
+                        session.adopt(lock)
+                        return lock
+            if self._left() <= 0:
+                raise self._timeout()
+            queues = True
+        return None
+
+    def _ask(self, session: Session, queues: bool) -> int:
+        """The wait at the server is long, because one that ends there loses its place."""
+        request = self._request(session, '10m' if queues else '0s')
+        if queues:
+            answer = self._members.attempt(request, max(min(LONGEST_WAIT, self._left()), 0.01), self._stop)
+        else:
+            patience = self._patience(PATIENCE)
+            limit = min(ATTEMPT, patience / len(self._members.endpoints))
+            answer = self._members.call(request, patience, limit, self._stop)
+        return int(answer.json()['token'])
+
+    def _request(self, session: Session, wait: str) -> Request:
+        wish: dict[str, Any] = {'mode': 'shared'} if self._options.shared else {}
+        if self._options.limit is not None:
+            wish['limit'] = self._options.limit
+        body: dict[str, Any] = {'session': session.id, 'metadata': self._options.metadata or {}}
+        if len(self._names) == 1:
+            return with_json('PUT', f'/v1/locks/{quote(self._names[0])}?wait={wait}', {**body, **wish})
+        locks = [{'name': name, **wish} for name in self._names]
+        return with_json('POST', '/v1/locks', {**body, 'locks': locks, 'wait': wait})
+
+    def _withdraw(self, session: Session) -> None:
+        """An acquire that does not wait gives the place up. A late DELETE could hit the next hold."""
+        with contextlib.suppress(GavelError):
+            answer = self._members.call(self._request(session, '0s'), TIDY_PATIENCE, TIDY_PATIENCE / 3)
+            for name in self._names:
+                session.release(name, answer.json()['token'])
+
+    def _left(self) -> float:
+        return self._end - time.monotonic()
+
+    def _patience(self, most: float) -> float:
+        return min(most, max(self._left(), LEAST_PATIENCE))
+
+    def _timeout(self) -> LockTimeout:
+        refusal = self._refusal
+        why = str(refusal or 'no keep-alive was confirmed')
+        if refusal and refusal.code == 'lock-held':
+            name, holders = refusal.problem.get('lock', self._names[0]), refusal.problem.get('holders', [])
+            with contextlib.suppress(GavelError):
+                shown = self._members.call(Request('GET', f'/v1/locks/{quote(name)}'), 0.5, 0.25)
+                holders = shown.json()['holders'] or holders
+            names = [f'{each["session"]} ({each.get("session_name", "")})' for each in holders[:3]]
+            why = f'{name} is held by {", ".join(names)}' if names else why
+        return LockTimeout('timed-out', f'waiting for {", ".join(self._names)}: {why}')

@@ -1,0 +1,159 @@
+"""The client for asyncio. Threads do the work, so a loop that is blocked loses no lock."""
+import asyncio
+import contextlib
+import functools
+import threading
+from collections.abc import AsyncIterator, Callable, Mapping, Sequence
+from typing import Any, TypeVar
+
+from .client import Gavel
+from .config import Entry, Outcome, Reset, Revision
+from .errors import LockLost
+from .lock import Lock, LockOptions
+from .members import Stop
+from .session import TTL, Session
+
+T = TypeVar('T')
+
+
+async def _aside(work: Callable[[], T], stop: Stop | None = None,
+                 undo: Callable[[T], object] | None = None) -> T:
+    """On a thread of its own: waiters would fill a pool, and its threads delay the exit.
+
+    A cancellation sets `stop`, lets the work end, and undoes what it has achieved."""
+    loop = asyncio.get_running_loop()
+    done: asyncio.Future[T] = loop.create_future()
+    done.add_done_callback(lambda future: future.exception())
+
+    def run() -> None:
+        with contextlib.suppress(RuntimeError):  # The loop may be closed by then.
+            try:
+                result = work()
+            except BaseException as error:
+                loop.call_soon_threadsafe(done.set_exception, error)
+            else:
+                loop.call_soon_threadsafe(done.set_result, result)
+
+    threading.Thread(target=run, daemon=True).start()
+    try:
+        return await asyncio.shield(done)
+    except asyncio.CancelledError:
+        if stop is None:
+            raise
+        stop.set()
+        while not done.done():
+            with contextlib.suppress(asyncio.CancelledError):
+                await asyncio.wait([done])
+        if undo and done.exception() is None:
+            await _aside(functools.partial(undo, done.result()), Stop())
+        raise
+
+
+class AsyncLock:
+    """As Lock."""
+
+    def __init__(self, held: Lock) -> None:
+        self.held, self.names, self.token, self.session = held, held.names, held.token, held.session
+
+    def check(self) -> None:
+        self.held.check()
+
+    async def confirm(self) -> None:
+        await _aside(self.held.confirm)
+
+    async def release(self) -> bool:
+        return await _aside(self.held.release, Stop())
+
+
+@contextlib.asynccontextmanager
+async def _holding(lock: AsyncLock) -> AsyncIterator[AsyncLock]:
+    loop, task = asyncio.get_running_loop(), asyncio.current_task()
+    assert task
+    cancels_before, is_within, has_cancelled = task.cancelling(), True, False
+
+    def cancel() -> None:
+        nonlocal has_cancelled
+        if is_within and task:
+            has_cancelled = task.cancel()
+
+    def on_lost(_: LockLost) -> None:
+        with contextlib.suppress(RuntimeError):
+            loop.call_soon_threadsafe(cancel)
+
+    lock.held.when_lost(on_lost)
+    is_ours = False
+    try:
+        yield lock
+    except asyncio.CancelledError:
+        if not has_cancelled or task.cancelling() > cancels_before + 1:
+            raise
+        is_ours = True
+    finally:
+        is_within = False
+        if has_cancelled:
+            task.uncancel()
+        was_held = await lock.release()
+    if is_ours or not was_held:
+        lock.check()
+
+
+class AsyncGavel:
+    """As Gavel. `async with` cancels its body when the lock is lost, and then raises LockLost."""
+
+    def __init__(self, endpoints: str | Sequence[str] | None = None, **options: Any) -> None:
+        self.blocking = Gavel(endpoints, **options)
+
+    @contextlib.asynccontextmanager
+    async def lock(self, names: str | Sequence[str], **options: Any) -> AsyncIterator[AsyncLock]:
+        async with _holding(await self.acquire(names, **options)) as lock:
+            yield lock
+
+    async def acquire(self, names: str | Sequence[str], **options: Any) -> AsyncLock:
+        wish, stop = LockOptions(**options), Stop()
+        return AsyncLock(await _aside(lambda: self.blocking._acquire(names, wish, stop), stop, Lock.release))
+
+    @contextlib.asynccontextmanager
+    async def lead(self, name: str, value: object, **options: Any) -> AsyncIterator[AsyncLock]:
+        wish, stop = LockOptions(**options), Stop()
+        held = await _aside(lambda: self.blocking._lead(name, value, wish, stop), stop, Lock.release)
+        async with _holding(AsyncLock(held)) as lock:
+            yield lock
+
+    @contextlib.asynccontextmanager
+    async def session(self, ttl: float = TTL, *, lock_delay: float = 0) -> AsyncIterator[Session]:
+        session = await _aside(lambda: self.blocking.session(ttl, lock_delay=lock_delay), Stop(),
+                               Session.close)
+        try:
+            yield session
+        finally:
+            await _aside(session.close, Stop())
+
+    async def get(self, key: str) -> Entry | None:
+        return await _aside(lambda: self.blocking.get(key))
+
+    async def put(self, key: str, value: object, *, if_revision: int | None = None,
+                  guard: AsyncLock | None = None, session: Session | None = None,
+                  content_type: str | None = None) -> int:
+        return await _aside(lambda: self.blocking.put(
+            key, value, if_revision=if_revision, guard=guard.held if guard else None, session=session,
+            content_type=content_type))
+
+    async def delete(self, key: str, *, if_revision: int | None = None, guard: AsyncLock | None = None,
+                     recursive: bool = False) -> bool:
+        return await _aside(lambda: self.blocking.delete(
+            key, if_revision=if_revision, guard=guard.held if guard else None, recursive=recursive))
+
+    async def entries(self, prefix: str = '') -> list[Entry]:
+        return await _aside(lambda: list(self.blocking.entries(prefix)))
+
+    async def transact(self, conditions: Sequence[Mapping[str, Any]], then: Sequence[Mapping[str, Any]],
+                       otherwise: Sequence[Mapping[str, Any]] = (), *,
+                       guard: AsyncLock | None = None) -> Outcome:
+        return await _aside(lambda: self.blocking.transact(conditions, then, otherwise,
+                                                           guard=guard.held if guard else None))
+
+    async def watch(self, prefix: str = '', *, since: str | None = None) -> AsyncIterator[Reset | Revision]:
+        stop = Stop()
+        steps = self.blocking._watch(prefix, since, stop)
+        while True:
+            yield await _aside(lambda: next(steps), stop)

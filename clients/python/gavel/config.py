@@ -1,0 +1,199 @@
+"""Keys, transactions and watches."""
+import base64
+import json
+import math
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from typing import Any
+from urllib.parse import quote
+
+from .errors import GavelError
+from .lock import Lock
+from .members import ATTEMPT, LONGEST_WAIT, PATIENCE, Members, Request, Stop, with_json
+from .session import Session, duration
+
+
+@dataclass(frozen=True)
+class Entry:
+    key: str
+    value: bytes  # As it was put.
+    content_type: str
+    revision: int
+    version: int
+
+    @property
+    def text(self) -> str:
+        return self.value.decode()
+
+    def json(self) -> Any:
+        return json.loads(self.value)
+
+
+@dataclass(frozen=True)
+class Change:
+    key: str
+    entry: Entry | None  # None: it was deleted.
+
+
+@dataclass(frozen=True)
+class Reset:
+    """Forget all keys: a snapshot follows. `reason` is `start`, `compacted` or `other-cluster`."""
+    reason: str
+
+
+@dataclass(frozen=True)
+class Revision:
+    """All changes of one revision, or a page of a snapshot."""
+    number: int
+    changes: list[Change]
+    # A later watch can go on from here. None: more of the snapshot follows.
+    position: str | None
+
+
+@dataclass(frozen=True)
+class Outcome:
+    succeeded: bool  # `then` was done, and not `otherwise`.
+    revision: int
+    got: dict[str, Entry | None]
+
+
+def encoded(value: object) -> tuple[bytes, str]:
+    if isinstance(value, (bytes, bytearray, memoryview)):
+        return bytes(value), 'application/octet-stream'
+    if isinstance(value, str):
+        return value.encode(), 'text/plain; charset=utf-8'
+    return json.dumps(value, allow_nan=False).encode(), 'application/json'
+
+
+def _entry(item: Mapping[str, Any]) -> Entry:
+    return Entry(item['key'], base64.b64decode(item['value']), item['content_type'], item['revision'],
+                 item['version'])
+
+
+def _sent(part: Mapping[str, Any]) -> dict[str, Any]:
+    if 'put' in part:
+        return {**part, 'put': _sent(part['put'])}
+    if 'value' not in part:
+        return dict(part)
+    body, content_type = encoded(part['value'])
+    return {'content_type': content_type, **part, 'value': base64.b64encode(body).decode(),
+            'encoding': 'base64'}
+
+
+class Config:
+    """Each write is done once, however often it has to be sent. With `guard` only while that is held."""
+
+    _members: Members
+
+    def get(self, key: str) -> Entry | None:
+        try:
+            answer = self._members.call(Request('GET', f'/v1/config/{quote(key)}'))
+        except GavelError as error:
+            if error.code == 'key-not-found':
+                return None
+            raise
+        return Entry(key, answer.body, answer.headers['Content-Type'],
+                     int(answer.headers['ETag'].strip('W/"')), int(answer.headers['Gavel-Version']))
+
+    def put(self, key: str, value: object, *, if_revision: int | None = None, guard: Lock | None = None,
+            session: Session | None = None, content_type: str | None = None) -> int:
+        """Gives the revision. Bytes and text are stored as they are, anything else as JSON.
+
+        Raises Conflict unless the key is at `if_revision`; 0 asks that there is none.
+        With `session` the key goes when that ends."""
+        body, own_type = encoded(value)
+        target = f'/v1/config/{quote(key)}' + (f'?session={session.id}' if session else '')
+        request = Request('PUT', target, body, {'Content-Type': content_type or own_type})
+        return int(self._write(request, if_revision, guard)['revision'])
+
+    def delete(self, key: str, *, if_revision: int | None = None, guard: Lock | None = None,
+               recursive: bool = False) -> bool:
+        """False: there was nothing."""
+        target = f'/v1/config/{quote(key)}' + ('?recursive=true' if recursive else '')
+        try:
+            self._write(Request('DELETE', target), if_revision, guard)
+        except GavelError as error:
+            if error.code == 'key-not-found':
+                return False
+            raise
+        return True
+
+    def entries(self, prefix: str = '') -> Iterator[Entry]:
+        """All as of one revision, read page by page."""
+        for page in self._pages(prefix, Stop()):
+            yield from map(_entry, page['items'])
+
+    def transact(self, conditions: Sequence[Mapping[str, Any]], then: Sequence[Mapping[str, Any]],
+                 otherwise: Sequence[Mapping[str, Any]] = (), *, guard: Lock | None = None) -> Outcome:
+        """The parts are those of the HTTP API, with values as put() takes them."""
+        parts = {'if': conditions, 'then': then, 'else': otherwise}
+        document = {name: [_sent(each) for each in part] for name, part in parts.items()}
+        answer = self._write(with_json('POST', '/v1/transactions?values=base64', document), None, guard)
+        got: dict[str, Entry | None] = {}
+        for item in (result['get'] for result in answer['results'] if 'get' in result):
+            if item['exists'] and 'value' not in item:  # The answer to a repeat has only present values.
+                target = f'/v1/config/{quote(item["key"])}?revision={item["revision"]}'
+                past = self._members.call(Request('GET', target))
+                item.update(value=base64.b64encode(past.body), content_type=past.headers['Content-Type'],
+                            version=int(past.headers['Gavel-Version']))
+            got[item['key']] = _entry(item) if item['exists'] else None
+        return Outcome(answer['succeeded'], answer['revision'], got)
+
+    def watch(self, prefix: str = '', *, since: str | None = None) -> Iterator[Reset | Revision]:
+        """Reset and a snapshot, then each change once, through any outage. `since`: a `position`."""
+        return self._watch(prefix, since, Stop())
+
+    def _write(self, request: Request, if_revision: int | None, guard: Lock | None) -> Any:
+        if if_revision == 0:
+            request.headers['If-None-Match'] = '*'
+        elif if_revision is not None:
+            request.headers['If-Match'] = f'"{if_revision}"'
+        if guard:
+            guard.check()
+            request.headers['Gavel-Lock'] = guard.guard()
+        return self._members.call(request.once()).json()
+
+    def _pages(self, prefix: str, stop: Stop, patience: float = PATIENCE) -> Iterator[Any]:
+        first = target = f'/v1/config?prefix={quote(prefix)}&values=base64&limit=500'
+        while True:
+            page = self._members.call(Request('GET', target), patience, stop=stop).json()
+            yield page
+            if not page.get('next_cursor'):
+                return
+            target = f'{first}&cursor={quote(page["next_cursor"])}'
+
+    def _poll(self, prefix: str, more: str, wait: float, patience: float, stop: Stop) -> Any:
+        target = f'/v1/watch?prefix={quote(prefix)}&values=base64&wait={duration(wait)}{more}'
+        return self._members.call(Request('GET', target), patience, wait + ATTEMPT, stop).json()
+
+    def _watch(self, prefix: str, position: str | None, stop: Stop) -> Iterator[Reset | Revision]:
+        reason = 'start'
+        self._poll(prefix, '', 0, PATIENCE, stop)  # A wrong address must not look like silence.
+        while True:
+            try:
+                if position is None:
+                    history = self._poll(prefix, '', 0, math.inf, stop)['position'].partition('.')[2]
+                    for number, page in enumerate(self._pages(prefix, stop, math.inf)):
+                        if number == 0:
+                            yield Reset(reason)
+                        if not page.get('next_cursor'):
+                            position = f'{page["revision"]}.{history}'
+                        changes = [Change(item['key'], _entry(item)) for item in page['items']]
+                        yield Revision(page['revision'], changes, position)
+                page = self._poll(prefix, f'&since={position}', LONGEST_WAIT - ATTEMPT, math.inf, stop)
+            except GavelError as error:
+                if error.status != 410:
+                    raise
+                position, reason = None, error.code
+                continue
+            position = page['position']
+            yield from _revisions(page['events'], page['position'].partition('.')[2])
+
+
+def _revisions(events: list[dict[str, Any]], history: str) -> Iterator[Revision]:
+    changes: dict[int, list[Change]] = {}
+    for event in events:
+        entry = _entry(event) if event['event'] == 'put' else None
+        changes.setdefault(event['revision'], []).append(Change(event['key'], entry))
+    for number, of_one in changes.items():
+        yield Revision(number, of_one, f'{number}.{history}')

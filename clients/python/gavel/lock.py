@@ -1,0 +1,144 @@
+"""A lock that is held."""
+import math
+import os
+import threading
+import time
+from collections.abc import Callable
+from dataclasses import dataclass
+from types import TracebackType
+from typing import Any, Literal, Self
+from urllib.parse import quote
+
+from .errors import LockLost
+from .members import Members, Request
+from .session import EXIT, LOST, Session
+
+EXIT_LOCK_LOST = 122
+OnLost = Literal['exit'] | Callable[[LockLost], object] | None
+
+
+@dataclass(frozen=True, kw_only=True)
+class LockOptions:
+    """As Gavel.lock() describes them."""
+    timeout: float | None = None
+    ttl: float | None = None
+    shared: bool = False
+    limit: int | None = None
+    metadata: dict[str, Any] | None = None
+    lock_delay: float = 0
+    hold_at_most: float = math.inf
+    on_lost: OnLost = None
+    session: Session | None = None
+
+    def __post_init__(self) -> None:
+        if self.session and (self.ttl or self.lock_delay or self.hold_at_most < math.inf):
+            raise ValueError('ttl, lock_delay and hold_at_most need a session of the lock alone')
+        if self.on_lost not in (None, 'exit') and not callable(self.on_lost):
+            raise ValueError('on_lost is "exit" or a function')
+
+
+class Lock:
+    """Any thread may use and release it. `with` releases it, and raises LockLost if it was lost before."""
+
+    def __init__(self, members: Members, session: Session, names: list[str], token: int,
+                 options: LockOptions) -> None:
+        self.names, self.token, self.session = names, token, session
+        self.lost = threading.Event()
+        self._members, self._on_lost = members, options.on_lost
+        self._has_own_session = options.session is None
+        self._why = ''
+        self._is_released = False
+        self._ends_at = time.monotonic() + options.hold_at_most
+        self._exits_at = math.inf
+        self._listeners = [self._on_lost] if callable(self._on_lost) else []
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, kind: type[BaseException] | None, error: BaseException | None,
+                 traceback: TracebackType | None) -> None:
+        if not self.release() and error is None:
+            raise self._loss()
+
+    def check(self) -> None:
+        """Raises LockLost unless nobody else can hold the lock. It asks nobody, so call it often."""
+        if self.session.is_inherited():
+            raise LockLost('lock-lost', 'a forked child holds no lock')
+        with self.session.changed:
+            self._judge()
+            if self._why or self._is_released:
+                raise self._loss()
+
+    def confirm(self) -> None:
+        """The same, and asks the cluster whether the token is live."""
+        for name in self.names:
+            self.check()
+            target = f'/v1/locks/{quote(name)}?token={self.token}&session={self.session.id}'
+            try:
+                self._members.call(Request('GET', target), self.session.ttl * (LOST - self.session.age()))
+            except LockLost:
+                with self.session.changed:
+                    self.lose(f'{name} was taken away', EXIT)
+        self.check()
+
+    def release(self) -> bool:
+        """Raises nothing. False: the lock had been lost."""
+        if self.session.is_inherited():
+            return True
+        with self.session.changed:
+            self._judge()
+            if self._is_released:
+                return not self._why
+            self._is_released = True
+        if self._has_own_session:
+            was_held = self.session.close()
+        else:
+            was_held = all([self.session.release(name, self.token) for name in self.names])
+            self.session.forget(self.names)
+        self._why = self._why or ('' if was_held else 'it was taken away')
+        return not self._why
+
+    def when_lost(self, listener: Callable[[LockLost], object]) -> None:
+        """Calls it once, on another thread; at once if the lock is lost already."""
+        with self.session.changed:
+            self._listeners.append(listener)
+            self._tell_listeners()
+
+    def guard(self) -> str:
+        """The value of `Gavel-Lock`, with which the cluster does a write only while this is held."""
+        return f'{quote(self.names[0])};token={self.token};session={self.session.id}'
+
+    def lose(self, why: str, left: float) -> None:
+        """For its session, with `changed` held. `left`: the part of the TTL in which work has to stop."""
+        if self._why or self._is_released:
+            return
+        self._why = why
+        if self._on_lost == 'exit':
+            self._exits_at = time.monotonic() + min(left, EXIT - LOST) * self.session.ttl
+        self.lost.set()
+        self._tell_listeners()
+        self.session.changed.notify_all()
+
+    def tend(self) -> float:
+        """Likewise. Gives the seconds until it is due again."""
+        if self._is_released:
+            return math.inf
+        self._judge()
+        if time.monotonic() >= self._exits_at:
+            os._exit(EXIT_LOCK_LOST)
+        return min(self._ends_at, self._exits_at) - time.monotonic()
+
+    def _judge(self) -> None:
+        if self.session.age() >= LOST:
+            self.session.judge()
+        if time.monotonic() >= self._ends_at:
+            self._ends_at = math.inf
+            self.lose('it was held for longer than hold_at_most', EXIT - self.session.age())
+            self.session.give_up()
+
+    def _tell_listeners(self) -> None:
+        while self._why and self._listeners:
+            threading.Thread(target=self._listeners.pop(), args=(self._loss(),), daemon=True).start()
+
+    def _loss(self) -> LockLost:
+        return LockLost('lock-lost', f'{", ".join(self.names)}: {self._why or "it was released"}')

@@ -1,0 +1,272 @@
+"""The cluster as one server: any member answers anything, so the next is asked when one does not."""
+import contextlib
+import http.client
+import ipaddress
+import json
+import os
+import secrets
+import socket
+import ssl
+import threading
+import time
+import weakref
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any
+from urllib.parse import urlsplit
+
+from .errors import Cancelled, Conflict, GavelError, LockLost, Unavailable
+
+OWN_SOCKET = '/run/gavel/gaveld.sock'
+PATIENCE = 15.0
+ATTEMPT = 5.0
+# Proxies cut a silent request after 30 to 60 s.
+LONGEST_WAIT = 25.0
+_PASSING = {408, 429, 502, 503, 504}
+_KINDS = {'precondition-failed': Conflict, 'stale-token': LockLost}
+_sockets: weakref.WeakSet[socket.socket] = weakref.WeakSet()
+
+
+def _close_copies() -> None:
+    """A forked child must neither use the parent's connections, nor keep them open."""
+    for each in list(_sockets):
+        if each.fileno() >= 0:
+            os.close(each.detach())
+
+
+if hasattr(os, 'register_at_fork'):
+    os.register_at_fork(after_in_child=_close_copies)
+
+
+class Stop:
+    """Ends, from another thread, a request that is under way and all later ones."""
+
+    def __init__(self) -> None:
+        self.event = threading.Event()
+        self._mutex = threading.Lock()
+        self._socket: socket.socket | None = None
+
+    def set(self) -> None:
+        self.event.set()
+        self.interrupt()
+
+    def interrupt(self) -> None:
+        """Only the request under way, which then counts as a broken connection."""
+        with self._mutex, contextlib.suppress(OSError):
+            if self._socket:
+                socket.socket.shutdown(self._socket, socket.SHUT_RDWR)
+
+    def pause(self, seconds: float) -> None:
+        if self.event.wait(max(seconds, 0)):
+            raise Cancelled('cancelled', 'nobody waits for it any more')
+
+    @contextlib.contextmanager
+    def watching(self, watched: socket.socket) -> Iterator[None]:
+        with self._mutex:
+            self._socket = watched
+        try:
+            self.pause(0)
+            yield
+        finally:
+            with self._mutex:
+                self._socket = None
+
+
+@dataclass
+class Request:
+    method: str
+    target: str
+    body: bytes | None = None
+    headers: dict[str, str] = field(default_factory=dict)
+    attempts: int = 0
+
+    def once(self) -> 'Request':
+        """The cluster knows a repeat of it, and gives the first answer."""
+        self.headers['Idempotency-Key'] = secrets.token_hex(16)
+        return self
+
+
+def with_json(method: str, target: str, document: object) -> Request:
+    return Request(method, target, json.dumps(document).encode(), {'Content-Type': 'application/json'})
+
+
+@dataclass
+class Answer:
+    status: int
+    headers: http.client.HTTPMessage
+    body: bytes
+
+    def json(self) -> Any:
+        return json.loads(self.body)
+
+
+@dataclass(frozen=True)
+class Endpoint:
+    url: str
+    scheme: str
+    host: str  # The path of a Unix socket.
+    port: int
+
+    @staticmethod
+    def parse(text: str, scheme: str) -> 'Endpoint':
+        if text.startswith('unix:/'):
+            return Endpoint(text, 'unix', '/' + text.removeprefix('unix:').lstrip('/'), 0)
+        parts = urlsplit(text if '://' in text else f'{scheme}://{text}')
+        if parts.scheme not in ('http', 'https') or not parts.hostname or parts.path.strip('/'):
+            raise ValueError(f'{text!r} is no endpoint such as http://HOST:PORT or unix:/PATH')
+        return Endpoint(text, parts.scheme, parts.hostname, parts.port or 7400)
+
+    def is_private(self) -> bool:
+        with contextlib.suppress(ValueError):
+            return self.scheme == 'https' or ipaddress.ip_address(self.host).is_loopback
+        return self.scheme != 'http' or self.host == 'localhost'
+
+
+class Members:
+    """For any number of threads: each request has a connection to itself."""
+
+    def __init__(self, endpoints: str | Sequence[str] | None, token_file: str | None, ca: str | None,
+                 cert: str | None, cert_key: str | None) -> None:
+        environment = os.environ.get
+        self._token_file = token_file or environment('GAVEL_TOKEN_FILE')
+        self._ca, self._cert = ca or environment('GAVEL_CA'), cert or environment('GAVEL_CERT')
+        self._cert_key = cert_key or (None if cert else environment('GAVEL_CERT_KEY'))
+        has_tls = bool(self._ca or self._cert)
+        if endpoints is None:
+            if environment('GAVEL_CLUSTER'):
+                raise ValueError('GAVEL_CLUSTER is only for the command line: give the endpoints')
+            has_socket = not has_tls and os.path.exists(OWN_SOCKET)
+            own = f'unix:{OWN_SOCKET}' if has_socket else '127.0.0.1'
+            endpoints = environment('GAVEL_ENDPOINTS') or own
+        texts = endpoints.split(',') if isinstance(endpoints, str) else endpoints
+        self.endpoints = [Endpoint.parse(text.strip(), 'https' if has_tls else 'http')
+                          for text in texts if text.strip()]
+        if not self.endpoints:
+            raise ValueError('there is no endpoint')
+        if self._token_file and not all(each.is_private() for each in self.endpoints):
+            raise ValueError('a token goes only over TLS, or to this machine')
+        self._present = 0
+        self._idle: list[list[tuple[http.client.HTTPConnection, float]]] = [[] for _ in self.endpoints]
+
+    def call(self, request: Request, patience: float = PATIENCE, limit: float = ATTEMPT,
+             stop: Stop | None = None) -> Answer:
+        """Repeats what may pass, until the patience is used up."""
+        stop = stop or Stop()
+        end, pause = time.monotonic() + patience, 0.05
+        told: Unavailable | None = None
+        while True:
+            for _ in self.endpoints:
+                try:
+                    return self.attempt(request, max(min(limit, end - time.monotonic()), 0.05), stop)
+                except Unavailable as failure:
+                    # A member's word says more than a closed port.
+                    told = failure if failure.status or not (told and told.status) else told
+                    if time.monotonic() >= end:
+                        raise told from None
+            stop.pause(min(pause, end - time.monotonic()))
+            pause = min(2 * pause, 1)
+
+    def attempt(self, request: Request, limit: float, stop: Stop) -> Answer:
+        """At one member. The next attempt goes to another if this one is Unavailable."""
+        at = self._present
+        request.attempts += 1
+        headers = {**request.headers, **self._authorization()}
+        try:
+            return _judged(self._exchange(at, request, headers, limit, stop), self.endpoints[at])
+        except (OSError, http.client.HTTPException) as error:
+            stop.pause(0)
+            failure = Unavailable('unreachable', f'{self.endpoints[at].url}: {error!r}')
+        except Unavailable as error:
+            failure = error
+        self._present = (at + 1) % len(self.endpoints)
+        raise failure
+
+    def close(self) -> None:
+        for idle in self._idle:
+            with contextlib.suppress(IndexError):
+                while True:
+                    idle.pop()[0].close()
+
+    def _exchange(self, at: int, request: Request, headers: dict[str, str], limit: float,
+                  stop: Stop) -> Answer:
+        stop.pause(0)
+        connection = self._idle_connection(at) or self._connect(self.endpoints[at], min(limit, 2))
+        try:
+            connection.sock.settimeout(limit)
+            with stop.watching(connection.sock):
+                connection.request(request.method, request.target, request.body, headers)
+                response = connection.getresponse()
+                answer = Answer(response.status, response.headers, response.read())
+        except BaseException:
+            connection.close()
+            raise
+        if connection.sock and len(self._idle[at]) < 8:
+            self._idle[at].append((connection, time.monotonic()))
+        else:
+            connection.close()
+        return answer
+
+    def _idle_connection(self, at: int) -> http.client.HTTPConnection | None:
+        with contextlib.suppress(IndexError):
+            while True:
+                connection, since = self._idle[at].pop()
+                if connection.sock.fileno() >= 0 and time.monotonic() - since < LONGEST_WAIT:
+                    return connection
+                connection.close()
+        return None
+
+    def _connect(self, endpoint: Endpoint, limit: float) -> http.client.HTTPConnection:
+        if endpoint.scheme == 'unix':
+            connection = http.client.HTTPConnection('localhost')
+            connection.sock = socket.socket(socket.AF_UNIX)
+        elif endpoint.scheme == 'https':
+            connection = http.client.HTTPSConnection(endpoint.host, endpoint.port, timeout=limit,
+                                                     context=self._tls())
+        else:
+            connection = http.client.HTTPConnection(endpoint.host, endpoint.port, timeout=limit)
+        try:
+            if connection.sock:
+                connection.sock.settimeout(limit)
+                connection.sock.connect(endpoint.host)
+            else:
+                connection.connect()
+        except BaseException:
+            connection.close()
+            raise
+        _sockets.add(connection.sock)
+        return connection
+
+    def _tls(self) -> ssl.SSLContext:
+        """The files are read for each connection, so a held lock outlives their renewal."""
+        context = ssl.create_default_context(cafile=self._ca)
+        if self._cert:
+            beside = Path(self._cert).with_suffix('.key')
+            context.load_cert_chain(self._cert, self._cert_key or (beside if beside.exists() else None))
+        return context
+
+    def _authorization(self) -> dict[str, str]:
+        if not self._token_file:
+            return {}
+        try:
+            saved = Path(self._token_file).read_bytes()
+            token = saved.decode('utf-16' if saved[:2] in (b'\xff\xfe', b'\xfe\xff') else 'utf-8-sig').strip()
+        except (OSError, UnicodeError) as error:
+            raise GavelError('bad-file', f'{self._token_file}: {error}') from None
+        if not (token.isascii() and token.isprintable()):
+            raise GavelError('bad-file', f'{self._token_file} holds more than a token')
+        return {'Authorization': f'Bearer {token}'}
+
+
+def _judged(answer: Answer, endpoint: Endpoint) -> Answer:
+    # Another server's 404 must not pass for a missing key, nor its 200 for a keep-alive.
+    if 'Gavel-Revision' not in answer.headers:
+        raise Unavailable(f'http-{answer.status}', f'{endpoint.url} answers, but not as a member of Gavel')
+    if answer.status < 300:
+        return answer
+    problem: dict[str, Any] = {}
+    with contextlib.suppress(ValueError, TypeError):
+        problem = dict(answer.json())
+    code = problem.get('code', f'http-{answer.status}')
+    kind = Unavailable if answer.status in _PASSING else _KINDS.get(code, GavelError)
+    raise kind(code, problem.get('detail', ''), answer.status, problem)

@@ -1,0 +1,235 @@
+"""A client's life in the cluster, and what it may believe of it."""
+import contextlib
+import logging
+import os
+import socket
+import threading
+import time
+from collections.abc import Callable, Iterator
+from types import TracebackType
+from typing import TYPE_CHECKING, Any, Self
+from urllib.parse import quote
+
+from .errors import Cancelled, GavelError
+from .members import Members, Request, Stop, with_json
+
+if TYPE_CHECKING:
+    from .lock import Lock
+
+log = logging.getLogger('gavel')
+Clock = Callable[[], float]
+Stamp = tuple[float, float]
+# Parts of the TTL, counted from when the last confirmed keep-alive was sent.
+DUE, JEOPARDY, LOST, EXIT = 1 / 3, 1 / 2, 3 / 4, 9 / 10
+TTL = 15.0
+TIDY_PATIENCE = 2.0
+
+
+def clock_of_sleep() -> float:
+    """It runs on while the machine is suspended."""
+    return time.clock_gettime(time.CLOCK_BOOTTIME) if hasattr(time, 'CLOCK_BOOTTIME') else time.time()
+
+
+def duration(seconds: float) -> str:
+    return f'{round(seconds * 1000)}ms'
+
+
+class Session:
+    """Kept alive by a thread of its own until close(). A second thread tells its locks of their loss."""
+
+    def __init__(self, members: Members, clock: Clock, ttl: float, lock_delay: float, is_of_one_lock: bool,
+                 patience: float, stop: Stop) -> None:
+        if ttl < 5:
+            log.warning('a TTL of %g s may not outlast the election of a leader', ttl)
+        self.ttl, self._members, self._clock, self._pid = ttl, members, clock, os.getpid()
+        self._is_of_one_lock = is_of_one_lock
+        self.changed = threading.Condition()  # Guards all that follows.
+        self._confirmed = self._now()  # A repeat gets the session of the first attempt.
+        self.is_over = False  # The cluster has said so.
+        self._is_closed = False
+        self._claims: dict[str, Lock | Stop] = {}  # A Stop: its acquire is under way.
+        self._released: dict[str, int] = {}  # Tokens whose release may still be on its way.
+        self._keeping = Stop()
+        wish = {'name': f'{socket.gethostname()}:{self._pid}'[-200:], 'ttl': duration(ttl),
+                'lock_delay': duration(lock_delay), 'ends_with_locks': is_of_one_lock}
+        request = with_json('POST', '/v1/sessions', wish).once()
+        limit = min(self._limit(), patience / len(members.endpoints))
+        self.id: str = members.call(request, patience, limit, stop).json()['id']
+
+    def start(self) -> None:
+        for work in (self._keep_alive, self._watch):
+            threading.Thread(target=work, name=f'gavel-{self.id}', daemon=True).start()
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, kind: type[BaseException] | None, error: BaseException | None,
+                 traceback: TracebackType | None) -> None:
+        self.close()
+
+    def close(self) -> bool:
+        """Ends it, with its locks and keys, and raises nothing. False: somebody else had ended it."""
+        if self.is_inherited():
+            return True
+        with self.changed:
+            if self._is_closed:
+                return True
+            self._is_closed = True
+            self._end('its session was closed')
+        self._keeping.set()
+        return self._tidy(Request('DELETE', f'/v1/sessions/{self.id}')) is not False
+
+    def is_inherited(self) -> bool:
+        return os.getpid() != self._pid
+
+    def age(self) -> float:
+        """As a part of the TTL."""
+        return max(now - then for now, then in zip(self._now(), self._confirmed)) / self.ttl
+
+    def judge(self) -> None:
+        """Whoever reads or renews the lease does this first, so a loss that nobody saw still counts."""
+        with self.changed:
+            if (age := self.age()) >= LOST:
+                for lock in self._locks():
+                    lock.lose(f'no keep-alive was confirmed for {age * self.ttl:.1f} s', EXIT - age)
+
+    def await_freshness(self, end: float, stop: Stop) -> bool:
+        """With `changed` held. False: it is over, or the time is."""
+        while not self.is_over and self.age() >= JEOPARDY and time.monotonic() < end:
+            stop.pause(0)
+            self.changed.wait(0.05)
+        return not self.is_over and self.age() < JEOPARDY
+
+    def give_up(self) -> None:
+        """It lapses, though a program that hangs never closes it."""
+        self._keeping.set()
+
+    @contextlib.contextmanager
+    def claiming(self, names: list[str], stop: Stop) -> Iterator[None]:
+        with self.changed:
+            if taken := [name for name in names if name in self._claims]:
+                raise GavelError('already-held', f'session {self.id} has {taken[0]}, or waits for it')
+            self._claims.update(dict.fromkeys(names, stop))
+        try:
+            yield
+        except BaseException:
+            self.forget(names)
+            raise
+
+    def adopt(self, lock: 'Lock') -> None:
+        with self.changed:
+            self._claims.update(dict.fromkeys(lock.names, lock))
+            self.changed.notify_all()
+
+    def forget(self, names: list[str]) -> None:
+        with self.changed:
+            for name in names:
+                self._claims.pop(name, None)
+
+    def was_released(self, name: str, token: int) -> bool:
+        return self._released.get(name) == token
+
+    def release(self, name: str, token: int) -> bool:
+        """Of a shared session. The token keeps a late request off the next hold. False: it was not held."""
+        self._released[name] = token
+        was_held = self._tidy(Request('DELETE', f'/v1/locks/{quote(name)}?session={self.id}&token={token}'))
+        with self.changed:
+            if was_held is not None and self.was_released(name, token):
+                del self._released[name]
+        return was_held is not False
+
+    def _tidy(self, request: Request) -> bool | None:
+        """None: no member has answered. False: the first attempt found nothing to let go of."""
+        try:
+            self._members.call(request, TIDY_PATIENCE, TIDY_PATIENCE / 3)
+        except GavelError as error:
+            if error.status in (404, 409):
+                return request.attempts > 1
+            log.warning('%s %s failed, so the TTL has to do it: %s', request.method, request.target, error)
+            return None
+        return True
+
+    def _now(self) -> Stamp:
+        return time.monotonic(), self._clock()
+
+    def _limit(self) -> float:
+        return min(self.ttl / 6, 5)
+
+    def _locks(self) -> list['Lock']:
+        return [claim for claim in self._claims.values() if not isinstance(claim, Stop)]
+
+    def _end(self, why: str) -> None:
+        self.is_over = True
+        for claim in self._claims.values():
+            claim.interrupt() if isinstance(claim, Stop) else claim.lose(why, EXIT - self.age())
+        self.changed.notify_all()
+
+    def _keep_alive(self) -> None:
+        with contextlib.suppress(Cancelled):
+            while not self.is_over:
+                # A pause does not count the time that the machine sleeps.
+                self._keeping.pause(min((DUE - self.age()) * self.ttl, 1))
+                if self.age() >= DUE and not self._renew():
+                    self._keeping.pause(min(self.ttl / 60, 0.5))
+
+    def _renew(self) -> bool:
+        sent = self._now()
+        try:
+            request = Request('POST', f'/v1/sessions/{self.id}/keepalive')
+            answer = self._members.attempt(request, self._limit(), self._keeping).json()
+        except Cancelled:
+            raise
+        except (GavelError, ValueError) as error:
+            log.debug('a keep-alive of %s failed: %s', self.id, error)
+            if isinstance(error, GavelError) and error.code == 'session-not-found':
+                with self.changed:
+                    self._end('its session has ended, or an operator has asked for the lock')
+            return False
+        with self.changed:
+            self.judge()
+            strays = self._compare(answer) if 'held' in answer else {}
+            self._confirmed = sent
+            self.changed.notify_all()
+        if strays and not self._is_of_one_lock:
+            threading.Thread(target=lambda: [self.release(*each) for each in strays.items()],
+                             daemon=True).start()
+        return True
+
+    def _compare(self, answer: dict[str, Any]) -> dict[str, int]:
+        """Gives the holds that nobody here knows of: a request that was given up may yet be executed."""
+        held = {each['name']: each['token'] for each in answer['held']}
+        is_whole = len(held) == answer['held_count']
+        for name, claim in self._claims.items():
+            if isinstance(claim, Stop):
+                if name in held:
+                    claim.interrupt()  # The member at which it waits may be frozen.
+            elif is_whole and answer['revision'] >= claim.token and held.get(name) != claim.token:
+                claim.lose(f'{name} was taken away', EXIT - self.age())
+        strays = {name: token for name, token in held.items() if name not in self._claims}
+        self._released.update(strays)
+        return strays
+
+    def _watch(self) -> None:
+        """It does nothing that can block, so a name server that hangs delays no loss."""
+        was_in_jeopardy = False
+        with self.changed:
+            while not self._is_closed:
+                self.judge()
+                age = self.age()
+                if age >= JEOPARDY and not was_in_jeopardy and self._locks():
+                    warning = ('session %s is in jeopardy: no keep-alive is confirmed', self.id)
+                    threading.Thread(target=log.warning, args=warning, daemon=True).start()
+                was_in_jeopardy = age >= JEOPARDY
+                ahead = [(mark - age) * self.ttl for mark in (JEOPARDY, LOST) if mark > age]
+                self.changed.wait(min([1.0, *ahead, *(lock.tend() for lock in self._locks())]))
+
+
+def opened(members: Members, clock: Clock, ttl: float, lock_delay: float, is_of_one_lock: bool,
+           patience: float, stop: Stop) -> Session:
+    session = Session(members, clock, ttl, lock_delay, is_of_one_lock, patience, stop)
+    try:
+        session.start()
+    except BaseException:
+        session.close()
+        raise
+    return session

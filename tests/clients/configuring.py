@@ -1,0 +1,139 @@
+"""Keys, transactions and watches, and the ways to a member."""
+import base64
+import itertools
+import json
+import ssl
+import subprocess
+from typing import Any
+
+from asking import await_that
+from gate import Fate
+from puppet import Puppet, Stage, in_each_language
+
+VALUES = [(bytes(range(256)), 'application/octet-stream'), (b'', 'application/octet-stream'),
+          (b'{ "n": 12345678901234567890.10 }', 'application/json'),
+          ('\ufeffgrün'.encode(), 'text/plain; charset=utf-8')]
+
+
+def b64(value: bytes) -> str:
+    return base64.b64encode(value).decode()
+
+
+def snapshot_of(puppet: Puppet, id: str) -> tuple[dict[str, str], Any]:
+    keys: dict[str, str] = {}
+    while True:
+        page = puppet.take('revision', id)
+        keys.update((change['key'], change['value']) for change in page['changes'])
+        if page.get('position'):
+            return keys, page['position']
+
+
+@in_each_language
+def test_values_survive_byte_for_byte_on_every_way(stage: Stage) -> None:
+    puppet, key = stage.puppet(), 'app/ü ?#%+&'
+    puppet.tell('watch', 'w', prefix='app/ü ?')
+    assert puppet.take('reset', 'w')['reason'] == 'start' and snapshot_of(puppet, 'w')[0] == {}
+    for value, content_type in VALUES:
+        revision = puppet.ask('put', key=key, value=b64(value), content_type=content_type)['revision']
+        entry = {'key': key, 'value': b64(value), 'content_type': content_type, 'revision': revision}
+        assert puppet.ask('get', key=key)['entry'] == entry
+        assert puppet.ask('entries', prefix='app/ü ?')['entries'] == [entry]
+        assert puppet.ask('swap', key=key, old=b64(b'other'), new='')['entry'] == entry
+        assert puppet.take('revision', 'w')['changes'] == [{'key': key, 'value': b64(value)}]
+    assert puppet.end('cancel', 'w') == 'cancelled'
+
+
+@in_each_language
+def test_a_write_whose_answer_is_lost_is_done_once_and_says_so(stage: Stage) -> None:
+    puppet, numbers = stage.puppet(), itertools.count()
+    puppet.way.judge = lambda _: Fate.PASSES if next(numbers) % 2 else Fate.LOSES_ANSWER
+    first = puppet.ask('put', key='k', value=b64(b'1'), if_revision=0)['revision']
+    assert puppet.ask('put', key='k', value='', if_revision=0)['error'] == 'conflict'
+    puppet.ask('put', key='k', value=b64(b'2'), if_revision=first)
+    assert puppet.ask('delete', key='k', if_revision=first)['error'] == 'conflict'
+    swapped = puppet.ask('swap', key='k', old=b64(b'2'), new=b64(b'\xff'))
+    assert swapped['succeeded'] and swapped['entry']['value'] == b64(b'\xff')
+    assert stage.ask('GET', '/v1/config/k?meta=true')['version'] == 3
+    assert [puppet.ask('delete', key='k')['existed'] for _ in range(2)] == [True, False]
+    assert 'entry' not in puppet.ask('get', key='k')
+
+    session = puppet.ask('session', 's', ttl=60)['session']
+    puppet.ask('put', key='here', value='', session='s')
+    assert stage.ask('GET', '/v1/config/here?meta=true')['session'] == session
+
+
+@in_each_language
+def test_a_watch_gives_whole_revisions_once_through_outages_and_resets(stage: Stage) -> None:
+    def put_all(keys: list[str]) -> int:
+        then = [{'put': {'key': key, 'value': 'v'}} for key in keys]
+        return int(stage.ask('POST', '/v1/transactions', json.dumps({'then': then}).encode())['revision'])
+
+    keys = [f'app/{number}' for number in range(1200)]
+    for at in range(0, len(keys), 100):
+        put_all(keys[at:at + 100])
+    puppet = stage.puppet()
+    puppet.tell('watch', 'w', prefix='app/')
+    puppet.take('reset', 'w')
+    there, position = snapshot_of(puppet, 'w')
+    assert set(there) == set(keys) and len(puppet.ask('entries', prefix='app/')['entries']) == len(keys)
+
+    revisions = []
+    for member in stage.cluster.members[:2]:
+        member.kill()
+        stage.cluster.start()
+        revisions.append(put_all(['app/a', 'other', 'app/b']))
+    puppet.tell('watch', 'resumed', prefix='app/', since=position)
+    for id, revision in itertools.product(('w', 'resumed'), revisions):
+        told = puppet.take('revision', id)
+        assert told['number'] == revision and [each['key'] for each in told['changes']] == ['app/a', 'app/b']
+    stage.ask('DELETE', '/v1/config/app/a')
+    assert puppet.take('revision', 'w')['changes'] == [{'key': 'app/a'}]
+
+    for _ in range(17):  # The history has room for 16 MiB.
+        stage.ask('PUT', '/v1/config/large', bytes(1 << 20))
+    for since, reason in ((position, 'compacted'), (f'{revisions[0]}.00000001', 'other-cluster')):
+        puppet.tell('watch', reason, prefix='app/b', since=since)
+        assert puppet.take('reset', reason)['reason'] == reason
+        assert list(snapshot_of(puppet, reason)[0]) == ['app/b']
+
+
+@in_each_language
+def test_a_client_comes_by_tls_with_a_token_or_by_the_socket(stage: Stage) -> None:
+    cluster = stage.cluster
+    first, certs = cluster.members[0], cluster.folder / 'certs'
+    at_socket = f'unix:{cluster.folder}/socket'
+
+    def gavel(*words: str) -> None:
+        subprocess.run([cluster.run.programs / 'gavel', f'--endpoint={at_socket}', *words], check=True,
+                       cwd=cluster.folder, capture_output=True)
+
+    for words in (['ca'], ['member', 'n1', '--host=127.0.0.1'], ['client', 'app']):
+        gavel('cert', *words)
+    first.stop()
+    first.options += [f'--socket={cluster.folder}/socket', f'--tls-cert={certs}/members/n1.crt',
+                      f'--tls-key={certs}/members/n1.key', f'--tls-client-ca={certs}/client-ca.crt']
+    first.context = ssl.create_default_context(cafile=certs / 'member-ca.crt')
+    first.context.load_cert_chain(certs / 'clients/app.crt', certs / 'clients/app.key')
+    cluster.start()
+    gavel('access', 'enable')
+    gavel('policy', 'set', 'deploy', '--locks=deploy=acquire')
+    gavel('identity', 'set', 'deployer', '--policy=deploy')
+    gavel('token', 'create', 'deployer', '--file=token')
+    gavel('identity', 'set', 'anonymous', '--no-policies')
+    token = cluster.folder / 'token'
+    token.write_text(f'\ufeff{token.read_text().strip()}\r\n')
+
+    files = {'GAVEL_ENDPOINTS': f'127.0.0.1:{first.port}', 'GAVEL_CA': f'{certs}/member-ca.crt',
+             'GAVEL_CERT': f'{certs}/clients/app.crt'}
+    puppet = stage.puppet(GAVEL_TOKEN_FILE=str(token), **files)
+    puppet.hold(ttl=3)
+    assert puppet.ask('get', 'b', key='a')['error'] == 'forbidden'
+    local = stage.puppet(GAVEL_ENDPOINTS=at_socket)
+    local.tell('hold', names=['deploy'], timeout=4)
+    assert local.take('ended')['error'] == 'timeout' and puppet.end() is None
+
+    distrusting = stage.puppet(**{**files, 'GAVEL_CA': f'{certs}/client-ca.crt'})
+    distrusting.tell('hold', names=['deploy'], timeout=0)
+    assert 'certificate' in distrusting.take('ended')['message']
+    careless = stage.puppet(GAVEL_ENDPOINTS='http://gavel.invalid', GAVEL_TOKEN_FILE=str(token))
+    await_that('a token in plain is refused', lambda: careless.process.poll(), 20)
