@@ -64,7 +64,7 @@ def test_go_comes_from_git(run: Run) -> None:
     with stage_for(run, 'go') as stage:
         folder = stage.cluster.folder / 'program'
         go = {**GO, 'GOPATH': str(stage.cluster.folder / 'path'), 'GOFLAGS': '-buildvcs=false -modcacherw',
-              'GOPROXY': 'direct', 'GOPRIVATE': 'gavel.invalid', 'GIT_ALLOW_PROTOCOL': 'file',
+              'GOPROXY': 'direct', 'GOPRIVATE': 'gavel.invalid',
               'GIT_CONFIG_COUNT': '1', 'GIT_CONFIG_KEY_0': f'url.file://{repository_in(stage)}.insteadOf',
               'GIT_CONFIG_VALUE_0': 'https://gavel.invalid/gavel'}
         does(stage, folder, 'go', 'mod', 'init', 'program', **go)

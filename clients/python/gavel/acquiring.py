@@ -83,18 +83,24 @@ class Acquire:
                     self._stop.pause(min(pause, self._left()))
                     pause = min(2 * pause, 1)
             else:
-                if stale := [name for name in self._names if session.was_released(name, token)]:
-                    session.release(stale[0], token)  # Its last release may yet arrive.
-                    continue
-                with session.changed:
-                    if session.await_freshness(max(self._end, time.monotonic() + LEAST_PATIENCE), self._stop):
-                        lock = Lock(self._members, session, self._names, token, self._options)
-                        session.adopt(lock)
-                        return lock
+                if lock := self._take(session, token):
+                    return lock
             if self._left() <= 0:
                 raise self._timeout()
             queues = True
         return None
+
+    def _take(self, session: Session, token: int) -> Lock | None:
+        if any(session.was_released(name, token) for name in self._names):
+            for name in self._names:
+                session.release(name, token)  # An earlier hold, whose release may yet arrive.
+            return None
+        with session.changed:
+            if not session.await_freshness(max(self._end, time.monotonic() + LEAST_PATIENCE), self._stop):
+                return None
+            lock = Lock(self._members, session, self._names, token, self._options)
+            session.adopt(lock)
+            return lock
 
     def _ask(self, session: Session, queues: bool) -> int:
         """The wait at the server is long, because one that ends there loses its place."""

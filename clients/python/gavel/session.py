@@ -48,7 +48,7 @@ class Session:
         self.is_over = False  # The cluster has said so.
         self._is_closed = False
         self._claims: dict[str, Lock | Stop] = {}  # A Stop: its acquire is under way.
-        self._released: dict[str, int] = {}  # Tokens whose release may still be on its way.
+        self._released: dict[str, int] = {}  # An acquire may still be answered with these tokens.
         self._keeping = Stop()
         wish = {'name': f'{socket.gethostname()}:{self._pid}'[-200:], 'ttl': duration(ttl),
                 'lock_delay': duration(lock_delay), 'ends_with_locks': is_of_one_lock}
@@ -77,7 +77,7 @@ class Session:
             self._is_closed = True
             self._end('its session was closed')
         self._keeping.set()
-        return self._tidy(Request('DELETE', f'/v1/sessions/{self.id}')) is not False
+        return self._tidy(Request('DELETE', f'/v1/sessions/{self.id}'))
 
     def is_inherited(self) -> bool:
         return os.getpid() != self._pid
@@ -131,22 +131,18 @@ class Session:
 
     def release(self, name: str, token: int) -> bool:
         """Of a shared session. The token keeps a late request off the next hold. False: it was not held."""
-        self._released[name] = token
-        was_held = self._tidy(Request('DELETE', f'/v1/locks/{quote(name)}?session={self.id}&token={token}'))
         with self.changed:
-            if was_held is not None and self.was_released(name, token):
-                del self._released[name]
-        return was_held is not False
+            self._released[name] = token
+        return self._tidy(Request('DELETE', f'/v1/locks/{quote(name)}?session={self.id}&token={token}'))
 
-    def _tidy(self, request: Request) -> bool | None:
-        """None: no member has answered. False: the first attempt found nothing to let go of."""
+    def _tidy(self, request: Request) -> bool:
+        """False: the first attempt found nothing to let go of."""
         try:
             self._members.call(request, TIDY_PATIENCE, TIDY_PATIENCE / 3)
         except GavelError as error:
             if error.status in (404, 409):
                 return request.attempts > 1
             log.warning('%s %s failed, so the TTL has to do it: %s', request.method, request.target, error)
-            return None
         return True
 
     def _now(self) -> Stamp:
@@ -206,7 +202,9 @@ class Session:
             elif is_whole and answer['revision'] >= claim.token and held.get(name) != claim.token:
                 claim.lose(f'{name} was taken away', EXIT - self.age())
         strays = {name: token for name, token in held.items() if name not in self._claims}
-        self._released.update(strays)
+        self._released = strays | {
+            name: token for name, token in self._released.items()
+            if name not in strays and (name in self._claims or not is_whole or answer['revision'] < token)}
         return strays
 
     def _watch(self) -> None:
