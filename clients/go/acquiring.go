@@ -21,7 +21,8 @@ type acquiring struct {
 	client  *Client
 	names   []string
 	end     time.Time
-	refusal error // The latest.
+	refusal error    // The latest.
+	try     *request // The one that does not wait.
 }
 
 type grant struct{ Token int64 }
@@ -94,9 +95,9 @@ func (a *acquiring) inShared(ctx context.Context, s *Session) (*Lock, error) {
 	return nil, err
 }
 
-// in gives neither a lock nor an error when the session is over.
+// in gives neither a lock nor an error when the session is over, or of no more use.
 func (a *acquiring) in(ctx context.Context, s *Session, claim *claim) (*Lock, error) {
-	for queues, rest := false, firstPause; !s.isOver(); {
+	for queues, rest := a.hasLeftATryBehind(), firstPause; !s.isOver(); {
 		token, err := a.ask(ctx, s, claim, queues)
 		switch code := partsOf(err).Code; {
 		case err == nil && a.isDoomed(claim, token):
@@ -124,10 +125,16 @@ func (a *acquiring) in(ctx context.Context, s *Session, claim *claim) (*Lock, er
 		if a.left() <= 0 {
 			return nil, errLateness
 		}
+		if !queues && a.hasLeftATryBehind() && s.isOfOneLock {
+			break
+		}
 		queues = true
 	}
 	return nil, nil
 }
+
+// hasLeftATryBehind matters because a member that thaws executes it, which takes the session's place away.
+func (a *acquiring) hasLeftATryBehind() bool { return a.try != nil && a.try.timesSent > 1 }
 
 // isDoomed tells whether the grant is an earlier hold, whose release may yet arrive.
 func (a *acquiring) isDoomed(claim *claim, token int64) bool {
@@ -172,6 +179,7 @@ func (a *acquiring) ask(ctx context.Context, s *Session, claim *claim, queues bo
 	if queues {
 		got, err = members.attempt(ctx, r, longer(shorter(longestWait, a.left()), 10*time.Millisecond))
 	} else {
+		a.try = r
 		patience := a.patience(usualPatience)
 		got, err = members.call(ctx, r, patience, shorter(usualAttempt, members.shareOf(patience)))
 	}

@@ -29,16 +29,21 @@ type writing struct {
 	session     *Session
 	contentType string
 	recursive   bool
+	hasNil      bool // Of Guard or Ephemeral, which would then do nothing.
 }
 
 // IfRevision makes Put or Delete give ErrConflict unless the key is at that revision. 0 asks that there is none.
 func IfRevision(revision int64) WriteOption { return func(w *writing) { w.ifRevision = &revision } }
 
 // Guard makes a write give ErrLost unless the lock is held when the cluster does it.
-func Guard(lock *Lock) WriteOption { return func(w *writing) { w.guard = lock } }
+func Guard(lock *Lock) WriteOption {
+	return func(w *writing) { w.guard, w.hasNil = lock, w.hasNil || lock == nil }
+}
 
 // Ephemeral makes the key of a put go when the session ends.
-func Ephemeral(s *Session) WriteOption { return func(w *writing) { w.session = s } }
+func Ephemeral(s *Session) WriteOption {
+	return func(w *writing) { w.session, w.hasNil = s, w.hasNil || s == nil }
+}
 
 // ContentType is that of a put's value. The default is application/octet-stream.
 func ContentType(name string) WriteOption { return func(w *writing) { w.contentType = name } }
@@ -139,6 +144,9 @@ func (c *Client) pages(ctx context.Context, prefix string, patience time.Duratio
 }
 
 func (c *Client) write(ctx context.Context, r *request, w writing, into any) error {
+	if w.hasNil {
+		return misuse("Guard needs a lock, and Ephemeral a session")
+	}
 	if w.ifRevision != nil && *w.ifRevision == 0 {
 		r.header.Set("If-None-Match", "*")
 	} else if w.ifRevision != nil {

@@ -19,7 +19,7 @@ const (
 type members struct {
 	endpoints []endpoint
 	files     credentials
-	present   *atomic.Int32
+	present   atomic.Int32
 	idle      pool
 }
 
@@ -34,12 +34,15 @@ func newMembers(settings Settings) (*members, error) {
 			return nil, misuse("a token goes only over TLS, or to this machine")
 		}
 	}
-	return &members{endpoints: endpoints, files: files, present: new(atomic.Int32)}, nil
+	return &members{endpoints: endpoints, files: files}, nil
 }
 
-// apart gives the same members, with connections of their own.
+// apart gives the same members, with connections of their own. No other request moves them on to a
+// member that they have just left.
 func (m *members) apart() *members {
-	return &members{endpoints: m.endpoints, files: m.files, present: m.present}
+	own := &members{endpoints: m.endpoints, files: m.files}
+	own.present.Store(m.present.Load())
+	return own
 }
 
 // shareOf gives the part of the patience that leaves each member an attempt.
@@ -99,7 +102,8 @@ func (m *members) attempt(ctx context.Context, r *request, limit time.Duration) 
 		err = got.refusal(m.endpoints[at])
 	case ctx.Err() != nil:
 		// A frozen member would else get every request of a caller whose deadlines are short.
-		if errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		// An acquire is taken back at its own member, because through another that could come first.
+		if errors.Is(ctx.Err(), context.DeadlineExceeded) && r.interrupt == nil {
 			m.pass(at)
 		}
 		return nil, ctx.Err()
@@ -107,7 +111,8 @@ func (m *members) attempt(ctx context.Context, r *request, limit time.Duration) 
 		m.idle.drop(at)
 		err = failure(ErrUnavailable, "unreachable", "%s: %v", m.endpoints[at].text, err)
 	}
-	if errors.Is(err, ErrUnavailable) {
+	// One that is cut off tells a watch of nothing.
+	if errors.Is(err, ErrUnavailable) || got.header.Get("Gavel-Leader") == "none" {
 		m.pass(at)
 	}
 	return got, err

@@ -66,5 +66,8 @@ func wishOf(options []LockOption) (wish, error) {
 	if w.session != nil && (w.hasTerms || w.holdAtMost < forever) {
 		return w, misuse("TTL, LockDelay and HoldAtMost need a session of the lock alone")
 	}
+	if w.holdAtMost <= 0 {
+		return w, misuse("HoldAtMost leaves no time")
+	}
 	return w, nil
 }

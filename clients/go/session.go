@@ -170,12 +170,15 @@ func (s *Session) forget(names []string) {
 
 // release is for a shared session, whose claim on the names the caller has. False: one was not held.
 func (s *Session) release(names []string, token int64) bool {
-	wereHeld := true
+	wereHeld, last := true, isDone
 	for _, name := range names {
 		s.mutex.Lock()
 		s.released[name] = token
 		s.mutex.Unlock()
-		wereHeld = s.sendRelease(context.Background(), name, token) != wasGone && wereHeld
+		if last != isUnknown { // Else the next keep-alive finds the rest.
+			last = s.sendRelease(context.Background(), name, token)
+			wereHeld = wereHeld && last != wasGone
+		}
 	}
 	return wereHeld
 }

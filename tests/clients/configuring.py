@@ -98,6 +98,25 @@ def test_a_watch_gives_whole_revisions_once_through_outages_and_resets(stage: St
 
 
 @in_each_language
+def test_a_watch_leaves_a_member_that_is_cut_off(stage: Stage) -> None:
+    cluster, puppet = stage.cluster, stage.puppet()
+    first, certs = cluster.members[0], cluster.folder / 'certs'
+    position = stage.ask('GET', '/v1/watch?prefix=&wait=0s')['position']
+    for words in (['ca'], ['member', 'n1', '--host=127.0.0.1']):
+        subprocess.run([cluster.run.programs / 'gavel', 'cert', *words], check=True, cwd=cluster.folder,
+                       capture_output=True)
+    first.stop()
+    # The others have no certificates.
+    first.options += [f'--peer-cert={certs}/members/n1.crt', f'--peer-key={certs}/members/n1.key',
+                      f'--peer-ca={certs}/member-ca.crt']
+    first.start()
+    assert first.comes_to('/livez')
+    stage.ask('PUT', '/v1/config/a', b'1')
+    puppet.tell('watch', 'w', prefix='', since=position)
+    assert puppet.take('revision', 'w')['changes'] == [{'key': 'a', 'value': b64(b'1')}]
+
+
+@in_each_language
 def test_a_client_comes_by_tls_with_a_token_or_by_the_socket(stage: Stage) -> None:
     cluster = stage.cluster
     first, certs = cluster.members[0], cluster.folder / 'certs'

@@ -118,7 +118,7 @@ def test_10_a_lock_that_an_operator_took_is_lost_and_fenced_off(stage: Stage) ->
         assert stage.lock()['holders'][0]['token'] == token and 'error' not in puppet.ask('guarded')
         stage.ask('DELETE', '/v1/config/guarded')
         stage.ask('DELETE', '/v1/locks/deploy?force=true&reason=test')
-        assert order == 'leave' or puppet.ask(order)['error'] == 'lost'
+        assert order == 'leave' or puppet.ask(order)['error'] == puppet.ask('check')['error'] == 'lost'
         assert puppet.end() == 'lost' and not stage.ask('GET', '/v1/config?prefix=')['items']
 
     # The session lives on with the other lock.

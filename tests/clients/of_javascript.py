@@ -51,6 +51,29 @@ def test_node_stays_for_a_wait_but_not_for_a_lock_or_a_session(run: Run) -> None
         assert stage.lock()['held']
 
 
+def test_node_stays_for_a_block_that_waits_for_its_loss(run: Run) -> None:
+    with one_member(run) as stage:
+        ran = in_node(stage, '''
+            const {once} = await import('node:events');
+            await gavel.lock('a', {holdAtMost: 500}, ({signal}) => once(signal, 'abort'))
+                .catch((error) => console.log(error.name));''')
+        assert (ran.returncode, ran.stdout) == (0, 'LockLost\n'), ran
+
+
+def test_a_thread_pool_that_is_full_loses_no_lock_at_a_host_name(run: Run) -> None:
+    with one_member(run) as stage, tempfile.TemporaryDirectory() as folder:
+        os.mkfifo(f'{folder}/pipe')
+        ran = in_node(stage, f'''
+            const fs = await import('node:fs');
+            const named = new Gavel({{endpoints: 'localhost:{stage.cluster.members[0].port}'}});
+            await named.lock('a', {{ttl: 3000}}, async () => {{
+                for (let count = 0; count < 4; count++) fs.open('{folder}/pipe', () => {{}});
+                await new Promise((resolve) => setTimeout(resolve, 3000));
+                fs.openSync('{folder}/pipe', 'w');
+            }});''')
+        assert ran.returncode == 0, ran
+
+
 def test_a_check_in_a_blocked_loop_sees_renewals_and_losses(run: Run) -> None:
     with one_member(run) as stage:
         ran = in_node(stage, '''
@@ -84,9 +107,10 @@ def test_a_mistake_in_a_call_is_refused_before_anything_is_sent(run: Run) -> Non
             const calls = [gavel.put('a', '', {if_revision: 3}), gavel.put('a', undefined),
                            gavel.put('a', [NaN]), gavel.put('a', '', {guard: null}), gavel.lock('a', {}),
                            gavel.acquire('a', {timeout: '5s'}), gavel.acquire('a', {onLost: 'quit'}),
-                           gavel.lead('a', '', {shared: true}, () => {})];
+                           gavel.lead('a', '', {shared: true}, () => {}), gavel.put('a', {b: new Map()}),
+                           gavel.put('a', '', {contentType: 'a\\nb'})];
             for (const {reason} of await Promise.allSettled(calls)) console.log(reason?.name);''')
-        assert ran.stdout.split() == ['TypeError'] * 8, ran
+        assert ran.stdout.split() == ['TypeError'] * 10, ran
         assert not stage.sessions() and not stage.ask('GET', '/v1/config?prefix=')['items']
 
 

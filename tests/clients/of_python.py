@@ -103,3 +103,40 @@ def test_a_loss_cancels_the_body_and_another_cancellation_stays_one(run: Run) ->
         ''', 7):
         await_that('it holds', lambda: stage.lock()['held'])
         stage.ask('DELETE', '/v1/locks/deploy?force=true&reason=test')
+
+
+def test_4_a_lock_serves_one_block_and_only_while_it_is_held(run: Run) -> None:
+    with stage_for(run, 'python') as stage, program(stage, '''
+        from unittest import TestCase
+        with Gavel().lock('deploy') as lock:
+            TestCase().assertRaises(RuntimeError, lock.__enter__)
+            lock.check()
+        released = Gavel().lock('deploy')
+        released.release()
+        TestCase().assertRaises(LockLost, released.__enter__)
+        '''):
+        pass
+
+
+def test_a_write_that_is_cancelled_is_not_sent_again(run: Run) -> None:
+    with stage_for(run, 'python') as stage, program(stage, '''
+        import contextlib, socket
+        async def main():
+            with socket.create_server(('127.0.0.1', 0)) as silent, contextlib.suppress(TimeoutError):
+                gavel = AsyncGavel(f'127.0.0.1:{silent.getsockname()[1]},{os.environ["GAVEL_ENDPOINTS"]}')
+                await asyncio.wait_for(gavel.put('key', 'old'), 0.2)
+        asyncio.run(main())
+        for each in threading.enumerate()[1:]:
+            each.join()
+        assert Gavel().get('key') is None
+        '''):
+        pass
+
+
+def test_a_missing_file_and_a_huge_value_are_named(run: Run) -> None:
+    with stage_for(run, 'python') as stage, program(stage, '''
+        from unittest import TestCase
+        TestCase().assertRaisesRegex(GavelError, 'missing.crt', Gavel(ca='missing.crt').get, 'key')
+        TestCase().assertRaisesRegex(GavelError, 'too-large', Gavel().put, 'key', bytes(20 << 20))
+        '''):
+        pass

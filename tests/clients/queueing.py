@@ -39,6 +39,7 @@ def test_5_an_acquire_that_is_cancelled_at_any_request_leaves_nothing(stage: Sta
         puppet.way.judge = judge
         puppet.tell('hold', names=['deploy'], ttl=6)
         await_that('the request is sent', lambda: len(seen) >= cancelled_at)
+        await_that('the session is open', lambda: any(each['id'] != blocker for each in stage.sessions()))
         began = time.monotonic()
         assert puppet.end('cancel') == 'cancelled' and time.monotonic() - began < 2
         if blocker:
@@ -72,6 +73,21 @@ def test_6_waiters_keep_their_order_when_their_member_dies_or_freezes(stage: Sta
         assert puppet.end('leave', str(number - 1)) is None
         # Sooner than a silent request is given up: the keep-alive tells of the grant.
         assert puppet.take('held', str(number), 12)['session'] == session
+
+
+@in_each_language
+def test_6_a_first_request_that_comes_late_costs_no_place(stage: Stage) -> None:
+    stage.ask('PUT', '/v1/locks/deploy?ttl=5m')
+    puppet = stage.puppet()
+    puppet.way.judge = lambda request: (
+        Fate.IS_HELD_BACK if b'wait=0s' in request and not puppet.way.held_back else Fate.PASSES)
+    puppet.tell('hold', names=['deploy'])
+    stage.await_queue(1)
+    stage.puppet().tell('hold', names=['deploy'])
+    order = stage.await_queue(2)
+    assert puppet.way.held_back
+    puppet.way.deliver()
+    assert stage.await_queue(2) == order and len(stage.sessions()) == 3
 
 
 @in_each_language

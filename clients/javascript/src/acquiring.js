@@ -21,6 +21,8 @@ export class Acquire {
     #interrupt = new AbortController();
     /** @type {GavelError | undefined} The latest. */
     #refusal;
+    /** @type {Request | undefined} The one that does not wait. */
+    #try;
 
     /** @param {Context} context @param {string | readonly string[]} names @param {LockOptions} options */
     constructor(context, names, options) {
@@ -77,10 +79,10 @@ export class Acquire {
         }
     }
 
-    /** Undefined: the session is over. @param {Session} session */
+    /** Undefined: the session is over, or of no more use. @param {Session} session */
     async #in(session) {
         const {signal} = this.#options;
-        let queues = false, rest = 50;
+        let queues = this.#hasLeftATryBehind(), rest = 50;
         while (!session.isOver) {
             try {
                 const token = await this.#ask(session, queues);
@@ -104,9 +106,15 @@ export class Acquire {
                 }
             }
             if (this.#left() <= 0) throw await this.#timeout();
+            if (!queues && this.#hasLeftATryBehind() && !this.#options.session) break;
             queues = true;
         }
         return undefined;
+    }
+
+    // A member that thaws executes it, which would take the place of its session away.
+    #hasLeftATryBehind() {
+        return (this.#try?.attempts ?? 0) > 1;
     }
 
     /**
@@ -118,6 +126,7 @@ export class Acquire {
         const {members} = this.#context, {signal} = this.#options;
         const request = this.#request(session, queues ? '10m' : '0s');
         if (!queues) {
+            this.#try = request;
             const patience = this.#patience(PATIENCE), limit = Math.min(ATTEMPT, patience / members.count);
             return (await members.call(request, {patience, limit, signal})).json().token;
         }

@@ -98,6 +98,8 @@ function refuseBad(options, known) {
  * @param {Api.Lock} lock @param {Api.Block<T>} block
  */
 async function holding(lock, block) {
+    // Node would exit within a block that only waits for the loss.
+    const staying = setInterval(() => {}, 2 ** 30);
     let result;
     try {
         result = await block(lock);
@@ -107,6 +109,8 @@ async function holding(lock, block) {
         const isLoss = error instanceof Error && error.name === 'AbortError' && lock.signal.aborted
             && error.cause === lock.signal.reason;
         throw isLoss ? lock.signal.reason : error;
+    } finally {
+        clearInterval(staying);
     }
     if (!await lock.release()) lock.check();
     return result;

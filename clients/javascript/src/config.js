@@ -1,6 +1,7 @@
 // Keys and transactions. index.d.ts describes the methods.
 
-import {codeOf, refuseUnknown} from './errors.js';
+import {LockLost, codeOf, refuseUnknown} from './errors.js';
+import {TAKEN} from './lease.js';
 import {Lock} from './lock.js';
 import {PATIENCE, Request, inPath, withJson} from './members.js';
 import {Entry, encoded, entryOf, sent} from './values.js';
@@ -31,6 +32,7 @@ export class Config {
     /** @param {string} key @param {unknown} value @param {Api.PutOptions} options @returns {Promise<number>} */
     async put(key, value, options = {}) {
         refuseUnknown(options, ['signal', 'guard', 'ifRevision', 'session', 'contentType']);
+        if (/[^ -~]/.test(options.contentType ?? '')) throw new TypeError('a content type is one line of ASCII');
         const [body, ownType] = encoded(value);
         const target = `/v1/config/${inPath(key)}${options.session ? `?session=${options.session.id}` : ''}`;
         const request = new Request('PUT', target, body, {'Content-Type': options.contentType ?? ownType});
@@ -98,6 +100,11 @@ export class Config {
             request.headers['Gavel-Lock'] = await guard.guard();
         }
         request.headers['Idempotency-Key'] = this.#platform.randomKey();
-        return (await this.#members.call(request, {signal})).json();
+        try {
+            return (await this.#members.call(request, {signal})).json();
+        } catch (error) {
+            if (error instanceof LockLost && guard instanceof Lock) guard.lose(TAKEN);
+            throw error;
+        }
     }
 }

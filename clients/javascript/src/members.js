@@ -11,9 +11,10 @@ export const ATTEMPT = 5_000;
 // Proxies cut a silent request after 30 to 60 s.
 export const LONGEST_WAIT = 25_000;
 const PASSING = [408, 429, 502, 503, 504];
+const NEVER_SENT = ['ECONNREFUSED', 'ENOENT', 'ENOTFOUND', 'EAI_AGAIN'];
 
 export class Request {
-    attempts = 0;
+    attempts = 0;  // That may have reached a member.
     waits = false;  // The member keeps it open until something happens.
     isUrgent = false;  // What it waits for has happened.
 
@@ -117,12 +118,16 @@ export class Members {
             try {
                 if (request.waits) turn = await this.#transport.turn?.(request.isUrgent, stop.signal);
                 at = (this.present + turns) % this.count;
-                return await this.#exchange(this.settings.endpoints[at], request, limit, stop, turn);
+                const answer = await this.#exchange(this.settings.endpoints[at], request, limit, stop, turn);
+                // If it is cut off, it tells a watch of nothing.
+                if (answer.header('gavel-leader') === 'none') this.#pass(at);
+                return answer;
             } catch (error) {
                 signal?.throwIfAborted();
                 if (error instanceof GavelError && !(error instanceof Unavailable)) throw error;
                 if (turn?.signal.aborted && !interrupt?.aborted) continue;
-                if (at === this.present) this.present = (at + 1) % this.count;
+                this.#pass(at);
+                if (NEVER_SENT.includes(Object(error).code)) request.attempts--;
                 if (error instanceof Unavailable) throw error;
                 const why = stop.signal.aborted ? stop.signal.reason : error;
                 throw new Unavailable('unreachable', `${this.settings.endpoints.at(at)?.url}: ${why}`);
@@ -135,6 +140,11 @@ export class Members {
 
     close() {
         this.#transport.close();
+    }
+
+    /** Unless another request has left this member already. @param {number} at */
+    #pass(at) {
+        if (at === this.present) this.present = (at + 1) % this.count;
     }
 
     /**

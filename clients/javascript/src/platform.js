@@ -8,7 +8,7 @@
 /**
  * Plain data, so that it can go to the worker.
  * @typedef {{endpoints: Endpoint[], token?: string, tokenFile?: string, ca?: string, cert?: string,
- *            certKey?: string}} Settings
+ *            certKey?: string, addresses?: Map<string, {address: string, family: number}[]>}} Settings
  */
 
 /**

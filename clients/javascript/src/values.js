@@ -30,18 +30,27 @@ export function entryOf(item) {
     return new Entry(item.key, value, item.content_type, item.revision, item.version);
 }
 
+/** Unlike instanceof, it knows objects of other realms. @param {unknown} value */
+function kindOf(value) {
+    return Object.prototype.toString.call(value).slice('[object '.length, -1);
+}
+
 /**
  * Bytes are copied, so that a repeat sends the same ones.
  * @param {unknown} value @returns {[body: Uint8Array, contentType: string]}
  */
 export function encoded(value) {
-    if (value instanceof ArrayBuffer) return encoded(new Uint8Array(value));
+    if (kindOf(value).endsWith('ArrayBuffer')) return encoded(new Uint8Array(/** @type {ArrayBuffer} */ (value)));
     if (ArrayBuffer.isView(value)) {
         return [new Uint8Array(value.buffer, value.byteOffset, value.byteLength).slice(), 'application/octet-stream'];
     }
     if (typeof value === 'string') return [new TextEncoder().encode(value), 'text/plain; charset=utf-8'];
     const json = JSON.stringify(value, (_, each) => {
         if (typeof each === 'number' && !Number.isFinite(each)) throw new TypeError(`JSON has no ${each}`);
+        // A Map, a Blob or a Promise would be written as {}.
+        if (typeof each === 'object' && !['Object', 'Array', 'Null'].includes(kindOf(each))) {
+            throw new TypeError(`JSON has no ${kindOf(each)}`);
+        }
         return each;
     });
     if (json === undefined) throw new TypeError('a value is bytes, text or what JSON can hold');
@@ -52,8 +61,9 @@ export function encoded(value) {
 export function sent(part) {
     if ('put' in part) return {...part, put: sent(part.put)};
     if (!('value' in part)) return part;
+    if ('encoding' in part) throw new TypeError('a value is given as bytes, without an encoding');
     const [body, contentType] = encoded(part.value);
     let text = '';
     for (let at = 0; at < body.length; at += 8192) text += String.fromCharCode(...body.subarray(at, at + 8192));
-    return {content_type: contentType, ...part, value: btoa(text), encoding: 'base64'};
+    return {...part, content_type: part.content_type ?? contentType, value: btoa(text), encoding: 'base64'};
 }

@@ -24,6 +24,7 @@ class Acquire:
         self._names = [names] if isinstance(names, str) else list(names)
         self._end = time.monotonic() + (math.inf if options.timeout is None else options.timeout)
         self._refusal: GavelError | None = None  # The latest.
+        self._try: Request | None = None  # The request that does not wait.
 
     def run(self) -> Lock:
         if session := self._options.session:
@@ -39,7 +40,7 @@ class Acquire:
             except BaseException:
                 session.close()
                 raise
-            session.close()  # It has lapsed while it waited.
+            session.close()
             if self._left() <= 0:
                 raise self._timeout()
             patience = math.inf
@@ -67,8 +68,8 @@ class Acquire:
             raise self._timeout() from None
 
     def _in(self, session: Session) -> Lock | None:
-        """None: the session is over."""
-        queues, pause = False, 0.05
+        """None: the session is over, or of no more use."""
+        queues, pause = self._has_left_a_try_behind(), 0.05
         while not session.is_over:
             try:
                 token = self._ask(session, queues)
@@ -87,8 +88,14 @@ class Acquire:
                     return lock
             if self._left() <= 0:
                 raise self._timeout()
+            if not queues and self._has_left_a_try_behind() and not self._options.session:
+                return None
             queues = True
         return None
+
+    def _has_left_a_try_behind(self) -> bool:
+        """A member that thaws executes it, which would take the place of its session away."""
+        return self._try is not None and self._try.attempts > 1
 
     def _take(self, session: Session, token: int) -> Lock | None:
         if any(session.was_released(name, token) for name in self._names):
@@ -108,6 +115,7 @@ class Acquire:
         if queues:
             answer = self._members.attempt(request, max(min(LONGEST_WAIT, self._left()), 0.01), self._stop)
         else:
+            self._try = request
             patience = self._patience(PATIENCE)
             limit = min(ATTEMPT, patience / len(self._members.endpoints))
             answer = self._members.call(request, patience, limit, self._stop)

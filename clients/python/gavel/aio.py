@@ -4,7 +4,7 @@ import contextlib
 import functools
 import threading
 from collections.abc import AsyncIterator, Callable, Mapping, Sequence
-from typing import Any, TypeVar
+from typing import Any, Self, TypeVar
 
 from .client import Gavel
 from .config import Entry, Outcome, Reset, Revision
@@ -50,7 +50,7 @@ async def _aside(work: Callable[[], T], stop: Stop | None = None,
 
 
 class AsyncLock:
-    """As Lock."""
+    """As Lock, which is `held`."""
 
     def __init__(self, held: Lock) -> None:
         self.held, self.names, self.token, self.session = held, held.names, held.token, held.session
@@ -103,6 +103,15 @@ class AsyncGavel:
     def __init__(self, endpoints: str | Sequence[str] | None = None, **options: Any) -> None:
         self.blocking = Gavel(endpoints, **options)
 
+    async def __aenter__(self) -> Self:
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        self.close()
+
+    def close(self) -> None:
+        self.blocking.close()
+
     @contextlib.asynccontextmanager
     async def lock(self, names: str | Sequence[str], **options: Any) -> AsyncIterator[AsyncLock]:
         async with _holding(await self.acquire(names, **options)) as lock:
@@ -121,39 +130,43 @@ class AsyncGavel:
 
     @contextlib.asynccontextmanager
     async def session(self, ttl: float = TTL, *, lock_delay: float = 0) -> AsyncIterator[Session]:
-        session = await _aside(lambda: self.blocking.session(ttl, lock_delay=lock_delay), Stop(),
-                               Session.close)
+        session = await self._do(lambda gavel: gavel.session(ttl, lock_delay=lock_delay), Session.close)
         try:
             yield session
         finally:
             await _aside(session.close, Stop())
 
     async def get(self, key: str) -> Entry | None:
-        return await _aside(lambda: self.blocking.get(key))
+        return await self._do(lambda gavel: gavel.get(key))
 
     async def put(self, key: str, value: object, *, if_revision: int | None = None,
                   guard: AsyncLock | None = None, session: Session | None = None,
                   content_type: str | None = None) -> int:
-        return await _aside(lambda: self.blocking.put(
+        return await self._do(lambda gavel: gavel.put(
             key, value, if_revision=if_revision, guard=guard.held if guard else None, session=session,
             content_type=content_type))
 
     async def delete(self, key: str, *, if_revision: int | None = None, guard: AsyncLock | None = None,
                      recursive: bool = False) -> bool:
-        return await _aside(lambda: self.blocking.delete(
+        return await self._do(lambda gavel: gavel.delete(
             key, if_revision=if_revision, guard=guard.held if guard else None, recursive=recursive))
 
     async def entries(self, prefix: str = '') -> list[Entry]:
-        return await _aside(lambda: list(self.blocking.entries(prefix)))
+        return await self._do(lambda gavel: list(gavel.entries(prefix)))
 
     async def transact(self, conditions: Sequence[Mapping[str, Any]], then: Sequence[Mapping[str, Any]],
                        otherwise: Sequence[Mapping[str, Any]] = (), *,
                        guard: AsyncLock | None = None) -> Outcome:
-        return await _aside(lambda: self.blocking.transact(conditions, then, otherwise,
-                                                           guard=guard.held if guard else None))
+        return await self._do(lambda gavel: gavel.transact(
+            conditions, then, otherwise, guard=guard.held if guard else None))
 
     async def watch(self, prefix: str = '', *, since: str | None = None) -> AsyncIterator[Reset | Revision]:
         stop = Stop()
         steps = self.blocking._watch(prefix, since, stop)
         while True:
             yield await _aside(lambda: next(steps), stop)
+
+    async def _do(self, work: Callable[[Gavel], T], undo: Callable[[T], object] | None = None) -> T:
+        """A write that was cancelled must not be repeated: it would overwrite later ones."""
+        stop = Stop()
+        return await _aside(lambda: work(self.blocking._until(stop)), stop, undo)

@@ -1,4 +1,5 @@
 """The client."""
+import copy
 import math
 from collections.abc import Sequence
 from typing import Any, Self
@@ -58,7 +59,13 @@ class Gavel(Config):
 
     def session(self, ttl: float = TTL, *, lock_delay: float = 0) -> Session:
         """For keys that go with this process, and for hundreds of locks. Use it in `with`."""
-        return opened(self._members, self._clock, ttl, lock_delay, False, PATIENCE, Stop())
+        return opened(self._members, self._clock, ttl, lock_delay, False, PATIENCE, self._stop or Stop())
+
+    def _until(self, stop: Stop) -> Self:
+        """The same client, which sends nothing more once that is set."""
+        stopping = copy.copy(self)
+        stopping._stop = stop
+        return stopping
 
     def _acquire(self, names: str | Sequence[str], options: LockOptions, stop: Stop) -> Lock:
         return Acquire(self._members, self._clock, names, options, stop).run()
@@ -68,7 +75,7 @@ class Gavel(Config):
             raise ValueError('a leader shares neither its lock nor its session')
         lock = self._acquire(name, options, stop)
         try:
-            self.put(name, value, guard=lock, session=lock.session)
+            self._until(stop).put(name, value, guard=lock, session=lock.session)
             lock.check()
         except BaseException:
             lock.release()

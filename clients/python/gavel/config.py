@@ -1,5 +1,6 @@
 """Keys, transactions and watches."""
 import base64
+import contextlib
 import json
 import math
 from collections.abc import Iterator, Mapping, Sequence
@@ -75,6 +76,8 @@ def _sent(part: Mapping[str, Any]) -> dict[str, Any]:
         return {**part, 'put': _sent(part['put'])}
     if 'value' not in part:
         return dict(part)
+    if 'encoding' in part:
+        raise ValueError('a value is given as bytes, without an encoding')
     body, content_type = encoded(part['value'])
     return {'content_type': content_type, **part, 'value': base64.b64encode(body).decode(),
             'encoding': 'base64'}
@@ -84,10 +87,11 @@ class Config:
     """Each write is done once, however often it has to be sent. With `guard` only while that is held."""
 
     _members: Members
+    _stop: Stop | None = None
 
     def get(self, key: str) -> Entry | None:
         try:
-            answer = self._members.call(Request('GET', f'/v1/config/{quote(key)}'))
+            answer = self._members.call(Request('GET', f'/v1/config/{quote(key)}'), stop=self._stop)
         except GavelError as error:
             if error.code == 'key-not-found':
                 return None
@@ -120,7 +124,7 @@ class Config:
 
     def entries(self, prefix: str = '') -> Iterator[Entry]:
         """All as of one revision, read page by page."""
-        for page in self._pages(prefix, Stop()):
+        for page in self._pages(prefix, self._stop or Stop()):
             yield from map(_entry, page['items'])
 
     def transact(self, conditions: Sequence[Mapping[str, Any]], then: Sequence[Mapping[str, Any]],
@@ -133,7 +137,7 @@ class Config:
         for item in (result['get'] for result in answer['results'] if 'get' in result):
             if item['exists'] and 'value' not in item:  # The answer to a repeat has only present values.
                 target = f'/v1/config/{quote(item["key"])}?revision={item["revision"]}'
-                past = self._members.call(Request('GET', target))
+                past = self._members.call(Request('GET', target), stop=self._stop)
                 item.update(value=base64.b64encode(past.body), content_type=past.headers['Content-Type'],
                             version=int(past.headers['Gavel-Version']))
             got[item['key']] = _entry(item) if item['exists'] else None
@@ -151,7 +155,8 @@ class Config:
         if guard:
             guard.check()
             request.headers['Gavel-Lock'] = guard.guard()
-        return self._members.call(request.once()).json()
+        with guard.heeding_refusals() if guard else contextlib.nullcontext():
+            return self._members.call(request.once(), stop=self._stop).json()
 
     def _pages(self, prefix: str, stop: Stop, patience: float = PATIENCE) -> Iterator[Any]:
         first = target = f'/v1/config?prefix={quote(prefix)}&values=base64&limit=500'

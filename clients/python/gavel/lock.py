@@ -1,9 +1,10 @@
 """A lock that is held."""
+import contextlib
 import math
 import os
 import threading
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from types import TracebackType
 from typing import Any, Literal, Self
@@ -47,12 +48,21 @@ class Lock:
         self._members, self._on_lost = members, options.on_lost
         self._has_own_session = options.session is None
         self._why = ''
-        self._is_released = False
+        self._is_released = self._was_entered = False
         self._ends_at = time.monotonic() + options.hold_at_most
         self._exits_at = math.inf
         self._listeners = [self._on_lost] if callable(self._on_lost) else []
 
     def __enter__(self) -> Self:
+        with self.session.changed:
+            if self._was_entered:
+                raise RuntimeError('a lock serves one block: call lock() for each')
+            self._was_entered = True
+        try:
+            self.check()
+        except LockLost:
+            self.release()
+            raise
         return self
 
     def __exit__(self, kind: type[BaseException] | None, error: BaseException | None,
@@ -74,11 +84,8 @@ class Lock:
         for name in self.names:
             self.check()
             target = f'/v1/locks/{quote(name)}?token={self.token}&session={self.session.id}'
-            try:
+            with self.heeding_refusals():
                 self._members.call(Request('GET', target), self.session.ttl * (LOST - self.session.age()))
-            except LockLost:
-                with self.session.changed:
-                    self.lose(f'{name} was taken away', EXIT)
         self.check()
 
     def release(self) -> bool:
@@ -107,6 +114,16 @@ class Lock:
     def guard(self) -> str:
         """The value of `Gavel-Lock`, with which the cluster does a write only while this is held."""
         return f'{quote(self.names[0])};token={self.token};session={self.session.id}'
+
+    @contextlib.contextmanager
+    def heeding_refusals(self) -> Iterator[None]:
+        """Around a request that shows the token."""
+        try:
+            yield
+        except LockLost:
+            with self.session.changed:
+                self.lose('it was taken away', EXIT - self.session.age())
+            raise
 
     def lose(self, why: str, left: float) -> None:
         """For its session, with `changed` held. `left`: the part of the TTL in which work has to stop."""

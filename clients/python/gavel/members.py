@@ -1,5 +1,6 @@
 """The cluster as one server: any member answers anything, so the next is asked when one does not."""
 import contextlib
+import copy
 import http.client
 import ipaddress
 import json
@@ -79,7 +80,7 @@ class Request:
     target: str
     body: bytes | None = None
     headers: dict[str, str] = field(default_factory=dict)
-    attempts: int = 0
+    attempts: int = 0  # That may have reached a member.
 
     def once(self) -> 'Request':
         """The cluster knows a repeat of it, and gives the first answer."""
@@ -149,6 +150,10 @@ class Members:
         self._present = 0
         self._idle: list[list[tuple[http.client.HTTPConnection, float]]] = [[] for _ in self.endpoints]
 
+    def apart(self) -> 'Members':
+        """The same, but no other request moves it on to a member that it has just left."""
+        return copy.copy(self)
+
     def call(self, request: Request, patience: float = PATIENCE, limit: float = ATTEMPT,
              stop: Stop | None = None) -> Answer:
         """Repeats what may pass, until the patience is used up."""
@@ -170,10 +175,12 @@ class Members:
     def attempt(self, request: Request, limit: float, stop: Stop) -> Answer:
         """At one member. The next attempt goes to another if this one is Unavailable."""
         at = self._present
-        request.attempts += 1
         headers = {**request.headers, **self._authorization()}
         try:
-            return _judged(self._exchange(at, request, headers, limit, stop), self.endpoints[at])
+            answer = _judged(self._exchange(at, request, headers, limit, stop), self.endpoints[at])
+            if answer.headers['Gavel-Leader'] == 'none':  # If it is cut off, it tells a watch of nothing.
+                self._present = (at + 1) % len(self.endpoints)
+            return answer
         except (OSError, http.client.HTTPException) as error:
             stop.pause(0)
             failure = Unavailable('unreachable', f'{self.endpoints[at].url}: {error!r}')
@@ -192,10 +199,13 @@ class Members:
                   stop: Stop) -> Answer:
         stop.pause(0)
         connection = self._idle_connection(at) or self._connect(self.endpoints[at], min(limit, 2))
+        request.attempts += 1
         try:
             connection.sock.settimeout(limit)
             with stop.watching(connection.sock):
-                connection.request(request.method, request.target, request.body, headers)
+                # A member refuses a body that is far too large before it has all of it.
+                with contextlib.suppress(ConnectionError):
+                    connection.request(request.method, request.target, request.body, headers)
                 response = connection.getresponse()
                 answer = Answer(response.status, response.headers, response.read())
         except BaseException:
@@ -239,10 +249,14 @@ class Members:
 
     def _tls(self) -> ssl.SSLContext:
         """The files are read for each connection, so a held lock outlives their renewal."""
-        context = ssl.create_default_context(cafile=self._ca)
-        if self._cert:
-            beside = Path(self._cert).with_suffix('.key')
-            context.load_cert_chain(self._cert, self._cert_key or (beside if beside.exists() else None))
+        try:
+            context = ssl.create_default_context(cafile=self._ca)
+            if self._cert:
+                beside = Path(self._cert).with_suffix('.key')
+                context.load_cert_chain(self._cert, self._cert_key or (beside if beside.exists() else None))
+        except OSError as error:
+            files = ', '.join(filter(None, (self._ca, self._cert, self._cert_key)))
+            raise GavelError('bad-file', f'{files}: {error}') from None
         return context
 
     def _authorization(self) -> dict[str, str]:

@@ -1,6 +1,7 @@
 """A client's life in the cluster, and what it may believe of it."""
 import contextlib
 import logging
+import math
 import os
 import socket
 import threading
@@ -161,18 +162,19 @@ class Session:
         self.changed.notify_all()
 
     def _keep_alive(self) -> None:
+        members = self._members.apart()
         with contextlib.suppress(Cancelled):
             while not self.is_over:
                 # A pause does not count the time that the machine sleeps.
                 self._keeping.pause(min((DUE - self.age()) * self.ttl, 1))
-                if self.age() >= DUE and not self._renew():
+                if self.age() >= DUE and not self._renew(members):
                     self._keeping.pause(min(self.ttl / 60, 0.5))
 
-    def _renew(self) -> bool:
+    def _renew(self, members: Members) -> bool:
         sent = self._now()
         try:
             request = Request('POST', f'/v1/sessions/{self.id}/keepalive')
-            answer = self._members.attempt(request, self._limit(), self._keeping).json()
+            answer = members.attempt(request, self._limit(), self._keeping).json()
         except Cancelled:
             raise
         except (GavelError, ValueError) as error:
@@ -211,7 +213,7 @@ class Session:
         """It does nothing that can block, so a name server that hangs delays no loss."""
         was_in_jeopardy = False
         with self.changed:
-            while not self._is_closed:
+            while not self._is_closed or any(lock.tend() < math.inf for lock in self._locks()):
                 self.judge()
                 age = self.age()
                 if age >= JEOPARDY and not was_in_jeopardy and self._locks():

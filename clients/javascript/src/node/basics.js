@@ -1,5 +1,6 @@
 // Node's clocks and connections.
 
+import dns from 'node:dns';
 import {existsSync, readFileSync} from 'node:fs';
 import http from 'node:http';
 import https from 'node:https';
@@ -38,7 +39,7 @@ function transport(settings) {
             new Promise((resolve, reject) => {
                 signal.throwIfAborted();
                 const request = (scheme === 'https' ? https : http).request({
-                    ...(scheme === 'unix' ? {socketPath: host} : {host, port}),
+                    ...(scheme === 'unix' ? {socketPath: host} : {host, port, lookup: lookupBy(settings)}),
                     agent: scheme === 'https' ? secure : plain, method, path: target,
                     headers: {...headers, ...authorization(settings)}});
                 const fail = (/** @type {unknown} */ error) => {
@@ -69,6 +70,27 @@ function transport(settings) {
                 for (const socket of Object.values(agent.freeSockets).flat()) socket?.destroy();
             }
         },
+    };
+}
+
+/**
+ * A lookup queues behind the program's own work in Node's thread pool, which may outlast a lock. So the
+ * last answer serves while the next is under way. The keeper gets the answers with the settings.
+ * @param {Settings} settings @returns {import('node:net').LookupFunction}
+ */
+function lookupBy(settings) {
+    const known = settings.addresses ??= new Map();
+    return (host, options, done) => {
+        const answer = (/** @type {dns.LookupAddress[]} */ all) =>
+            options.all ? done(null, all) : done(null, all[0].address, all[0].family);
+        const last = known.get(host);
+        if (last) process.nextTick(answer, last);
+        dns.lookup(host, {...options, all: true}, (error, all) => {
+            if (!error) known.set(host, all);
+            if (last) return;
+            if (error) done(error, []);
+            else answer(all);
+        });
     };
 }
 
