@@ -485,8 +485,9 @@ Problem to_problem(const statemachine::Outcome& outcome) {
     return std::visit(
         Overloaded{[](const SessionNotFound& no) {
                        static_assert(fields_of<SessionNotFound> == 1);
-                       return Problem{Code::session_not_found, "session " + session_id(no.session) +
-                                                                   " has ended or never was"};
+                       return Problem{Code::session_not_found,
+                                      "session " + session_id(no.session) +
+                                          " has ended, was asked to let go, or never was"};
                    },
                    [](const LockHeld& no) { return held(no); },
                    [](const LockQueued& no) { return held({.position = no.position}); },

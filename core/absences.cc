@@ -30,7 +30,7 @@ std::vector<statemachine::LeaveQueue> Absences::due(paxos::Tick now, const Unask
             now - *place.unasked_since >= static_cast<std::uint64_t>(waiter.leave_after);
         if (!is_due || commands.size() == at_once_max) continue;
         place.quiet_until = now + again_ms;
-        commands.push_back({waiter.lock, waiter.session, waiter.attempt});
+        commands.push_back({waiter.lock, waiter.session, waiter.attempt, waiter.member});
     }
     return commands;
 }

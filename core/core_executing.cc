@@ -331,7 +331,8 @@ statemachine::Outcome Core::end_of_wait(const Wait& wait, statemachine::SessionI
     if (left != nullptr) return *left;
     // Of a session that was made for the wait the client never knew: it has not got the lock, and
     // that is all.
-    const bool is_gone = machine_.session(session) == nullptr;
+    const auto found = machine_.session(session);
+    const bool is_gone = found == nullptr || found->dismissed != 0;
     if (is_gone && !wait.opened_session) return SessionNotFound{session};
     return held_by_others(lock);
 }

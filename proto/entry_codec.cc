@@ -88,11 +88,12 @@ void put(const ReleaseLock& from, schema::Entry& to) {
 }
 
 void put(const LeaveQueue& from, schema::Entry& to) {
-    static_assert(fields_of<LeaveQueue> == 3);
+    static_assert(fields_of<LeaveQueue> == 4);
     auto& command = *to.mutable_leave_queue();
     command.set_name(from.name);
     command.set_session(from.session);
     command.set_attempt(from.attempt);
+    command.set_member(from.member);
 }
 
 void put(const EndLockDelay& from, schema::Entry& to) {
@@ -400,10 +401,11 @@ ReleaseLock take(schema::ReleaseLock& from, Check& check) {
 }
 
 LeaveQueue take(schema::LeaveQueue& from, Check& check) {
-    static_assert(fields_of<LeaveQueue> == 3);
+    static_assert(fields_of<LeaveQueue> == 4);
     return {.name = check.text(from.mutable_name(), name_bytes_max),
             .session = from.session(),
-            .attempt = from.attempt()};
+            .attempt = from.attempt(),
+            .member = check.member(from.member())};
 }
 
 EndLockDelay take(schema::EndLockDelay& from, Check& check) {

@@ -49,6 +49,10 @@ struct LevelOfCommand {
         static_assert(fields_of<ReleaseLock> == 7);
         return command.asks_first ? courtesy_level : first_level;
     }
+    FormatLevel operator()(const LeaveQueue& command) const {
+        static_assert(fields_of<LeaveQueue> == 4);
+        return command.member != 0 ? courtesy_level : first_level;
+    }
     FormatLevel operator()(const AddMember& change) const {
         static_assert(fields_of<AddMember> == 5);
         return change.newest_level != 0 ? 2 : 1;
@@ -67,20 +71,20 @@ struct LevelOfCommand {
     }
 
     template <
-        OneOf<LeaderStart, OpenSession, EndSession, ExpireSession, LeaveQueue, EndLockDelay, PutKey,
-              DeleteKey, PinMembers, Transact, DeletePrefix, ExpireSessions, SetRole, RemoveMember>
+        OneOf<LeaderStart, OpenSession, EndSession, ExpireSession, EndLockDelay, PutKey, DeleteKey,
+              PinMembers, Transact, DeletePrefix, ExpireSessions, SetRole, RemoveMember>
             Unchanged>
     FormatLevel operator()(const Unchanged&) const {
-        static_assert(
-            fields_of<LeaderStart> + fields_of<OpenSession> + fields_of<EndSession> +
-                fields_of<ExpireSession> + fields_of<LockDetails> + fields_of<LeaveQueue> +
-                fields_of<EndLockDelay> + fields_of<PutKey> + fields_of<Precondition> +
-                fields_of<Guard> + fields_of<DeleteKey> + fields_of<PinMembers> +
-                fields_of<PinMembers::Pin> + fields_of<AcquireLocks::Wanted> + fields_of<Transact> +
-                fields_of<Compare> + fields_of<PutOperation> + fields_of<DeleteOperation> +
-                fields_of<GetOperation> + fields_of<DeletePrefix> + fields_of<ExpireSessions> +
-                fields_of<SetRole> + fields_of<RemoveMember> ==
-            68);
+        static_assert(fields_of<LeaderStart> + fields_of<OpenSession> + fields_of<EndSession> +
+                          fields_of<ExpireSession> + fields_of<LockDetails> +
+                          fields_of<EndLockDelay> + fields_of<PutKey> + fields_of<Precondition> +
+                          fields_of<Guard> + fields_of<DeleteKey> + fields_of<PinMembers> +
+                          fields_of<PinMembers::Pin> + fields_of<AcquireLocks::Wanted> +
+                          fields_of<Transact> + fields_of<Compare> + fields_of<PutOperation> +
+                          fields_of<DeleteOperation> + fields_of<GetOperation> +
+                          fields_of<DeletePrefix> + fields_of<ExpireSessions> + fields_of<SetRole> +
+                          fields_of<RemoveMember> ==
+                      65);
         return first_level;
     }
 };

@@ -78,6 +78,8 @@ struct LeaveQueue {
     std::string name{};
     SessionId session{};
     Revision attempt{};
+    // Of an absence: it counts only while this is Waiter::member. A repeat keeps the attempt.
+    MemberNumber member{};
     bool operator==(const LeaveQueue&) const = default;
 };
 

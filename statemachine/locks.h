@@ -73,6 +73,7 @@ public:
     Token live_token(std::string_view name) const;  // The latest one; 0: nobody has the lock.
     Ptr<Holder> holder_with(std::string_view name, Token token) const;
     Ptr<Holder> holder(std::string_view name, SessionId session) const;
+    std::vector<SessionId> holders_meant_by(const ReleaseLock& command) const;  // Of force.
     std::optional<Machine::LockView> find(std::string_view name, Machine::LockShown shown) const;
     std::size_t queue_length(std::string_view name) const;
     Revision place(std::string_view name, SessionId session) const {

@@ -56,14 +56,20 @@ std::optional<Outcome> Locks::release_held(Step& step, Table::iterator at,
     return LockReleased{token};
 }
 
-Outcome Locks::break_lock(Step& step, Table::iterator at, const ReleaseLock& command) {
-    std::vector<std::pair<Token, SessionId>> broken;
+std::vector<SessionId> Locks::holders_meant_by(const ReleaseLock& command) const {
+    std::vector<SessionId> meant;
+    const auto at = locks_.find(command.name);
+    if (at == locks_.end()) return meant;
     for (const auto& [key, held] : at->second.holders) {
         const auto& [token, session] = key;
-        const bool meant = (!command.session || *command.session == session) &&
-                           (!command.token || *command.token == token);
-        if (meant) broken.push_back(key);
+        if (command.session.value_or(session) == session && command.token.value_or(token) == token)
+            meant.push_back(session);
     }
+    return meant;
+}
+
+Outcome Locks::break_lock(Step& step, Table::iterator at, const ReleaseLock& command) {
+    const std::vector<SessionId> broken = holders_meant_by(command);
     const bool everything = !command.session && !command.token;
     const bool ends_delay = everything && !command.asks_first && is_delayed(at->second);
     if (broken.empty() && !ends_delay) {
@@ -71,13 +77,17 @@ Outcome Locks::break_lock(Step& step, Table::iterator at, const ReleaseLock& com
         return NotHolder{holders.empty() ? 0 : holders.begin()->second.holder->session};
     }
     if (command.asks_first) {
-        for (const auto& [token, session] : broken) {
+        Names touched;
+        for (const SessionId session : broken) {
             sessions_.dismiss(step, session, command.author, command.reason);
             touches_.note(step.revision, at->first, session);
+            // It could not keep what it would be granted.
+            leave_queues(step, session, touched);
         }
+        hand_on(step, std::move(touched));
         return refusal(command.name, 0, false);
     }
-    for (const auto& [token, session] : broken) {
+    for (const SessionId session : broken) {
         vacate(step, at, session,
                {.reason = ReleaseReason::forced,
                 .delay = 0,
@@ -113,9 +123,11 @@ Outcome Locks::leave_queue(Step& step, const LeaveQueue& command) {
         }
         return refusal(command.name, at->second.queue.size() + 1, false);
     }
-    const Revision attempt = at->second.queue.at(*place)->attempt;
-    if (attempt != command.attempt) {
-        return LockQueued{.attempt = attempt, .position = at->second.queue.position_of(*place)};
+    const Waiter& waiter = *at->second.queue.at(*place);
+    const bool has_moved = command.member != 0 && command.member != waiter.member;
+    if (waiter.attempt != command.attempt || has_moved) {
+        return LockQueued{.attempt = waiter.attempt,
+                          .position = at->second.queue.position_of(*place)};
     }
     Names touched;
     const LockHeld outcome = give_up(step, at, *place, touched);

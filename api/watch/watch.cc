@@ -94,9 +94,12 @@ Result<WatchRequest, Problem> parse_watch(const Call& call) {
     asked.wait_end = steady_clock::now() + wait->value_or(milliseconds(0));
     const auto* last = call.request.header("last-event-id");
     // An EventSource that is made anew cannot set the field.
-    if (last == nullptr || last->empty()) last = call.parameters.find("last_event_id");
+    const bool is_in_header = last != nullptr && !last->empty();
+    if (!is_in_header) last = call.parameters.find("last_event_id");
     if (last != nullptr && !last->empty()) {
         asked.since = parse_position(*last);
+        if (!asked.since && !is_in_header)
+            return bad_parameter("last_event_id", "is none that was given out");
         if (!asked.since) {
             return Problem{ProblemCode::bad_header, "Last-Event-ID is none that was given out"};
         }

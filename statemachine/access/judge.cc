@@ -54,6 +54,12 @@ std::optional<Denied> Judge::denial(const Command& command) const {
         uses_a_session_that(command, [this](SessionId id) { return is_foreign(id); })) {
         return Denied{.why = Why::not_owner};
     }
+    if (const auto* release = std::get_if<ReleaseLock>(&command);
+        release != nullptr && release->asks_first &&
+        !std::ranges::all_of(locks_.holders_meant_by(*release),
+                             [this](SessionId id) { return may_dismiss(id); })) {
+        return Denied{.why = Why::not_owner};
+    }
     const auto* members = std::get_if<ChangeMembers>(&command);
     if (members != nullptr && rights_->id() == invited_id && !is_invited_to(*members)) {
         return Denied{.why = Why::not_invited};
@@ -83,6 +89,23 @@ bool Judge::may_decide_on(SessionId session) const {
     };
     return !is_foreign(session) && may_keep(*rights_, session, locks_, keys_) &&
            std::ranges::all_of(locks_.claim_of(session).places, may_wait);
+}
+
+// It costs the session all that it has, not only the lock that is named.
+bool Judge::may_dismiss(SessionId session) const {
+    const auto found = sessions_.find(session);
+    if (found == nullptr || rights_->is_operator()) return true;
+    const auto may_break = [this](const auto& claimed) {
+        return rights_->allows(Realm::locks, verb::break_lock, claimed.first);
+    };
+    const auto may_write = [this](std::string_view key) {
+        return rights_->allows(Realm::config, verb::write, key);
+    };
+    // The keys of a session that ends with its locks go when those are broken anyway.
+    const Claim& claim = locks_.claim_of(session);
+    return std::ranges::all_of(claim.held, may_break) &&
+           std::ranges::all_of(claim.places, may_break) &&
+           (found->ends_with_locks || std::ranges::all_of(keys_.names_of(session), may_write));
 }
 
 std::optional<IdentityId> Judge::owner_of(SessionId session) const {

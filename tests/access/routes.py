@@ -46,8 +46,9 @@ def test_a_member_that_has_missed_a_revocation_does_nothing_for_that_token(run: 
                 asked.pop(each.name).result()
         for member in others:
             member.send(signal.SIGCONT)
-        pulse = asked.pop('getPulse').result()
-        assert pulse.status in (401, 503) or b'"unauthenticated"' in pulse.body, pulse
+        for name in 'getPulse', 'streamEvents':
+            stream = asked.pop(name).result()
+            assert stream.status in (401, 503) or b'"unauthenticated"' in stream.body, stream
         answers = {name: each.result() for name, each in asked.items()}
         assert not (wrong := {name: each for name, each in answers.items()
                               if each.status not in (401, 503)}), wrong

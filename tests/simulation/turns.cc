@@ -81,7 +81,8 @@ void Turns::lose_the_ended(const Command& command) {
     for (const auto& [name, lock] : locks_) {
         for (const auto& [place, waiting] : lock.queue) {
             const bool has_no_right = ends_rights && !permits_->may_wait(name, waiting.session);
-            if (has_no_right || machine_.session(waiting.session) == nullptr)
+            const auto session = machine_.session(waiting.session);
+            if (has_no_right || session == nullptr || session->dismissed != 0)
                 places.push_back(place);
         }
     }

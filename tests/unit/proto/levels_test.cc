@@ -59,6 +59,7 @@ TEST(CodecAtLevelFour, NeitherWritesNorReadsWhatLevelFiveBrought) {
     for (const Entry& entry :
          {Entry{.command = AcquireLock{.leave_after = 1}},
           Entry{.command = AcquireLocks{.locks = {{.name = "a"}}, .leave_after = 1}},
+          Entry{.command = LeaveQueue{.member = 1}},
           Entry{.command = ReleaseLock{.force = true, .asks_first = true}}}) {
         EXPECT_FALSE(encode_at(4, entry));
         const std::string bytes = encode_at(5, entry).value();

@@ -178,6 +178,7 @@ std::vector<Command> command_samples() {
         RollBack{.target = "k", .if_as_at = 0},
         AcquireLock{.name = "l", .session = 3, .wait = 9, .leave_after = 5},
         AcquireLocks{.session = 3, .locks = {{.name = "l"}}, .wait = 9, .leave_after = 5},
+        LeaveQueue{.name = "l", .session = 3, .attempt = 4, .member = 2},
         ReleaseLock{.name = "l", .force = true, .reason = "why", .asks_first = true},
         RollBack{.target = "k", .to = 3, .if_as_at = 7},
         ChangeAccess{EnableAccess{}},

@@ -219,6 +219,20 @@ TEST_F(Access, LetsNobodyEndASessionOfAnonymousWhoMayNotHaveItsLocks) {
     EXPECT_FALSE(is_denied(as(enrol("app", all_locks), EndSession{session})));
 }
 
+TEST_F(Access, LetsNobodyAskASessionToLetGoOfMoreThanItMayTake) {
+    driver.run(RaiseLevel{courtesy_level, driver.machine().globals().epochs.back().number});
+    const SessionId session = open({});
+    as({}, acquire(session));
+    as({}, AcquireLock{.name = "m", .session = session});
+    as({}, PutKey{.key = "k", .session = session});
+    const ReleaseLock asks{.name = "l", .force = true, .asks_first = true};
+    const Rule keys{Realm::config, "", verb::write}, locks{Realm::locks, "", verb::break_lock};
+
+    EXPECT_TRUE(is_denied(as(enrol("a", {keys, {Realm::locks, "l", verb::break_lock}}), asks)));
+    EXPECT_TRUE(is_denied(as(enrol("b", {locks}), asks)));
+    EXPECT_FALSE(is_denied(as(enrol("c", {keys, locks}), asks)));
+}
+
 TEST_F(Access, LetsNoStrangersKeyKeepAClientFromItsSessionOfBefore) {
     const SessionId session = open({});
     as(enrol("stranger", {{Realm::config, "k", verb::write}}),

@@ -177,6 +177,34 @@ TEST_F(OneLock, KeepsAWaiterWhoseEarlierAttemptTimedOut) {
     EXPECT_THAT(applied.changed, IsEmpty());
 }
 
+TEST_F(OneLock, KeepsAWaiterThatIsAbsentOnlyWhereItAskedBefore) {
+    driver.run(RaiseLevel{courtesy_level, driver.machine().globals().epochs.back().number});
+    driver.lock("deploy", one);
+    const auto ask_at = [&](MemberNumber member) {
+        const AcquireLock wait{.name = "deploy", .session = two, .wait = 9, .leave_after = 5};
+        const Entry entry{.request = {member, 1, 1}, .idempotency = {{"key", 7}}, .command = wait};
+        return std::get<LockQueued>(driver.run(entry).outcome).attempt;
+    };
+    const Revision attempt = ask_at(1);
+    ASSERT_EQ(ask_at(2), attempt);
+
+    EXPECT_THAT(driver.run(LeaveQueue{"deploy", two, attempt, 1}).changed, IsEmpty());
+    driver.run(LeaveQueue{"deploy", two, attempt, 2});
+
+    EXPECT_EQ(driver.machine().place("deploy", two), 0);
+}
+
+TEST_F(OneLock, IsNotGrantedToASessionThatWasAskedToLetGo) {
+    driver.run(RaiseLevel{courtesy_level, driver.machine().globals().epochs.back().number});
+    driver.lock("deploy", one);
+    driver.lock("other", two);
+    driver.queue("deploy", two);
+
+    driver.run(ReleaseLock{.name = "other", .force = true, .asks_first = true});
+
+    EXPECT_EQ(driver.machine().place("deploy", two), 0);
+}
+
 TEST_F(OneLock, StaysWithAWaiterWhoseGrantCameBeforeTheTimeOut) {
     driver.lock("deploy", one);
     const Revision attempt = driver.queue("deploy", two);
