@@ -76,7 +76,8 @@ def test_a_lock_outlives_dead_and_frozen_members_and_a_blocked_loop(stage: Stage
 def test_7_a_late_release_leaves_the_next_hold_alone(stage: Stage) -> None:
     puppet = stage.puppet()
     puppet.ask('session', 'shared', ttl=60)
-    for options in ({'ttl': 60}, {'session': 'shared'}):
+    ways: list[dict[str, object]] = [{'ttl': 60}, {'session': 'shared'}]
+    for options in ways:
         puppet.hold('deploy', 'a', **options)
         puppet.way.judge = lambda request: (
             Fate.IS_HELD_BACK if request.startswith(b'DELETE') and not puppet.way.held_back else Fate.PASSES)

@@ -40,7 +40,7 @@ def test_11_a_forked_child_holds_nothing_and_releases_nothing(run: Run) -> None:
                 assert os.waitpid(child, 0)[1] == 0
                 lock.confirm()
                 assert gavel.get('key').text == 'value'
-        '''):
+            '''):
         pass
 
 
@@ -57,7 +57,7 @@ def test_9_threads_exclude_each_other_and_any_may_release(run: Run) -> None:
             assert pool.submit(gavel.acquire('deploy').release).result()
         assert gavel.get('count').json() == 40
         gavel.acquire('deploy', timeout=0)  # It must not delay the exit.
-        '''):
+            '''):
         pass
 
 
@@ -100,7 +100,7 @@ def test_a_loss_cancels_the_body_and_another_cancellation_stays_one(run: Run) ->
                 await asyncio.sleep(0.1)
                 os._exit(7)
         asyncio.run(main())
-        ''', 7):
+            ''', 7):
         await_that('it holds', lambda: stage.lock()['held'])
         stage.ask('DELETE', '/v1/locks/deploy?force=true&reason=test')
 
@@ -114,7 +114,7 @@ def test_4_a_lock_serves_one_block_and_only_while_it_is_held(run: Run) -> None:
         released = Gavel().lock('deploy')
         released.release()
         TestCase().assertRaises(LockLost, released.__enter__)
-        '''):
+            '''):
         pass
 
 
@@ -129,7 +129,7 @@ def test_a_write_that_is_cancelled_is_not_sent_again(run: Run) -> None:
         for each in threading.enumerate()[1:]:
             each.join()
         assert Gavel().get('key') is None
-        '''):
+            '''):
         pass
 
 
@@ -138,5 +138,5 @@ def test_a_missing_file_and_a_huge_value_are_named(run: Run) -> None:
         from unittest import TestCase
         TestCase().assertRaisesRegex(GavelError, 'missing.crt', Gavel(ca='missing.crt').get, 'key')
         TestCase().assertRaisesRegex(GavelError, 'too-large', Gavel().put, 'key', bytes(20 << 20))
-        '''):
+            '''):
         pass

@@ -14,7 +14,8 @@ def test_4_a_timeout_names_the_holder_and_leaves_nothing(stage: Stage) -> None:
     holder, waiter = stage.puppet(), stage.puppet()
     session = holder.hold(timeout=0)['session']
     shared = waiter.ask('session', 'shared', ttl=60)['session']
-    for options in ({'timeout': 0}, {'timeout': 1}, {'timeout': 1, 'session': 'shared'}):
+    ways: list[dict[str, object]] = [{'timeout': 0}, {'timeout': 1}, {'timeout': 1, 'session': 'shared'}]
+    for options in ways:
         began = time.monotonic()
         waiter.tell('hold', 'a', names=['deploy'], **options)
         ended = waiter.take('ended')
@@ -69,10 +70,10 @@ def test_6_waiters_keep_their_order_when_their_member_dies_or_freezes(stage: Sta
     first.kill()
     stage.cluster.start()
     second.send(signal.SIGSTOP)
-    for number, session in enumerate(order, 1):
-        assert puppet.end('leave', str(number - 1)) is None
+    for turn, session in enumerate(order, 1):
+        assert puppet.end('leave', str(turn - 1)) is None
         # Sooner than a silent request is given up: the keep-alive tells of the grant.
-        assert puppet.take('held', str(number), 12)['session'] == session
+        assert puppet.take('held', str(turn), 12)['session'] == session
 
 
 @in_each_language

@@ -6,7 +6,7 @@ import subprocess
 import urllib.parse
 from pathlib import Path
 
-import yaml
+import yaml  # type: ignore  # It brings no types.
 
 from asking import ask, await_that
 from console import DOCS, gavel, running

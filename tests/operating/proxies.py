@@ -123,7 +123,8 @@ def test_no_request_fails_with_the_settings_of_the_page(run: Run) -> None:
     for program in ('nginx', 'haproxy'):
         with Cluster(run) as cluster:
             cluster.start()
-            with proxy(cluster, program, settings_of_the_page(program)) as port, load_through(port) as goes_on:
+            settings = settings_of_the_page(program)
+            with proxy(cluster, program, settings) as port, load_through(port) as goes_on:
                 for fault in [signal.SIGKILL, signal.SIGTERM] * (20 if run.long else 2):
                     for leads in (True, False):
                         goes_on()

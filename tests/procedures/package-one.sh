@@ -23,6 +23,12 @@ expect '1min 30s 2min on-failure 5s 0 30s -500 65536' "$(for name in TimeoutStar
     RestartUSec StartLimitIntervalUSec WatchdogUSec OOMScoreAdjust LimitNOFILE; do property 1 $name; done | xargs)"
 expect '' "$(at 1 "grep -v '^#' /etc/gavel/gaveld.toml | xargs")"
 
+# Backups are scheduled only on request.
+expect inactive "$(property 1 ActiveState gavel-backup.timer)"
+at 1 'systemctl enable --quiet --now gavel-backup.timer; systemctl start gavel-backup'
+expect 'active 1' "$(property 1 ActiveState gavel-backup.timer) $(at 1 'ls /var/lib/gavel-backups | wc -l')"
+at 1 'gaveld recover --backup /var/lib/gavel-backups/*; rm -r /var/lib/gavel-backups' >/dev/null
+
 # An upgrade replaces a file that nobody changed, and a lone member restarts at once.
 install_on second 1
 eventually runs_version 1 second

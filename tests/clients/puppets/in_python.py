@@ -7,7 +7,8 @@ import sys
 import time
 from typing import Any
 
-from gavel import AsyncGavel, AsyncLock, Conflict, Entry, GavelError, LockLost, LockTimeout, Reset, Unavailable
+from gavel import (AsyncGavel, AsyncLock, Conflict, Entry, GavelError, LockLost, LockTimeout, Reset,
+                   Unavailable)
 
 Order = dict[str, Any]
 ERRORS = {LockLost: 'lost', LockTimeout: 'timeout', asyncio.CancelledError: 'cancelled', Conflict: 'conflict',
@@ -47,8 +48,10 @@ async def within_block(order: Order, lock: AsyncLock) -> None:
             raise ZeroDivisionError
         try:
             # In place, so that the cancellation finds the loop above.
-            {'check': lock.check, 'confirm': lock.held.confirm,
-             'guarded': lambda: client.blocking.put('guarded', b'', guard=lock.held)}[do]()
+            if do == 'guarded':
+                client.blocking.put('guarded', b'', guard=lock.held)
+            else:
+                {'check': lock.check, 'confirm': lock.held.confirm}[do]()
             tell(order, 'done')
         except GavelError as error:
             tell(order, 'done', **described(error))
