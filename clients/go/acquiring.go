@@ -12,6 +12,8 @@ import (
 // Even a timeout of 0 has to leave time for an answer.
 const leastPatience = 2 * time.Second
 
+const leaveAfter = "60s"
+
 // errLateness stands for the timeout until the queue is left. Only then is there time to look up the holder.
 var errLateness = errors.New("gavel: the time is up")
 
@@ -23,6 +25,8 @@ type acquiring struct {
 	end     time.Time
 	refusal error    // The latest.
 	try     *request // The one that does not wait.
+	// A request may be executed after it was taken back, and a shared session does not end.
+	leaves bool
 }
 
 type grant struct{ Token int64 }
@@ -32,7 +36,7 @@ func (c *Client) acquire(ctx context.Context, names []string, w wish) (lock *Loc
 		return nil, misuse("no lock is named")
 	}
 	a := &acquiring{wish: w, client: c, names: append([]string(nil), names...), end: time.Now().Add(w.timeout)}
-	if w.session != nil {
+	if a.leaves = w.session != nil; a.leaves {
 		lock, err = a.inShared(ctx, w.session)
 	} else {
 		lock, err = a.inOwn(ctx)
@@ -111,6 +115,8 @@ func (a *acquiring) in(ctx context.Context, s *Session, claim *claim) (*Lock, er
 			}
 		case code == "session-not-found":
 			return nil, nil
+		case code == "needs-level" && a.leaves:
+			a.leaves = false
 		case errors.Is(err, ErrUnavailable) || code == "lock-held" || code == "stale-token":
 			if a.refusal == nil || partsOf(err).Status != 0 {
 				a.refusal = err
@@ -204,8 +210,16 @@ func (a *acquiring) request(s *Session, wait string) (*request, error) {
 	if a.metadata != nil {
 		body["metadata"] = a.metadata
 	}
+	leaves := a.leaves && wait != "0s"
 	if len(a.names) == 1 {
-		return withJSON("PUT", "/v1/locks/"+quote(a.names[0])+"?wait="+wait, withMode(body))
+		target := "/v1/locks/" + quote(a.names[0]) + "?wait=" + wait
+		if leaves {
+			target += "&leave_after=" + leaveAfter
+		}
+		return withJSON("PUT", target, withMode(body))
+	}
+	if leaves {
+		body["leave_after"] = leaveAfter
 	}
 	var locks []object
 	for _, name := range a.names {
@@ -235,31 +249,42 @@ func (a *acquiring) patience(most time.Duration) time.Duration {
 
 // obstacle names who holds the lock, or else what stood in the way.
 func (a *acquiring) obstacle() string {
-	if a.refusal == nil {
-		return "no member has granted it and confirmed a keep-alive"
-	}
-	refusal := partsOf(a.refusal)
-	var then, now struct {
-		Lock    string
-		Holders []struct {
-			Session     string
-			SessionName string `json:"session_name"`
-		}
-	}
-	if refusal.Code != "lock-held" || json.Unmarshal(refusal.Problem, &then) != nil {
-		return refusal.Code + ": " + refusal.Detail
-	}
-	name, holders := either(then.Lock, a.names[0]), then.Holders
-	r := newRequest("GET", "/v1/locks/"+quote(name))
-	if a.client.members.ask(context.Background(), r, time.Second/2, time.Second/4, &now) == nil && len(now.Holders) > 0 {
-		holders = now.Holders
-	}
-	if len(holders) == 0 {
-		return refusal.Code + ": " + refusal.Detail
-	}
+	name, holders := a.holders()
 	var shown []string
 	for i := 0; i < len(holders) && i < 3; i++ {
 		shown = append(shown, fmt.Sprintf("%s (%s)", holders[i].Session, holders[i].SessionName))
 	}
-	return name + " is held by " + strings.Join(shown, ", ")
+	switch {
+	case len(shown) > 0:
+		return name + " is held by " + strings.Join(shown, ", ")
+	case a.refusal == nil:
+		return "no member has granted it and confirmed a keep-alive"
+	}
+	return partsOf(a.refusal).Code + ": " + partsOf(a.refusal).Detail
+}
+
+type holder struct {
+	Session     string
+	SessionName string `json:"session_name"`
+}
+
+// holders gives those of the first lock that is held now; of the last refusal if the cluster does not tell.
+func (a *acquiring) holders() (string, []holder) {
+	var then struct {
+		Lock    string
+		Holders []holder
+	}
+	_ = json.Unmarshal(partsOf(a.refusal).Problem, &then) // Not every refusal has a problem.
+	refused, end := either(then.Lock, a.names[0]), time.Now().Add(time.Second/2)
+	for _, name := range append([]string{refused}, a.names...) {
+		var now struct{ Holders []holder }
+		r := newRequest("GET", "/v1/locks/"+quote(name))
+		if a.client.members.ask(context.Background(), r, time.Until(end), time.Second/4, &now) != nil {
+			return refused, then.Holders
+		}
+		if len(now.Holders) > 0 {
+			return name, now.Holders
+		}
+	}
+	return "", nil
 }

@@ -147,5 +147,8 @@ func do(outer context.Context, lock *Lock, work Work) (err error) {
 			err = loss
 		}
 	}()
+	if err := lock.Check(); err != nil {
+		return err
+	}
 	return work(ctx, lock)
 }

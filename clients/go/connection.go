@@ -32,7 +32,7 @@ func connect(ctx context.Context, to endpoint, files credentials, limit time.Dur
 	case "https":
 		config, err := files.tls(to.host)
 		if err != nil {
-			return nil, err
+			return nil, &Error{Code: "bad-file", Detail: err.Error(), cause: err}
 		}
 		dial = (&tls.Dialer{Config: config}).DialContext
 	}

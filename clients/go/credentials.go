@@ -18,8 +18,16 @@ func credentialsOf(s Settings) credentials {
 	if s.Cert == "" {
 		s.Cert, s.CertKey = os.Getenv("GAVEL_CERT"), either(s.CertKey, os.Getenv("GAVEL_CERT_KEY"))
 	}
-	return credentials{either(s.TokenFile, os.Getenv("GAVEL_TOKEN_FILE")), either(s.CA, os.Getenv("GAVEL_CA")),
-		s.Cert, s.CertKey}
+	return credentials{absolute(either(s.TokenFile, os.Getenv("GAVEL_TOKEN_FILE"))),
+		absolute(either(s.CA, os.Getenv("GAVEL_CA"))), absolute(s.Cert), absolute(s.CertKey)}
+}
+
+// absolute is needed because the files are read again and again, and the program may change its directory.
+func absolute(path string) string {
+	if whole, err := filepath.Abs(path); err == nil && path != "" {
+		return whole
+	}
+	return path
 }
 
 func (c credentials) tls(host string) (*tls.Config, error) {

@@ -86,8 +86,8 @@ func (s *Session) compare(ctx context.Context, told renewal) {
 	held, strays := map[string]int64{}, map[string]int64{}
 	for _, each := range told.Held {
 		held[each.Name] = each.Token
-		// A request that was given up may yet have been executed.
-		if s.claims[each.Name] == nil && !s.isOfOneLock {
+		// A request that was given up may yet have been executed. A late answer may tell of an earlier hold.
+		if s.claims[each.Name] == nil && !s.isOfOneLock && each.Token >= s.released[each.Name] {
 			strays[each.Name], s.released[each.Name] = each.Token, each.Token
 		}
 	}

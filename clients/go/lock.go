@@ -124,11 +124,15 @@ func (l *Lock) Release() error {
 		s.mutex.Unlock()
 
 		var wasHeld bool
-		if s.isOfOneLock {
+		// The end of a session tells only whether it had any lock left.
+		if s.isOfOneLock && len(l.names) == 1 {
 			wasHeld = s.Close() == nil
 		} else {
 			wasHeld = s.release(l.names, l.token)
 			s.forget(l.names)
+			if s.isOfOneLock {
+				s.Close()
+			}
 		}
 		s.mutex.Lock()
 		defer s.mutex.Unlock()

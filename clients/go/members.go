@@ -100,6 +100,8 @@ func (m *members) attempt(ctx context.Context, r *request, limit time.Duration) 
 	switch {
 	case err == nil:
 		err = got.refusal(m.endpoints[at])
+	case partsOf(err).Code == "bad-file":
+		return nil, err
 	case ctx.Err() != nil:
 		// A frozen member would else get every request of a caller whose deadlines are short.
 		// An acquire is taken back at its own member, because through another that could come first.

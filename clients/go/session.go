@@ -168,7 +168,7 @@ func (s *Session) forget(names []string) {
 	}
 }
 
-// release is for a shared session, whose claim on the names the caller has. False: one was not held.
+// release needs the claim on the names. False: one was not held.
 func (s *Session) release(names []string, token int64) bool {
 	wereHeld, last := true, isDone
 	for _, name := range names {

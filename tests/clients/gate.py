@@ -13,6 +13,7 @@ class Fate(Enum):
     PASSES = auto()
     LOSES_ANSWER = auto()  # It is done, and the connection breaks.
     STAYS_UNANSWERED = auto()  # It is done, and the connection stays silent.
+    ANSWER_WAITS = auto()  # It is done, and answered when the test says so.
     IS_HELD_BACK = auto()  # The connection breaks, and deliver() sends it later.
 
 
@@ -23,6 +24,7 @@ class Way:
         self.is_cut = False  # Nothing gets through, and nothing says so.
         self.judge: Callable[[bytes], Fate] = lambda _: Fate.PASSES
         self.held_back: list[tuple[int, bytes]] = []
+        self.has_answer, self.lets_answers_go = threading.Event(), threading.Event()
 
     def deliver(self) -> None:
         """Returns when all were answered."""
@@ -69,6 +71,9 @@ class Gate(socketserver.ThreadingTCPServer):
             elif source is member:
                 if fate is Fate.LOSES_ANSWER:
                     return
+                if fate is Fate.ANSWER_WAITS:
+                    self.way.has_answer.set()
+                    self.way.lets_answers_go.wait(30)
                 client.sendall(piece)
             else:
                 piece = whole_request(client, piece)

@@ -1,4 +1,5 @@
 """What a holder may believe, and how its hold ends. The numbers are those of docs/clients.md."""
+import contextlib
 import signal
 import time
 
@@ -99,6 +100,29 @@ def test_7_a_late_release_leaves_the_next_hold_alone(stage: Stage) -> None:
 
 
 @in_each_language
+def test_7_a_late_keep_alive_brings_no_token_back_that_is_being_released(stage: Stage) -> None:
+    puppet = stage.puppet()
+    puppet.ask('session', 'shared', ttl=24)
+    first = puppet.hold(session='shared')['token']
+    puppet.way.judge = lambda request: Fate.ANSWER_WAITS if b'/keepalive' in request else Fate.PASSES
+    assert puppet.way.has_answer.wait(20) and puppet.end() is None
+    second = puppet.hold(session='shared')['token']
+    asked: list[bytes] = []
+
+    def judge(request: bytes) -> Fate:
+        asked.append(request)
+        return Fate.IS_HELD_BACK if f'token={second} '.encode() in request else Fate.PASSES
+
+    puppet.way.judge = judge
+    assert puppet.end() is None
+    puppet.way.lets_answers_go.set()
+    with contextlib.suppress(AssertionError):  # A client need not take the first for a stray.
+        await_that('it has heard', lambda: any(f'token={first} '.encode() in each for each in asked), 1)
+    puppet.way.judge = lambda _: Fate.PASSES
+    assert puppet.hold(session='shared')['token'] > second
+
+
+@in_each_language
 def test_8_the_error_of_the_block_comes_before_the_loss_and_the_failed_release(stage: Stage) -> None:
     puppet = stage.puppet()
     for name in 'abc':
@@ -123,6 +147,10 @@ def test_10_a_lock_that_an_operator_took_is_lost_and_fenced_off(stage: Stage) ->
         assert puppet.end() == 'lost' and not stage.ask('GET', '/v1/config?prefix=')['items']
 
     # The session lives on with the other lock.
+    puppet.tell('hold', 'both', names=['one', 'two'], ttl=60)
+    puppet.take('held', 'both')
+    stage.ask('DELETE', '/v1/locks/one?force=true&reason=test')
+    assert puppet.end('leave', 'both') == 'lost' and not stage.sessions()
     puppet.tell('hold', 'both', names=['one', 'two'], ttl=TTL)
     puppet.take('held', 'both')
     stage.ask('DELETE', '/v1/locks/two?force=true&reason=test')

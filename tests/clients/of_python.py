@@ -118,13 +118,30 @@ def test_4_a_lock_serves_one_block_and_only_while_it_is_held(run: Run) -> None:
         pass
 
 
+def test_4_a_loop_that_was_blocked_enters_no_body_without_the_lock(run: Run) -> None:
+    with stage_for(run, 'python') as stage, program(stage, '''
+        async def main():
+            asyncio.get_running_loop().call_soon(time.sleep, 2)
+            try:
+                async with AsyncGavel().lock('deploy', hold_at_most=0.001):
+                    os._exit(3)
+            except LockLost:
+                pass
+        asyncio.run(main())
+            '''):
+        pass
+
+
 def test_a_write_that_is_cancelled_is_not_sent_again(run: Run) -> None:
     with stage_for(run, 'python') as stage, program(stage, '''
-        import contextlib, socket
+        import socket
         async def main():
-            with socket.create_server(('127.0.0.1', 0)) as silent, contextlib.suppress(TimeoutError):
+            with socket.create_server(('127.0.0.1', 0)) as silent:
                 gavel = AsyncGavel(f'127.0.0.1:{silent.getsockname()[1]},{os.environ["GAVEL_ENDPOINTS"]}')
-                await asyncio.wait_for(gavel.put('key', 'old'), 0.2)
+                try:
+                    await asyncio.wait_for(gavel.put('key', 'old'), 0.2)
+                except TimeoutError:
+                    await asyncio.wait_for(gavel.get('key'), 4)  # At the next member.
         asyncio.run(main())
         for each in threading.enumerate()[1:]:
             each.join()

@@ -25,6 +25,18 @@ def test_4_a_timeout_names_the_holder_and_leaves_nothing(stage: Stage) -> None:
 
 
 @in_each_language
+def test_4_a_timeout_of_several_names_who_is_in_the_way_at_its_end(stage: Stage) -> None:
+    early, late = (stage.ask('PUT', f'/v1/locks/{name}?ttl=5m')['session'] for name in ('deploy', 'other'))
+    puppet = stage.puppet()
+    puppet.ask('session', 'shared', ttl=60)
+    puppet.tell('hold', names=['deploy', 'other'], timeout=3, session='shared')
+    stage.await_queue(1)
+    assert stage.lock()['queue'][0]['leave_after'] in ('60s', '1m')
+    stage.ask('DELETE', f'/v1/sessions/{early}')
+    assert f'other is held by {late}' in puppet.take('ended')['message']
+
+
+@in_each_language
 def test_5_an_acquire_that_is_cancelled_at_any_request_leaves_nothing(stage: Stage) -> None:
     puppet = stage.puppet()
     for is_held, cancelled_at in itertools.product((False, True), (1, 2, 3)):

@@ -11,6 +11,7 @@ import {after, pause} from './waiting.js';
 
 // Even a timeout of 0 has to leave time for an answer.
 const LEAST_PATIENCE = 2000;
+const LEAVE_AFTER = '60s';
 
 // One acquire. Whatever ends it without a lock takes its place in the queue away.
 export class Acquire {
@@ -23,6 +24,8 @@ export class Acquire {
     #refusal;
     /** @type {Request | undefined} The one that does not wait. */
     #try;
+    // A request may be executed after it was taken back, and a shared session does not end.
+    #leaves;
 
     /** @param {Context} context @param {string | readonly string[]} names @param {LockOptions} options */
     constructor(context, names, options) {
@@ -30,6 +33,7 @@ export class Acquire {
         this.#names = typeof names === 'string' ? [names] : [...names];
         this.#names.forEach(inPath);
         this.#options = options;
+        this.#leaves = Boolean(options.session);
         this.#end = performance.now() + (options.timeout ?? Infinity);
     }
 
@@ -98,6 +102,10 @@ export class Acquire {
             } catch (refusal) {
                 signal?.throwIfAborted();
                 if (codeOf(refusal) === 'session-not-found') return undefined;
+                if (codeOf(refusal) === 'needs-level' && this.#leaves) {
+                    this.#leaves = false;
+                    continue;
+                }
                 if (!isPassing(refusal)) throw refusal;
                 if (!this.#refusal || refusal.status) this.#refusal = refusal;
                 if (queues && !this.#interrupt.signal.aborted) {
@@ -146,10 +154,12 @@ export class Acquire {
     #request(session, wait) {
         const {shared, limit, metadata = {}} = this.#options;
         const wish = {mode: shared ? 'shared' : undefined, limit}, body = {session: session.id, metadata};
+        const times = {wait, ...(this.#leaves && wait !== '0s' && {leave_after: LEAVE_AFTER})};
         if (this.#names.length === 1) {
-            return withJson('PUT', `/v1/locks/${inPath(this.#names[0])}?wait=${wait}`, {...body, ...wish});
+            const target = `/v1/locks/${inPath(this.#names[0])}?${new URLSearchParams(times)}`;
+            return withJson('PUT', target, {...body, ...wish});
         }
-        return withJson('POST', '/v1/locks', {...body, locks: this.#names.map((name) => ({name, ...wish})), wait});
+        return withJson('POST', '/v1/locks', {...body, locks: this.#names.map((name) => ({name, ...wish})), ...times});
     }
 
     /**
@@ -175,19 +185,28 @@ export class Acquire {
     }
 
     async #timeout() {
-        const refusal = this.#refusal;
-        let why = refusal?.message ?? 'no keep-alive was confirmed';
-        if (refusal?.code === 'lock-held') {
-            const name = refusal.problem.lock ?? this.#names[0];
-            const request = new Request('GET', `/v1/locks/${inPath(name)}`);
-            const present = await this.#context.members.call(request, {patience: 500, limit: 250})
-                .then((answer) => answer.json().holders, () => []);
-            /** @type {{session: string, session_name?: string}[]} */
-            const holders = present.length > 0 ? present : refusal.problem.holders ?? [];
-            const shown = holders.slice(0, 3).map((each) => `${each.session} (${each.session_name ?? ''})`);
-            if (shown.length > 0) why = `${name} is held by ${shown.join(', ')}`;
-        }
+        const why = await this.#holders() || (this.#refusal?.message ?? 'no keep-alive was confirmed');
         return new LockTimeout('timed-out', `waiting for ${this.#names.join(', ')}: ${why}`);
+    }
+
+    // Of the first lock that is held now; of the last refusal if the cluster does not tell.
+    async #holders() {
+        const problem = this.#refusal?.problem ?? {}, end = performance.now() + 500;
+        const refused = problem.lock ?? this.#names[0];
+        /** @param {string} name @param {{session: string, session_name?: string}[]} holders */
+        const text = (name, holders) => holders.length === 0 ? '' : `${name} is held by ${
+            holders.slice(0, 3).map((each) => `${each.session} (${each.session_name ?? ''})`).join(', ')}`;
+        try {
+            for (const name of new Set([refused, ...this.#names])) {
+                const {holders} = (await this.#context.members.call(
+                    new Request('GET', `/v1/locks/${inPath(name)}`),
+                    {patience: end - performance.now(), limit: 250})).json();
+                if (holders.length > 0) return text(name, holders);
+            }
+            return '';
+        } catch {
+            return text(refused, problem.holders ?? []);
+        }
     }
 }
 

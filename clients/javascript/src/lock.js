@@ -112,7 +112,10 @@ export class Lock {
         clearTimeout(this.#exit);
         session.order({do: 'forget', name: names[0]});
         session.settle();
-        const wasHeld = await (this.#hasOwnSession ? session.close() : session.release(names, this.token));
+        // The end of a session tells only whether it had any lock left.
+        const isAlone = this.#hasOwnSession && names.length === 1;
+        const wasHeld = await (isAlone ? session.close() : session.release(names, this.token));
+        if (this.#hasOwnSession) await session.close();
         session.forget(names);
         if (!wasHeld) Atomics.compareExchange(this.#why, 0, 0, TAKEN);
         return wasHeld && !this.signal.aborted;

@@ -10,6 +10,8 @@ export const PATIENCE = 15_000;
 export const ATTEMPT = 5_000;
 // Proxies cut a silent request after 30 to 60 s.
 export const LONGEST_WAIT = 25_000;
+// A timer that is so late tells of a blocked loop, not of a silent member.
+const BLOCKED = 300;
 const PASSING = [408, 429, 502, 503, 504];
 const NEVER_SENT = ['ECONNREFUSED', 'ENOENT', 'ENOTFOUND', 'EAI_AGAIN'];
 
@@ -82,7 +84,7 @@ export class Members {
      * @param {Request} request @param {{patience?: number, limit?: number, signal?: AbortSignal}} options
      */
     async call(request, {patience = PATIENCE, limit = ATTEMPT, signal} = {}) {
-        const end = performance.now() + patience;
+        let end = performance.now() + patience, hasGrace = true;
         const left = () => end - performance.now();
         /** @type {Unavailable | undefined} */
         let told;
@@ -94,6 +96,7 @@ export class Members {
                     if (!(failure instanceof Unavailable)) throw failure;
                     // A member's word says more than a closed port.
                     if (!told || failure.status || (!told.status && left() > 0)) told = failure;
+                    if (hasGrace && left() < -BLOCKED) [end, hasGrace] = [performance.now() + BLOCKED, false];
                     if (left() <= 0) throw told;
                 }
             }

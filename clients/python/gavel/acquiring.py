@@ -4,7 +4,7 @@ import math
 import time
 from collections.abc import Sequence
 from typing import Any
-from urllib.parse import quote
+from urllib.parse import quote, urlencode
 
 from .errors import GavelError, LockTimeout, Unavailable
 from .lock import Lock, LockOptions
@@ -13,6 +13,7 @@ from .session import TIDY_PATIENCE, TTL, Clock, Session, opened
 
 # Even a timeout of 0 has to leave time for an answer.
 LEAST_PATIENCE = 2.0
+LEAVE_AFTER = '60s'
 
 
 class Acquire:
@@ -25,6 +26,8 @@ class Acquire:
         self._end = time.monotonic() + (math.inf if options.timeout is None else options.timeout)
         self._refusal: GavelError | None = None  # The latest.
         self._try: Request | None = None  # The request that does not wait.
+        # A request may be executed after it was taken back, and a shared session does not end.
+        self._leaves = options.session is not None
 
     def run(self) -> Lock:
         if session := self._options.session:
@@ -76,6 +79,9 @@ class Acquire:
             except GavelError as refusal:
                 if refusal.code == 'session-not-found':
                     return None
+                if refusal.code == 'needs-level' and self._leaves:
+                    self._leaves = False
+                    continue
                 if not isinstance(refusal, Unavailable) and refusal.code not in ('lock-held', 'stale-token'):
                     raise
                 if not self._refusal or refusal.status:
@@ -84,7 +90,11 @@ class Acquire:
                     self._stop.pause(min(pause, self._left()))
                     pause = min(2 * pause, 1)
             else:
-                if lock := self._take(session, token):
+                if any(session.was_released(name, token) for name in self._names):
+                    session.release(self._names, token)  # An earlier hold, whose release may yet arrive.
+                    if self._left() > -LEAST_PATIENCE:
+                        continue
+                elif lock := self._take(session, token):
                     return lock
             if self._left() <= 0:
                 raise self._timeout()
@@ -98,10 +108,6 @@ class Acquire:
         return self._try is not None and self._try.attempts > 1
 
     def _take(self, session: Session, token: int) -> Lock | None:
-        if any(session.was_released(name, token) for name in self._names):
-            for name in self._names:
-                session.release(name, token)  # An earlier hold, whose release may yet arrive.
-            return None
         with session.changed:
             if not session.await_freshness(max(self._end, time.monotonic() + LEAST_PATIENCE), self._stop):
                 return None
@@ -112,6 +118,7 @@ class Acquire:
     def _ask(self, session: Session, queues: bool) -> int:
         """The wait at the server is long, because one that ends there loses its place."""
         request = self._request(session, '10m' if queues else '0s')
+        request.is_taken_back = True
         if queues:
             answer = self._members.attempt(request, max(min(LONGEST_WAIT, self._left()), 0.01), self._stop)
         else:
@@ -126,17 +133,18 @@ class Acquire:
         if self._options.limit is not None:
             wish['limit'] = self._options.limit
         body: dict[str, Any] = {'session': session.id, 'metadata': self._options.metadata or {}}
+        times = {'wait': wait, **({'leave_after': LEAVE_AFTER} if self._leaves and wait != '0s' else {})}
         if len(self._names) == 1:
-            return with_json('PUT', f'/v1/locks/{quote(self._names[0])}?wait={wait}', {**body, **wish})
+            return with_json('PUT', f'/v1/locks/{quote(self._names[0])}?{urlencode(times)}', {**body, **wish})
         locks = [{'name': name, **wish} for name in self._names]
-        return with_json('POST', '/v1/locks', {**body, 'locks': locks, 'wait': wait})
+        body.update(times, locks=locks)
+        return with_json('POST', '/v1/locks', body)
 
     def _withdraw(self, session: Session) -> None:
         """An acquire that does not wait gives the place up. A late DELETE could hit the next hold."""
         with contextlib.suppress(GavelError):
             answer = self._members.call(self._request(session, '0s'), TIDY_PATIENCE, TIDY_PATIENCE / 3)
-            for name in self._names:
-                session.release(name, answer.json()['token'])
+            session.release(self._names, answer.json()['token'])
 
     def _left(self) -> float:
         return self._end - time.monotonic()
@@ -145,13 +153,19 @@ class Acquire:
         return min(most, max(self._left(), LEAST_PATIENCE))
 
     def _timeout(self) -> LockTimeout:
-        refusal = self._refusal
-        why = str(refusal or 'no keep-alive was confirmed')
-        if refusal and refusal.code == 'lock-held':
-            name, holders = refusal.problem.get('lock', self._names[0]), refusal.problem.get('holders', [])
-            with contextlib.suppress(GavelError):
-                shown = self._members.call(Request('GET', f'/v1/locks/{quote(name)}'), 0.5, 0.25)
-                holders = shown.json()['holders'] or holders
-            names = [f'{each["session"]} ({each.get("session_name", "")})' for each in holders[:3]]
-            why = f'{name} is held by {", ".join(names)}' if names else why
+        why = self._holders() or str(self._refusal or 'no keep-alive was confirmed')
         return LockTimeout('timed-out', f'waiting for {", ".join(self._names)}: {why}')
+
+    def _holders(self) -> str:
+        """Of the first lock that is held now; of the last refusal if the cluster does not tell."""
+        problem = self._refusal.problem if self._refusal else {}
+        refused, end = problem.get('lock', self._names[0]), time.monotonic() + 0.5
+        try:
+            for name in dict.fromkeys([refused, *self._names]):
+                request = Request('GET', f'/v1/locks/{quote(name)}')
+                if holders := self._members.call(request, end - time.monotonic(), 0.25).json()['holders']:
+                    break
+        except GavelError:
+            name, holders = refused, problem.get('holders', [])
+        shown = [f'{each["session"]} ({each.get("session_name", "")})' for each in holders[:3]]
+        return f'{name} is held by {", ".join(shown)}' if shown else ''

@@ -83,6 +83,7 @@ async def _holding(lock: AsyncLock) -> AsyncIterator[AsyncLock]:
     lock.held.when_lost(on_lost)
     is_ours = False
     try:
+        lock.check()  # The loop may have been blocked since the grant.
         yield lock
     except asyncio.CancelledError:
         if not has_cancelled or task.cancelling() > cancels_before + 1:

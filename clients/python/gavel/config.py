@@ -176,7 +176,7 @@ class Config:
         self._poll(prefix, '', 0, PATIENCE, stop)  # A wrong address must not look like silence.
         while True:
             try:
-                if position is None:
+                if not position:
                     history = self._poll(prefix, '', 0, math.inf, stop)['position'].partition('.')[2]
                     for number, page in enumerate(self._pages(prefix, stop, math.inf)):
                         if number == 0:

@@ -34,6 +34,8 @@ class LockOptions:
     def __post_init__(self) -> None:
         if self.session and (self.ttl or self.lock_delay or self.hold_at_most < math.inf):
             raise ValueError('ttl, lock_delay and hold_at_most need a session of the lock alone')
+        if self.session and self.session.is_of_one_lock:
+            raise ValueError('that session belongs to one lock, and ends with it')
         if self.on_lost not in (None, 'exit') and not callable(self.on_lost):
             raise ValueError('on_lost is "exit" or a function')
 
@@ -97,11 +99,14 @@ class Lock:
             if self._is_released:
                 return not self._why
             self._is_released = True
-        if self._has_own_session:
+        # The end of a session tells only whether it had any lock left.
+        if self._has_own_session and len(self.names) == 1:
             was_held = self.session.close()
         else:
-            was_held = all([self.session.release(name, self.token) for name in self.names])
+            was_held = self.session.release(self.names, self.token)
             self.session.forget(self.names)
+            if self._has_own_session:
+                self.session.close()
         self._why = self._why or ('' if was_held else 'it was taken away')
         return not self._why
 

@@ -81,6 +81,7 @@ class Request:
     body: bytes | None = None
     headers: dict[str, str] = field(default_factory=dict)
     attempts: int = 0  # That may have reached a member.
+    is_taken_back: bool = False  # If it is cancelled. Through another member that could come first.
 
     def once(self) -> 'Request':
         """The cluster knows a repeat of it, and gives the first answer."""
@@ -133,6 +134,10 @@ class Members:
         self._token_file = token_file or environment('GAVEL_TOKEN_FILE')
         self._ca, self._cert = ca or environment('GAVEL_CA'), cert or environment('GAVEL_CERT')
         self._cert_key = cert_key or (None if cert else environment('GAVEL_CERT_KEY'))
+        # They are read again and again, and the program may change its directory.
+        self._token_file, self._ca, self._cert, self._cert_key = (
+            path and os.path.abspath(path)
+            for path in (self._token_file, self._ca, self._cert, self._cert_key))
         has_tls = bool(self._ca or self._cert)
         if endpoints is None:
             if environment('GAVEL_CLUSTER'):
@@ -151,8 +156,10 @@ class Members:
         self._idle: list[list[tuple[http.client.HTTPConnection, float]]] = [[] for _ in self.endpoints]
 
     def apart(self) -> 'Members':
-        """The same, but no other request moves it on to a member that it has just left."""
-        return copy.copy(self)
+        """With connections of its own. No other request moves it on to a member that it has just left."""
+        own = copy.copy(self)
+        own._idle = [[] for _ in self.endpoints]
+        return own
 
     def call(self, request: Request, patience: float = PATIENCE, limit: float = ATTEMPT,
              stop: Stop | None = None) -> Answer:
@@ -182,7 +189,11 @@ class Members:
                 self._present = (at + 1) % len(self.endpoints)
             return answer
         except (OSError, http.client.HTTPException) as error:
+            # A frozen member would else get every request of a caller who gives up early.
+            if not request.is_taken_back:
+                self._present = (at + 1) % len(self.endpoints)
             stop.pause(0)
+            self._drop(self._idle[at])
             failure = Unavailable('unreachable', f'{self.endpoints[at].url}: {error!r}')
         except Unavailable as error:
             failure = error
@@ -191,9 +202,13 @@ class Members:
 
     def close(self) -> None:
         for idle in self._idle:
-            with contextlib.suppress(IndexError):
-                while True:
-                    idle.pop()[0].close()
+            self._drop(idle)
+
+    @staticmethod
+    def _drop(idle: list[tuple[http.client.HTTPConnection, float]]) -> None:
+        with contextlib.suppress(IndexError):
+            while True:
+                idle.pop()[0].close()
 
     def _exchange(self, at: int, request: Request, headers: dict[str, str], limit: float,
                   stop: Stop) -> Answer:

@@ -43,7 +43,7 @@ class Session:
         if ttl < 5:
             log.warning('a TTL of %g s may not outlast the election of a leader', ttl)
         self.ttl, self._members, self._clock, self._pid = ttl, members, clock, os.getpid()
-        self._is_of_one_lock = is_of_one_lock
+        self.is_of_one_lock = is_of_one_lock
         self.changed = threading.Condition()  # Guards all that follows.
         self._confirmed = self._now()  # A repeat gets the session of the first attempt.
         self.is_over = False  # The cluster has said so.
@@ -78,7 +78,7 @@ class Session:
             self._is_closed = True
             self._end('its session was closed')
         self._keeping.set()
-        return self._tidy(Request('DELETE', f'/v1/sessions/{self.id}'))
+        return self._tidy(Request('DELETE', f'/v1/sessions/{self.id}')) is not False
 
     def is_inherited(self) -> bool:
         return os.getpid() != self._pid
@@ -128,22 +128,34 @@ class Session:
                 self._claims.pop(name, None)
 
     def was_released(self, name: str, token: int) -> bool:
-        return self._released.get(name) == token
+        return token <= self._released.get(name, 0)
 
-    def release(self, name: str, token: int) -> bool:
-        """Of a shared session. The token keeps a late request off the next hold. False: it was not held."""
+    def release(self, names: list[str], token: int) -> bool:
+        """The token keeps a late request off the next hold. False: one was not held."""
         with self.changed:
-            self._released[name] = token
-        return self._tidy(Request('DELETE', f'/v1/locks/{quote(name)}?session={self.id}&token={token}'))
+            self._note_released(dict.fromkeys(names, token))
+        were_held = True
+        for name in names:
+            target = f'/v1/locks/{quote(name)}?session={self.id}&token={token}'
+            if (was_held := self._tidy(Request('DELETE', target))) is None:
+                break  # The next keep-alive finds the rest.
+            were_held = were_held and was_held
+        return were_held
 
-    def _tidy(self, request: Request) -> bool:
-        """False: the first attempt found nothing to let go of."""
+    def _note_released(self, tokens: dict[str, int]) -> None:
+        """The answer to a keep-alive may be late, and tell of a hold before the last one."""
+        for name, token in tokens.items():
+            self._released[name] = max(token, self._released.get(name, 0))
+
+    def _tidy(self, request: Request) -> bool | None:
+        """False: the first attempt found nothing to let go of. None: no member has answered."""
         try:
             self._members.call(request, TIDY_PATIENCE, TIDY_PATIENCE / 3)
         except GavelError as error:
             if error.status in (404, 409):
                 return request.attempts > 1
             log.warning('%s %s failed, so the TTL has to do it: %s', request.method, request.target, error)
+            return None
         return True
 
     def _now(self) -> Stamp:
@@ -162,8 +174,7 @@ class Session:
         self.changed.notify_all()
 
     def _keep_alive(self) -> None:
-        members = self._members.apart()
-        with contextlib.suppress(Cancelled):
+        with contextlib.suppress(Cancelled), contextlib.closing(self._members.apart()) as members:
             while not self.is_over:
                 # A pause does not count the time that the machine sleeps.
                 self._keeping.pause(min((DUE - self.age()) * self.ttl, 1))
@@ -188,8 +199,8 @@ class Session:
             strays = self._compare(answer) if 'held' in answer else {}
             self._confirmed = sent
             self.changed.notify_all()
-        if strays and not self._is_of_one_lock:
-            threading.Thread(target=lambda: [self.release(*each) for each in strays.items()],
+        if strays and not self.is_of_one_lock:
+            threading.Thread(target=lambda: [self.release([name], token) for name, token in strays.items()],
                              daemon=True).start()
         return True
 
@@ -204,9 +215,10 @@ class Session:
             elif is_whole and answer['revision'] >= claim.token and held.get(name) != claim.token:
                 claim.lose(f'{name} was taken away', EXIT - self.age())
         strays = {name: token for name, token in held.items() if name not in self._claims}
-        self._released = strays | {
+        self._released = {
             name: token for name, token in self._released.items()
-            if name not in strays and (name in self._claims or not is_whole or answer['revision'] < token)}
+            if name in held or name in self._claims or not is_whole or answer['revision'] < token}
+        self._note_released(strays)
         return strays
 
     def _watch(self) -> None:

@@ -4,6 +4,7 @@ import dns from 'node:dns';
 import {existsSync, readFileSync} from 'node:fs';
 import http from 'node:http';
 import https from 'node:https';
+import {isIP} from 'node:net';
 import {uptime} from 'node:os';
 import tls from 'node:tls';
 
@@ -29,6 +30,7 @@ export const basics = {
 function transport(settings) {
     // Node does not stay for the idle connections of an agent.
     const pool = {keepAlive: true, maxFreeSockets: 8, timeout: LONGEST_WAIT};
+    const lookup = lookupBy(settings);
     const plain = new http.Agent(pool);
     const secure = Object.assign(new https.Agent(pool), {
         // The files are read for each connection, so a held lock outlives their renewal.
@@ -39,7 +41,7 @@ function transport(settings) {
             new Promise((resolve, reject) => {
                 signal.throwIfAborted();
                 const request = (scheme === 'https' ? https : http).request({
-                    ...(scheme === 'unix' ? {socketPath: host} : {host, port, lookup: lookupBy(settings)}),
+                    ...(scheme === 'unix' ? {socketPath: host} : {host, port, lookup}),
                     agent: scheme === 'https' ? secure : plain, method, path: target,
                     headers: {...headers, ...authorization(settings)}});
                 const fail = (/** @type {unknown} */ error) => {
@@ -80,6 +82,10 @@ function transport(settings) {
  */
 function lookupBy(settings) {
     const known = settings.addresses ??= new Map();
+    for (const {scheme, host} of settings.endpoints) {
+        if (scheme === 'unix' || isIP(host) || known.has(host)) continue;
+        dns.lookup(host, {all: true}, (error, all) => error || known.set(host, all));
+    }
     return (host, options, done) => {
         const answer = (/** @type {dns.LookupAddress[]} */ all) =>
             options.all ? done(null, all) : done(null, all[0].address, all[0].family);

@@ -3,6 +3,7 @@
 import {randomUUID} from 'node:crypto';
 import {existsSync} from 'node:fs';
 import {hostname} from 'node:os';
+import {resolve as absolute} from 'node:path';
 import {Worker, isMainThread} from 'node:worker_threads';
 
 import {Client} from '../client.js';
@@ -44,6 +45,8 @@ function settings({endpoints, token, tokenFile, ca, cert, certKey}) {
     certKey ||= cert ? undefined : environment('GAVEL_CERT_KEY');
     cert ||= environment('GAVEL_CERT');
     ca ||= environment('GAVEL_CA');
+    // They are read again and again, and the program may change its directory.
+    [tokenFile, ca, cert, certKey] = [tokenFile, ca, cert, certKey].map((path) => path && absolute(path));
     const hasTls = Boolean(ca || cert);
     if (endpoints === undefined && environment('GAVEL_CLUSTER')) {
         throw new TypeError('GAVEL_CLUSTER is only for the command line: give the endpoints');
