@@ -238,7 +238,7 @@ void write_tls(Samples& samples, const Call& call) {
                        std::to_string((ending.ends - now).count()));
     }
     constexpr std::string_view due = "gavel_certificate_renewal_due";
-    samples.head(due, "gauge", "Whether that certificate is so near its end that it has an alarm.");
+    samples.head(due, "gauge", "Whether one in that file is so near its end that it has an alarm.");
     for (const auto& ending : endings)
         samples.sample(due, "option=\"" + ending.option + '"', ending.is_near ? "1" : "0");
 }

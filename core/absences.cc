@@ -1,11 +1,13 @@
 #include "core/absences.h"
 
+#include <algorithm>
 #include <cstdint>
 
 namespace gavel::core {
 namespace {
 
 constexpr std::uint64_t look_every_ms = 200;
+constexpr std::uint64_t pause_ms = 1'000;
 constexpr std::uint64_t again_ms = 1'000;
 // A proxy that dies takes thousands of requests along, and clients need their share of the log.
 constexpr std::size_t at_once_max = 256;
@@ -17,17 +19,19 @@ void Absences::note(const statemachine::Ptr<statemachine::Waiter>& waiter) {
     places_[waiter->place] = {.waiter = waiter};
 }
 
-std::vector<statemachine::LeaveQueue> Absences::due(paxos::Tick now, const Unasked& unasked) {
+std::vector<statemachine::LeaveQueue> Absences::due(paxos::Tick now, paxos::Tick executed_until,
+                                                    const Unasked& unasked) {
     std::vector<statemachine::LeaveQueue> commands;
     if (places_.empty() || now - looked_at_ < look_every_ms) return commands;
+    if (now - looked_at_ > pause_ms) looking_since_ = now;
     looked_at_ = now;
     for (auto& [number, place] : places_) {
         const statemachine::Waiter& waiter = *place.waiter;
         const auto since = unasked(waiter);
         if (!since || !place.unasked_since) place.unasked_since = since;
-        const bool is_due =
-            place.unasked_since && now >= place.quiet_until &&
-            now - *place.unasked_since >= static_cast<std::uint64_t>(waiter.leave_after);
+        const bool is_due = place.unasked_since && now >= place.quiet_until &&
+                            executed_until >= std::max(*place.unasked_since, looking_since_) +
+                                                  static_cast<std::uint64_t>(waiter.leave_after);
         if (!is_due || commands.size() == at_once_max) continue;
         place.quiet_until = now + again_ms;
         commands.push_back({waiter.lock, waiter.session, waiter.attempt, waiter.member});

@@ -23,7 +23,10 @@ public:
     // Since when nobody has asked for that place. None: somebody does, or this member cannot tell.
     using Unasked = std::function<std::optional<paxos::Tick>(const statemachine::Waiter&)>;
     // Each comes again after a second, for the command may be lost.
-    std::vector<statemachine::LeaveQueue> due(paxos::Tick now, const Unasked& unasked);
+    // `executed_until`: a request that came later may be a repeat, which is not known as one yet.
+    std::vector<statemachine::LeaveQueue> due(paxos::Tick now, paxos::Tick executed_until,
+                                              const Unasked& unasked);
+    bool empty() const { return places_.empty(); }
 
 private:
     struct Place {
@@ -33,6 +36,7 @@ private:
     };
     std::map<statemachine::Revision, Place> places_;
     paxos::Tick looked_at_{};
+    paxos::Tick looking_since_{};  // Without a pause, in which this member would have heard nobody.
 };
 
 }  // namespace gavel::core

@@ -228,6 +228,11 @@ void Core::expire_requests() {
 
 // A member knows which of its own requests are open. The leader speaks for one that is silent.
 void Core::end_waits_of_the_absent() {
+    if (absences_.empty()) return;
+    const auto asking = std::ranges::find_if(pending_, [](const auto& entry) {
+        return entry.second.wait > 0 && !entry.second.is_given_up();
+    });
+    const Tick executed_until = asking != pending_.end() ? asking->second.asked_at : now_;
     const auto unasked = [this](const statemachine::Waiter& waiter) -> std::optional<Tick> {
         if (waiter.member == config_.self.number)
             return waits_.contains(waiter.place) ? std::nullopt : std::optional(now_);
@@ -236,7 +241,7 @@ void Core::end_waits_of_the_absent() {
             std::max(led_since_, contact != contact_.end() ? contact->second : Tick{});
         return leader_started_ && now_ - heard > overdue_ms ? std::optional(heard) : std::nullopt;
     };
-    for (auto& command : absences_.due(now_, unasked))
+    for (auto& command : absences_.due(now_, executed_until, unasked))
         send_off(0, {.command = std::move(command), .timeout = std::chrono::seconds(1)});
 }
 

@@ -359,7 +359,12 @@ void Core::end_leases(const statemachine::Entry& entry, const statemachine::Appl
 
     const auto on_ended = [this](SessionId session) { leases_.on_ended(session, machine_); };
     for (const auto& row : applied.changed) {
-        if (row.key.table == Table::sessions) on_ended(session_in(row.key));
+        if (row.key.table != Table::sessions) continue;
+        on_ended(session_in(row.key));
+        // It waits no more, so it has no more time than a holder.
+        const auto* session = std::get_if<Ptr<Session>>(&row.value);
+        if (session != nullptr && (*session)->dismissed != 0)
+            leases_.on_grant((*session)->id, now_);
     }
     if (const auto* expire = std::get_if<ExpireSession>(&entry.command)) {
         on_ended(expire->session);

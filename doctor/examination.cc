@@ -54,7 +54,11 @@ Margin margin_of(const Picture& picture) {
         ++margin.voters;
         const MemberStatus* told = picture.find(member.id);
         if (told != nullptr && told->is_founding) continue;  // It answers, and has no vote.
-        const bool answers = told != nullptr || picture.out_of_reach.contains(member.id);
+        // One that has lost its directory answers a handshake, too. A member with a leader knows
+        // better.
+        const bool is_led = picture.best != nullptr && picture.best->leader != 0;
+        const bool answers =
+            told != nullptr || (!is_led && picture.out_of_reach.contains(member.id));
         if (answers || member.is_heard()) ++margin.alive;
     }
     margin.quorum = margin.voters / 2 + 1;

@@ -29,7 +29,10 @@ void add_file(const tls::File& file, std::vector<tls::Certificate> certificates,
               api::TlsStatus& status) {
     std::ranges::stable_sort(certificates, {}, [](const auto& one) { return one.validity().ends; });
     const tls::Certificate& first = certificates.front();
-    status.certificates.push_back({file.option, file.path, first.subject(), first.validity().ends, is_near_its_end(first.validity(), now)});
+    const bool is_due = std::ranges::any_of(
+        certificates, [now](const auto& one) { return is_near_its_end(one.validity(), now); });
+    status.certificates.push_back(
+        {file.option, file.path, first.subject(), first.validity().ends, is_due});
     for (int alarms = 0; const tls::Certificate& each : certificates) {
         const auto fault = fault_of_dates(each.validity(), now);
         if (!fault) continue;

@@ -55,10 +55,10 @@ std::optional<Denied> Judge::denial(const Command& command) const {
         return Denied{.why = Why::not_owner};
     }
     if (const auto* release = std::get_if<ReleaseLock>(&command);
-        release != nullptr && release->asks_first &&
-        !std::ranges::all_of(locks_.holders_meant_by(*release),
-                             [this](SessionId id) { return may_dismiss(id); })) {
-        return Denied{.why = Why::not_owner};
+        release != nullptr && release->asks_first) {
+        for (const SessionId holder : locks_.holders_meant_by(*release)) {
+            if (auto no = denial_of_dismissal(holder)) return no;
+        }
     }
     const auto* members = std::get_if<ChangeMembers>(&command);
     if (members != nullptr && rights_->id() == invited_id && !is_invited_to(*members)) {
@@ -91,21 +91,29 @@ bool Judge::may_decide_on(SessionId session) const {
            std::ranges::all_of(locks_.claim_of(session).places, may_wait);
 }
 
-// It costs the session all that it has, not only the lock that is named.
-bool Judge::may_dismiss(SessionId session) const {
+// It costs the session all that it has, not only the lock that is named. The denial names nothing
+// of that.
+std::optional<Denied> Judge::denial_of_dismissal(SessionId session) const {
     const auto found = sessions_.find(session);
-    if (found == nullptr || rights_->is_operator()) return true;
+    if (found == nullptr || rights_->is_operator()) return std::nullopt;
     const auto may_break = [this](const auto& claimed) {
         return rights_->allows(Realm::locks, verb::break_lock, claimed.first);
     };
     const auto may_write = [this](std::string_view key) {
         return rights_->allows(Realm::config, verb::write, key);
     };
-    // The keys of a session that ends with its locks go when those are broken anyway.
+    const auto lacks = [](Realm realm, Verbs verbs) {
+        return Denied{
+            .why = Denied::Why::no_right, .realm = realm, .verbs = verbs, .is_prefix = true};
+    };
     const Claim& claim = locks_.claim_of(session);
-    return std::ranges::all_of(claim.held, may_break) &&
-           std::ranges::all_of(claim.places, may_break) &&
-           (found->ends_with_locks || std::ranges::all_of(keys_.names_of(session), may_write));
+    if (!std::ranges::all_of(claim.held, may_break) ||
+        !std::ranges::all_of(claim.places, may_break))
+        return lacks(Realm::locks, verb::break_lock);
+    // The keys of a session that ends with its locks go when those are broken anyway.
+    if (!found->ends_with_locks && !std::ranges::all_of(keys_.names_of(session), may_write))
+        return lacks(Realm::config, verb::write);
+    return std::nullopt;
 }
 
 std::optional<IdentityId> Judge::owner_of(SessionId session) const {

@@ -37,7 +37,7 @@ private:
     bool is_foreign(SessionId session) const;
     bool has_what_it_lets_go(SessionId session, const Command& command) const;
     bool may_decide_on(SessionId session) const;
-    bool may_dismiss(SessionId session) const;
+    std::optional<Denied> denial_of_dismissal(SessionId session) const;
     SessionId let_go_of_by(const Command& command) const;
     bool is_invited_to(const ChangeMembers& command) const;
 

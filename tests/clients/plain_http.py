@@ -1,4 +1,5 @@
 """What the server does for programs without a client library."""
+import contextlib
 import http.client
 import json
 import signal
@@ -50,6 +51,30 @@ def test_a_place_goes_with_its_request_only_for_whoever_asks(run: Run) -> None:
         leader.ask('DELETE', f'/v1/locks/a?token={token}')
         assert open_wait.getresponse().status == 201
         assert leader.ask('PUT', '/v1/locks/a?ttl=5m&leave_after=10ms').status == 400
+
+
+def test_a_leader_that_stalls_costs_no_place_that_is_asked_for(run: Run) -> None:
+    with Cluster(run, options=['--election-timeout=5s']) as cluster:
+        cluster.start()
+        leader = cluster.leader()
+        follower = next(each for each in cluster.members if each is not leader)
+        token = leader.ask('PUT', '/v1/locks/a?ttl=5m').json()['token']
+        repeats, stays = session_at(leader), session_at(leader)
+        first = waiting(follower, repeats, '&leave_after=2s', Idempotency_Key='k')
+        with contextlib.closing(waiting(follower, stays, '&leave_after=1s')):
+            leader.send(signal.SIGSTOP)
+            first.close()
+            await_that('the first has gone', lambda: follower.status()['waiting'] == 1)
+            repeat = follower.connect()
+            repeat.request('PUT', '/v1/locks/a?wait=5m&leave_after=2s', json.dumps({'session': repeats}),
+                           {'Idempotency-Key': 'k'})
+            time.sleep(3.6)  # The stall.
+            leader.send(signal.SIGCONT)
+            leader.ask('PUT', '/v1/config/a', b'')
+            follower.ask('PUT', '/v1/config/a', b'')
+            assert queue_at(leader) == [repeats, stays]
+        leader.ask('DELETE', f'/v1/locks/a?token={token}')
+        assert repeat.getresponse().status == 201
 
 
 def test_a_place_outlives_its_member_only_if_it_is_asked_for_again(run: Run) -> None:

@@ -93,6 +93,17 @@ TEST(Diagnosis, CountsAVoterThatTheLeaderHearsThoughWeDoNot) {
     EXPECT_THAT(found(survey), ElementsAre("problem member-unreachable n3"));
 }
 
+TEST(Diagnosis, CountsAVoterThatCannotBeAskedOnlyIfNobodyKnowsBetter) {
+    doctor::MemberStatus asked;
+    doctor::Picture picture{
+        .best = &asked, .members = {{.id = 2, .voter = true}}, .out_of_reach = {2}};
+    EXPECT_EQ(doctor::margin_of(picture).alive, 1U);
+
+    asked.leader = 1;
+
+    EXPECT_EQ(doctor::margin_of(picture).alive, 0U);
+}
+
 TEST(Diagnosis, CannotTellAtOnceWhetherAMemberHasEnded) {
     Survey survey = healthy();
     EXPECT_FALSE(may_have_ended(survey));
