@@ -71,6 +71,7 @@ func (c *connection) exchange(ctx context.Context, r *request, end time.Time) (_
 		isFit = !<-wasClosed && isFit
 	}()
 
+	limit := time.Until(end)
 	if err := c.conn.SetDeadline(end); err != nil {
 		return nil, false, err
 	}
@@ -86,11 +87,23 @@ func (c *connection) exchange(ctx context.Context, r *request, end time.Time) (_
 	if err != nil {
 		return nil, false, err
 	}
-	body, err := io.ReadAll(response.Body)
+	body, err := io.ReadAll(&patientReader{response.Body, c.conn, limit})
 	if err != nil {
 		return nil, false, err
 	}
 	return &answer{response.StatusCode, response.Header, body}, isWritten && !response.Close, nil
+}
+
+// A patientReader bounds the silence within an answer, which is read to its end however slow the line is.
+type patientReader struct {
+	body  io.Reader
+	conn  net.Conn
+	limit time.Duration
+}
+
+func (p *patientReader) Read(into []byte) (int, error) {
+	_ = p.conn.SetDeadline(time.Now().Add(p.limit)) // It fails only where the read does, too.
+	return p.body.Read(into)
 }
 
 // A pool keeps idle connections, by the number of their endpoint.

@@ -74,6 +74,14 @@ def test_a_thread_pool_that_is_full_loses_no_lock_at_a_host_name(run: Run) -> No
         assert ran.returncode == 0, ran
 
 
+def test_7_the_session_of_a_lock_takes_no_other_lock(run: Run) -> None:
+    with one_member(run) as stage:
+        ran = in_node(stage, '''
+            const {session} = await gavel.acquire('a');
+            await gavel.acquire('b', {session}).catch((error) => console.log(error.name));''')
+        assert ran.stdout == 'TypeError\n' and not stage.lock('b')['held'], ran
+
+
 def test_a_check_in_a_blocked_loop_sees_renewals_and_losses(run: Run) -> None:
     with one_member(run) as stage:
         ran = in_node(stage, '''
@@ -181,6 +189,14 @@ def test_a_page_with_ten_waiters_starves_neither_them_nor_its_keep_alives(run: R
         assert stage.await_queue(8) == order
         assert page.run('return first.release()')
         assert page.run('await Promise.all(waiters); return [served, most]') == [order, 3]
+
+
+def test_a_page_that_takes_turns_does_not_ask_to_lose_its_place(run: Run) -> None:
+    with page_for(run, PLAIN) as (page, stage):
+        stage.ask('PUT', '/v1/locks/deploy?ttl=5m')
+        page.run('gavel.acquire("deploy", {session: await gavel.session()})')
+        stage.await_queue(1)
+        assert 'leave_after' not in stage.lock()['queue'][0]
 
 
 def test_a_page_that_is_left_frees_its_locks_and_its_places(run: Run) -> None:

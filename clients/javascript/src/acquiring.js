@@ -33,7 +33,8 @@ export class Acquire {
         this.#names = typeof names === 'string' ? [names] : [...names];
         this.#names.forEach(inPath);
         this.#options = options;
-        this.#leaves = Boolean(options.session);
+        // A waiter that takes turns may have no request open for minutes.
+        this.#leaves = Boolean(options.session) && !context.members.takesTurns;
         this.#end = performance.now() + (options.timeout ?? Infinity);
     }
 
@@ -58,6 +59,7 @@ export class Acquire {
     /** @param {object} session */
     async #inShared(session) {
         if (!(session instanceof Session)) throw new TypeError('a session comes from session()');
+        if (session.isOfOneLock) throw new TypeError('that session belongs to one lock, and ends with it');
         session.claim(this.#names, () => this.#interrupt.abort());
         let lock;
         try {

@@ -76,6 +76,7 @@ export class Members {
     constructor(settings, transport) {
         this.settings = settings;
         this.count = settings.endpoints.length;
+        this.takesTurns = Boolean(transport.turn);
         this.#transport = transport;
     }
 

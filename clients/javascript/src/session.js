@@ -39,7 +39,6 @@ export async function openSession(context, {ttl, lockDelay = 0, signal}, isOfOne
 export class Session {
     isOver = false;
     #context;
-    #isOfOneLock;
     #callOffBeacon;
     #wasInJeopardy = false;
     /** @type {Map<string, () => void>} Names whose acquire is under way, with what makes it ask again. */
@@ -62,7 +61,7 @@ export class Session {
         this.ttl = lease.ttl;
         this.lease = lease;
         this.#context = context;
-        this.#isOfOneLock = isOfOneLock;
+        this.isOfOneLock = isOfOneLock;
         const {settings, present} = context.members;
         this.order = keepers.line((news) => this.#hear(news));
         this.order({do: 'keep', id, ttl: lease.ttl, cells: lease.cells, skew: this.#skew(), settings, present});
@@ -176,7 +175,7 @@ export class Session {
         const askAgain = this.#wanted.get(name);
         if (askAgain) askAgain();  // The member at which it waits may be frozen.
         // A request that was given up may yet be executed.
-        else if (!this.#locks.has(name) && !this.#isOfOneLock) void this.release([name], token);
+        else if (!this.#locks.has(name) && !this.isOfOneLock) void this.release([name], token);
     }
 
     /** @param {number} why */

@@ -63,7 +63,7 @@ def encoded(value: object) -> tuple[bytes, str]:
         return bytes(value), 'application/octet-stream'
     if isinstance(value, str):
         return value.encode(), 'text/plain; charset=utf-8'
-    return json.dumps(value, allow_nan=False).encode(), 'application/json'
+    return json.dumps(value, allow_nan=False, ensure_ascii=False).encode(), 'application/json'
 
 
 def _entry(item: Mapping[str, Any]) -> Entry:

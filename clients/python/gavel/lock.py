@@ -87,7 +87,8 @@ class Lock:
             self.check()
             target = f'/v1/locks/{quote(name)}?token={self.token}&session={self.session.id}'
             with self.heeding_refusals():
-                self._members.call(Request('GET', target), self.session.ttl * (LOST - self.session.age()))
+                self._members.call(Request('GET', target), self.session.ttl * (LOST - self.session.age()),
+                                   self.session.attempt_limit())
         self.check()
 
     def release(self) -> bool:

@@ -54,7 +54,7 @@ class Session:
         wish = {'name': f'{socket.gethostname()}:{self._pid}'[-200:], 'ttl': duration(ttl),
                 'lock_delay': duration(lock_delay), 'ends_with_locks': is_of_one_lock}
         request = with_json('POST', '/v1/sessions', wish).once()
-        limit = min(self._limit(), patience / len(members.endpoints))
+        limit = min(self.attempt_limit(), patience / len(members.endpoints))
         self.id: str = members.call(request, patience, limit, stop).json()['id']
 
     def start(self) -> None:
@@ -161,7 +161,7 @@ class Session:
     def _now(self) -> Stamp:
         return time.monotonic(), self._clock()
 
-    def _limit(self) -> float:
+    def attempt_limit(self) -> float:
         return min(self.ttl / 6, 5)
 
     def _locks(self) -> list['Lock']:
@@ -185,7 +185,7 @@ class Session:
         sent = self._now()
         try:
             request = Request('POST', f'/v1/sessions/{self.id}/keepalive')
-            answer = members.attempt(request, self._limit(), self._keeping).json()
+            answer = members.attempt(request, self.attempt_limit(), self._keeping).json()
         except Cancelled:
             raise
         except (GavelError, ValueError) as error:
