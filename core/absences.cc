@@ -19,6 +19,11 @@ void Absences::note(const statemachine::Ptr<statemachine::Waiter>& waiter) {
     places_[waiter->place] = {.waiter = waiter};
 }
 
+void Absences::note_request(statemachine::Revision place) {
+    const auto found = places_.find(place);
+    if (found != places_.end()) found->second.unasked_since.reset();
+}
+
 std::vector<statemachine::LeaveQueue> Absences::due(paxos::Tick now, paxos::Tick executed_until,
                                                     const Unasked& unasked) {
     std::vector<statemachine::LeaveQueue> commands;

@@ -18,6 +18,9 @@ class Absences {
 public:
     // A waiter's row was written, or is gone.
     void note(const statemachine::Ptr<statemachine::Waiter>& waiter);
+    // A request for the place is open now. A repeat writes no row, and may be gone by the next
+    // look.
+    void note_request(statemachine::Revision place);
     void forget(statemachine::Revision place) { places_.erase(place); }
 
     // Since when nobody has asked for that place. None: somebody does, or this member cannot tell.

@@ -253,6 +253,7 @@ void Core::answer_own(const statemachine::Entry& entry, const statemachine::Appl
         held.position = machine_.position(*acquire->lock, session);
         return tell(wait, session, std::move(held), applied.repeated);
     }
+    absences_.note_request(place);
     Waits& waits = waits_[place];
     waits.session = session;
     waits.lock = *acquire->lock;

@@ -53,6 +53,18 @@ def test_a_place_goes_with_its_request_only_for_whoever_asks(run: Run) -> None:
         assert leader.ask('PUT', '/v1/locks/a?ttl=5m&leave_after=10ms').status == 400
 
 
+def test_the_shortest_repeat_begins_the_time_anew(run: Run) -> None:
+    with Cluster(run, 1) as cluster:
+        cluster.start()
+        member = cluster.members[0]
+        member.ask('PUT', '/v1/locks/a?ttl=5m')
+        session = session_at(member)
+        for _ in range(10):
+            waiting(member, session, '&leave_after=3s', Idempotency_Key='k').close()
+            time.sleep(0.5)  # The client's pause.
+        assert queue_at(member) == [session]
+
+
 def test_a_leader_that_stalls_costs_no_place_that_is_asked_for(run: Run) -> None:
     with Cluster(run, options=['--election-timeout=5s']) as cluster:
         cluster.start()
