@@ -236,7 +236,8 @@ func (a *acquiring) request(s *Session, wait string) (*request, error) {
 func (a *acquiring) withdraw(s *Session) {
 	var granted grant
 	r, err := a.request(s, "0s")
-	if err == nil && a.client.members.ask(context.Background(), r, tidyPatience, tidyPatience/3, &granted) == nil {
+	limit := s.tidyLimit()
+	if err == nil && a.client.members.ask(context.Background(), r, 3*limit, limit, &granted) == nil {
 		s.release(a.names, granted.Token)
 	}
 }

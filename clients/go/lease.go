@@ -77,6 +77,7 @@ func (s *Session) renew(ctx context.Context, own *members) error {
 		s.compare(ctx, told)
 	}
 	s.confirmed = sent
+	s.roundTrip.Store(int64(s.age()))
 	s.tellChange()
 	return nil
 }

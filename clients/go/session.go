@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -26,6 +27,7 @@ type Session struct {
 	running      sync.WaitGroup
 	closing      sync.Once
 	closeError   error
+	roundTrip    atomic.Int64 // Of the last keep-alive.
 
 	mutex     sync.Mutex // It guards what follows, and the state of the session's locks.
 	confirmed stamp      // When the last confirmed keep-alive was sent.
@@ -202,9 +204,15 @@ const (
 	isUnknown
 )
 
+// tidyLimit is that of an attempt to let go. A new connection takes four round trips.
+func (s *Session) tidyLimit() time.Duration {
+	return shorter(longer(tidyPatience/3, 5*time.Duration(s.roundTrip.Load())), usualAttempt)
+}
+
 func (s *Session) tidy(ctx context.Context, target string) tidied {
 	r := newRequest("DELETE", target)
-	_, err := s.client.members.call(ctx, r, tidyPatience, tidyPatience/3)
+	limit := s.tidyLimit()
+	_, err := s.client.members.call(ctx, r, 3*limit, limit)
 	status := partsOf(err).Status
 	isGone := status == 404 || status == 409
 	switch {
@@ -213,7 +221,7 @@ func (s *Session) tidy(ctx context.Context, target string) tidied {
 	case isGone || err == nil:
 		return isDone
 	case ctx.Err() == nil:
-		s.client.log.Printf("gavel: DELETE %s failed, so the TTL has to do it: %v", target, err)
+		s.client.log.Printf("gavel: DELETE %s failed, so a keep-alive or the TTL has to do it: %v", target, err)
 	}
 	return isUnknown
 }

@@ -123,6 +123,23 @@ def test_7_a_late_keep_alive_brings_no_token_back_that_is_being_released(stage: 
 
 
 @in_each_language
+def test_8_a_release_in_a_shared_session_gets_through_a_slow_line(stage: Stage) -> None:
+    puppet = stage.puppet()
+    puppet.ask('session', 'shared', ttl=15)
+    puppet.hold(session='shared')
+    sent_at: list[float] = []
+
+    def judge(request: bytes) -> Fate:
+        time.sleep(1)  # The line.
+        sent_at.append(time.monotonic())
+        return Fate.PASSES
+
+    puppet.way.judge = judge
+    await_that('two keep-alives were slow', lambda: len(sent_at) == 2, 20)
+    assert puppet.end() is None and len(sent_at) in (3, 4) and not stage.lock()['held']
+
+
+@in_each_language
 def test_8_the_error_of_the_block_comes_before_the_loss_and_the_failed_release(stage: Stage) -> None:
     puppet = stage.puppet()
     for name in 'abc':

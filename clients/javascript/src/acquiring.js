@@ -3,7 +3,7 @@
 import {GavelError, LockTimeout, Unavailable, codeOf} from './errors.js';
 import {Lock} from './lock.js';
 import {ATTEMPT, LONGEST_WAIT, PATIENCE, Request, inPath, withJson} from './members.js';
-import {Session, TIDYING, openSession} from './session.js';
+import {Session, openSession} from './session.js';
 import {after, pause} from './waiting.js';
 
 /** @import {LockOptions} from '../index.js' */
@@ -170,7 +170,7 @@ export class Acquire {
      */
     async #withdraw(session) {
         try {
-            const answer = await this.#context.members.call(this.#request(session, '0s'), TIDYING);
+            const answer = await this.#context.members.call(this.#request(session, '0s'), session.tidying());
             await session.release(this.#names, answer.json().token);
         } catch (error) {
             if (!(error instanceof GavelError)) throw error;

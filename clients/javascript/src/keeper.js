@@ -16,7 +16,7 @@ import {after, pause} from './waiting.js';
  *            present: number}} Keep
  * @typedef {Keep | {do: 'skew', skew: number} | {do: 'hold', hold: Hold} | {do: 'drop'}
  *           | {do: 'lose', name: string, why: number} | {do: 'forget', name: string}} Order
- * @typedef {{is: 'confirmed', sent: Stamp, held: Held[]} | {is: 'over'}
+ * @typedef {{is: 'confirmed', sent: Stamp, took: number, held: Held[]} | {is: 'over'}
  *           | {is: 'lost', name: string, token: number, why: number}} News
  */
 
@@ -103,7 +103,7 @@ class Kept {
         this.#judge();  // A loss that nobody saw still counts.
         if (answer.held && answer.held.length === answer.held_count) this.#compare(answer.held, answer.revision);
         this.#lease.confirm(sent);
-        this.#tell({is: 'confirmed', sent, held: answer.held ?? []});
+        this.#tell({is: 'confirmed', sent, took: this.#lease.now()[0] - sent[0], held: answer.held ?? []});
         this.#judge();
         return true;
     }

@@ -146,6 +146,11 @@ export class Members {
         this.#transport.close();
     }
 
+    /** Of a keep-alive, which no burst of the program delays. @param {number} ms */
+    noteRoundTrip(ms) {
+        this.#transport.noteRoundTrip?.(ms);
+    }
+
     /** Unless another request has left this member already. @param {number} at */
     #pass(at) {
         if (at === this.present) this.present = (at + 1) % this.count;

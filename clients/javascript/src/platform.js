@@ -21,6 +21,7 @@
  * @property {(endpoint: Endpoint, request: Request, signal: AbortSignal, onProgress: () => void)
  *            => Promise<Answer>} exchange
  * @property {() => void} close
+ * @property {(ms: number) => void} [noteRoundTrip]
  * @property {(isUrgent: boolean, signal: AbortSignal) => Promise<Turn>} [turn] Where connections are few.
  */
 

@@ -2,7 +2,7 @@
 
 import {GavelError} from './errors.js';
 import {CLOSED, ENDED, JEOPARDY, LEFT, LOST, Lease, SHARES_MEMORY} from './lease.js';
-import {Request, duration, inPath, withJson} from './members.js';
+import {ATTEMPT, Request, duration, inPath, withJson} from './members.js';
 import {idlyAfter, pause, unlessAborted} from './waiting.js';
 
 /** @import {SessionOptions} from '../index.js' */
@@ -12,7 +12,7 @@ import {idlyAfter, pause, unlessAborted} from './waiting.js';
 /** @import {Lock} from './lock.js' */
 /** @import {Timer} from './waiting.js' */
 
-export const TIDYING = {patience: 2000, limit: 2000 / 3};
+const TIDY_PATIENCE = 2000;
 // The time in which a page takes the messages that have piled up while it was blocked.
 const CATCHING_UP = 100;
 
@@ -41,6 +41,7 @@ export class Session {
     #context;
     #callOffBeacon;
     #wasInJeopardy = false;
+    #roundTrip = 0;  // Of the last keep-alive.
     /** @type {Map<string, () => void>} Names whose acquire is under way, with what makes it ask again. */
     #wanted = new Map();
     /** @type {Map<string, Lock>} */
@@ -142,17 +143,23 @@ export class Session {
         return !outcomes.includes(false);
     }
 
+    // The time for a release. A new connection takes four round trips.
+    tidying() {
+        const limit = Math.min(Math.max(TIDY_PATIENCE / 3, 5 * this.#roundTrip), ATTEMPT);
+        return {patience: 3 * limit, limit};
+    }
+
     /**
      * Undefined: no member has answered. False: the first attempt found nothing to let go of.
      * @param {Request} request
      */
     async #tidy(request) {
         try {
-            await this.#context.members.call(request, TIDYING);
+            await this.#context.members.call(request, this.tidying());
             return true;
         } catch (error) {
             if (error instanceof GavelError && [404, 409].includes(error.status)) return request.attempts > 1;
-            this.#context.warn(`${request.method} ${request.target} failed, so the TTL has to do it: ${error}`);
+            this.#context.warn(`DELETE ${request.target} failed, so a keep-alive or the TTL has to do it: ${error}`);
             return undefined;
         }
     }
@@ -166,6 +173,8 @@ export class Session {
             if (lock?.token === news.token) lock.lose(news.why);
         } else {
             if (!SHARES_MEMORY) this.lease.confirm(news.sent);
+            this.#roundTrip = news.took;
+            this.#context.members.noteRoundTrip(news.took);
             news.held.forEach((held) => this.#account(held));
         }
     }

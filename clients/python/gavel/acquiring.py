@@ -9,7 +9,7 @@ from urllib.parse import quote, urlencode
 from .errors import GavelError, LockTimeout, Unavailable
 from .lock import Lock, LockOptions
 from .members import ATTEMPT, LONGEST_WAIT, PATIENCE, Members, Request, Stop, with_json
-from .session import TIDY_PATIENCE, TTL, Clock, Session, opened
+from .session import TTL, Clock, Session, opened
 
 # Even a timeout of 0 has to leave time for an answer.
 LEAST_PATIENCE = 2.0
@@ -143,7 +143,7 @@ class Acquire:
     def _withdraw(self, session: Session) -> None:
         """An acquire that does not wait gives the place up. A late DELETE could hit the next hold."""
         with contextlib.suppress(GavelError):
-            answer = self._members.call(self._request(session, '0s'), TIDY_PATIENCE, TIDY_PATIENCE / 3)
+            answer = self._members.call(self._request(session, '0s'), *session.tidying())
             session.release(self._names, answer.json()['token'])
 
     def _left(self) -> float:

@@ -10,7 +10,7 @@ from types import TracebackType
 from typing import Any, Literal, Self
 from urllib.parse import quote
 
-from .errors import LockLost
+from .errors import LockLost, Unavailable
 from .members import Members, Request
 from .session import EXIT, LOST, Session
 
@@ -86,9 +86,13 @@ class Lock:
         for name in self.names:
             self.check()
             target = f'/v1/locks/{quote(name)}?token={self.token}&session={self.session.id}'
-            with self.heeding_refusals():
-                self._members.call(Request('GET', target), self.session.ttl * (LOST - self.session.age()),
-                                   self.session.attempt_limit())
+            try:
+                with self.heeding_refusals():
+                    self._members.call(Request('GET', target), self.session.ttl * (LOST - self.session.age()),
+                                       self.session.attempt_limit())
+            except Unavailable:
+                self.check()
+                raise
         self.check()
 
     def release(self) -> bool:

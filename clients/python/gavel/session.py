@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any, Self
 from urllib.parse import quote
 
 from .errors import Cancelled, GavelError
-from .members import Members, Request, Stop, with_json
+from .members import ATTEMPT, Members, Request, Stop, with_json
 
 if TYPE_CHECKING:
     from .lock import Lock
@@ -51,6 +51,7 @@ class Session:
         self._claims: dict[str, Lock | Stop] = {}  # A Stop: its acquire is under way.
         self._released: dict[str, int] = {}  # An acquire may still be answered with these tokens.
         self._keeping = Stop()
+        self._round_trip = 0.0  # Of the last keep-alive.
         wish = {'name': f'{socket.gethostname()}:{self._pid}'[-200:], 'ttl': duration(ttl),
                 'lock_delay': duration(lock_delay), 'ends_with_locks': is_of_one_lock}
         request = with_json('POST', '/v1/sessions', wish).once()
@@ -147,14 +148,20 @@ class Session:
         for name, token in tokens.items():
             self._released[name] = max(token, self._released.get(name, 0))
 
+    def tidying(self) -> tuple[float, float]:
+        """The patience of a release, and the limit of an attempt. A new connection takes four round trips."""
+        limit = min(max(TIDY_PATIENCE / 3, 5 * self._round_trip), ATTEMPT)
+        return 3 * limit, limit
+
     def _tidy(self, request: Request) -> bool | None:
         """False: the first attempt found nothing to let go of. None: no member has answered."""
         try:
-            self._members.call(request, TIDY_PATIENCE, TIDY_PATIENCE / 3)
+            self._members.call(request, *self.tidying())
         except GavelError as error:
             if error.status in (404, 409):
                 return request.attempts > 1
-            log.warning('%s %s failed, so the TTL has to do it: %s', request.method, request.target, error)
+            log.warning('%s %s failed, so a keep-alive or the TTL has to do it: %s', request.method,
+                        request.target, error)
             return None
         return True
 
@@ -197,7 +204,7 @@ class Session:
         with self.changed:
             self.judge()
             strays = self._compare(answer) if 'held' in answer else {}
-            self._confirmed = sent
+            self._confirmed, self._round_trip = sent, time.monotonic() - sent[0]
             self.changed.notify_all()
         if strays and not self.is_of_one_lock:
             threading.Thread(target=lambda: [self.release([name], token) for name, token in strays.items()],

@@ -39,5 +39,6 @@ function transport(settings) {
         },
         close() {},
         turn,
+        noteRoundTrip,
     };
 }

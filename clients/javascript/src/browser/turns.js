@@ -15,13 +15,9 @@ const ripe = new Set();
 let running = 0;  // Those that were cut count until they have ended.
 let ending = 0;
 let length = SHORTEST_TURN;
-let quickest = {ms: Infinity, at: 0};
 
 /** On a slow line a turn has to be longer, or no request would arrive. @param {number} ms */
 export function noteRoundTrip(ms) {
-    // In a burst most of the time is spent in the browser's own queue.
-    if (ms > quickest.ms && performance.now() - quickest.at < 30_000) return;
-    quickest = {ms, at: performance.now()};
     length = Math.min(Math.max(SHORTEST_TURN, 4 * ms), 10 * SHORTEST_TURN);
 }
 
