@@ -5,10 +5,12 @@ import (
 	"bytes"
 	"context"
 	"crypto/tls"
+	"errors"
 	"io"
 	"net"
 	"net/http"
 	"net/url"
+	"os"
 	"sync"
 	"time"
 )
@@ -52,6 +54,15 @@ func (c *connection) close() {
 	}
 }
 
+// seemsOpen is for an idle one. A request into one that the member has closed would count as maybe done.
+func (c *connection) seemsOpen() bool {
+	if c.conn.SetDeadline(time.Now().Add(time.Millisecond)) != nil {
+		return false
+	}
+	_, err := c.reader.Peek(1)
+	return errors.Is(err, os.ErrDeadlineExceeded)
+}
+
 // exchange also tells whether the connection is fit for another request.
 func (c *connection) exchange(ctx context.Context, r *request, end time.Time) (_ *answer, isFit bool, _ error) {
 	done, wasClosed := make(chan struct{}), make(chan bool)
@@ -81,6 +92,7 @@ func (c *connection) exchange(ctx context.Context, r *request, end time.Time) (_
 		sent.Body, sent.ContentLength = io.NopCloser(bytes.NewReader(r.body)), int64(len(r.body))
 	}
 	r.timesSent++
+	began := time.Now()
 	// A member may refuse a body before all of it is written, so its answer is read in any case.
 	isWritten := sent.Write(c.conn) == nil
 	response, err := http.ReadResponse(c.reader, sent)
@@ -91,6 +103,7 @@ func (c *connection) exchange(ctx context.Context, r *request, end time.Time) (_
 	if err != nil {
 		return nil, false, err
 	}
+	r.took = time.Since(began)
 	return &answer{response.StatusCode, response.Header, body}, isWritten && !response.Close, nil
 }
 

@@ -109,7 +109,7 @@ func (l *Lock) Context(parent context.Context) (context.Context, context.CancelF
 	}
 }
 
-// Release gives ErrLost if the lock had been lost, and no other error: where no member answers within 2 s,
+// Release gives ErrLost if the lock had been lost, and no other error: where no member answers in time,
 // the TTL does the rest. It may be called again.
 func (l *Lock) Release() error {
 	l.releasing.Do(func() {

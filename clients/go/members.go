@@ -126,6 +126,11 @@ func (m *members) pass(at int) { m.present.CompareAndSwap(int32(at), int32((at+1
 func (m *members) exchange(ctx context.Context, at int, r *request, limit time.Duration) (_ *answer, err error) {
 	end := time.Now().Add(limit)
 	c := m.idle.take(at)
+	// The look costs a millisecond, which a connection in constant use is spared.
+	if c != nil && r.method == "DELETE" && time.Since(c.idleSince) > 10*time.Millisecond && !c.seemsOpen() {
+		c.close()
+		c = nil
+	}
 	if c == nil {
 		if c, err = connect(ctx, m.endpoints[at], m.files, shorter(limit, 2*time.Second)); err != nil {
 			return nil, err

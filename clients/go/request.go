@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"time"
 	"unicode/utf8"
 )
 
@@ -19,6 +20,7 @@ type request struct {
 	header         http.Header
 	interrupt      <-chan struct{} // It ends the attempt under way, as a broken connection would.
 	timesSent      int
+	took           time.Duration // The attempt that was answered.
 }
 
 type answer struct {

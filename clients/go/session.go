@@ -27,7 +27,7 @@ type Session struct {
 	running      sync.WaitGroup
 	closing      sync.Once
 	closeError   error
-	roundTrip    atomic.Int64 // Of the last keep-alive.
+	roundTrip    atomic.Int64 // Of its opening, and then of the last keep-alive.
 
 	mutex     sync.Mutex // It guards what follows, and the state of the session's locks.
 	confirmed stamp      // When the last confirmed keep-alive was sent.
@@ -70,6 +70,7 @@ func (c *Client) open(ctx context.Context, t terms, isOfOneLock bool, patience t
 		return nil, err
 	}
 	s.id = opened.ID
+	s.roundTrip.Store(int64(r.took))
 	var keeping, watching context.Context
 	keeping, s.stopKeeping = context.WithCancel(context.Background())
 	watching, s.stopWatching = context.WithCancel(context.Background())
@@ -85,7 +86,7 @@ func (s *Session) ID() string { return s.id }
 func (s *Session) Done() <-chan struct{} { return s.over }
 
 // Close ends the session, with its locks and keys. It gives ErrLost if somebody else had ended it, and no
-// other error: where no member answers within 2 s, the TTL does the rest.
+// other error: where no member answers in time, the TTL does the rest.
 func (s *Session) Close() error {
 	s.closing.Do(func() {
 		s.end("its session was closed")

@@ -123,30 +123,47 @@ def test_7_a_late_keep_alive_brings_no_token_back_that_is_being_released(stage: 
 
 
 @in_each_language
-def test_8_a_release_in_a_shared_session_gets_through_a_slow_line(stage: Stage) -> None:
+def test_8_a_release_gets_through_a_slow_line(stage: Stage) -> None:
     puppet = stage.puppet()
     puppet.ask('session', 'shared', ttl=15)
     puppet.hold(session='shared')
-    sent_at: list[float] = []
+    sent: list[bytes] = []
 
     def judge(request: bytes) -> Fate:
         time.sleep(1)  # The line.
-        sent_at.append(time.monotonic())
+        sent.append(request)
         return Fate.PASSES
 
     puppet.way.judge = judge
-    await_that('two keep-alives were slow', lambda: len(sent_at) == 2, 20)
-    assert puppet.end() is None and len(sent_at) in (3, 4) and not stage.lock()['held']
+    puppet.hold('own', 'own', ttl=60)
+    assert puppet.end('leave', 'own') is None and not stage.lock('own')['held']
+    await_that('two keep-alives were slow', lambda: sum(b'/keepalive' in each for each in sent) >= 2, 20)
+    assert puppet.end() is None and not stage.lock()['held']
+    assert sum(each.startswith(b'DELETE') for each in sent) == 2
+
+
+@in_each_language
+def test_8_a_member_that_has_died_hides_no_loss(stage: Stage) -> None:
+    endpoints = ','.join(f'127.0.0.1:{each.port}' for each in stage.cluster.members)
+    puppet = stage.puppet(GAVEL_ENDPOINTS=endpoints)
+    puppet.hold(ttl=60)
+    stage.cluster.members[0].kill()
+    stage.ask('DELETE', '/v1/locks/deploy?force=true&reason=test')
+    stage.ask('PUT', '/v1/locks/deploy?ttl=5m')
+    assert puppet.end() == 'lost'
 
 
 @in_each_language
 def test_8_the_error_of_the_block_comes_before_the_loss_and_the_failed_release(stage: Stage) -> None:
     puppet = stage.puppet()
-    for name in 'abc':
-        puppet.hold(name, name, ttl=TTL if name != 'c' else 60)
+    for name in 'ab':
+        puppet.hold(name, name, ttl=TTL)
+    asked = time.monotonic()
+    puppet.hold('c', 'c', ttl=60)
     puppet.way.is_cut = True
     began = time.monotonic()
-    assert puppet.end('leave', 'c') is None and time.monotonic() - began < 3.5
+    patience = max(2, 15 * (began - asked))  # Three attempts of five round trips.
+    assert puppet.end('leave', 'c') is None and time.monotonic() - began < patience + 1.5
     for name, order, error in (('a', 'fail', 'own'), ('b', 'leave', 'lost')):
         puppet.take('lost', name)
         assert puppet.end(order, name) == error

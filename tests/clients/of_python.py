@@ -132,6 +132,17 @@ def test_4_a_loop_that_was_blocked_enters_no_body_without_the_lock(run: Run) -> 
         pass
 
 
+def test_8_ctrl_c_within_a_release_keeps_no_lock(run: Run) -> None:
+    with stage_for(run, 'python') as stage, program(stage, '''
+        from unittest import TestCase, mock
+        lock = Gavel().lock(['a', 'b'], ttl=60)
+        with mock.patch.object(lock.session, 'release', side_effect=KeyboardInterrupt):
+            TestCase().assertRaises(KeyboardInterrupt, lock.release)
+        Gavel().lock(['a', 'b'], timeout=0)
+            '''):
+        pass
+
+
 def test_a_write_that_is_cancelled_is_not_sent_again(run: Run) -> None:
     with stage_for(run, 'python') as stage, program(stage, '''
         import socket

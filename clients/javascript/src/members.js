@@ -17,6 +17,7 @@ const NEVER_SENT = ['ECONNREFUSED', 'ENOENT', 'ENOTFOUND', 'EAI_AGAIN'];
 
 export class Request {
     attempts = 0;  // That may have reached a member.
+    took = 0;  // The attempt that was answered.
     waits = false;  // The member keeps it open until something happens.
     isUrgent = false;  // What it waits for has happened.
 
@@ -165,6 +166,7 @@ export class Members {
         const forgetTurn = onAbort(turn?.signal, giveUp);
         let timer = after(limit, giveUp);
         request.attempts++;
+        const began = performance.now();
         try {
             // An answer that has begun is read to its end, however slow the line is.
             return judged(endpoint, await this.#transport.exchange(endpoint, request, stop.signal, () => {
@@ -173,6 +175,7 @@ export class Members {
                 if (!stop.signal.aborted) timer = after(limit, giveUp);
             }));
         } finally {
+            request.took = performance.now() - began;
             clearTimeout(timer);
         }
     }

@@ -33,7 +33,7 @@ export async function openSession(context, {ttl, lockDelay = 0, signal}, isOfOne
     lease.confirm(lease.now());  // A repeat gets the session of the first attempt.
     const limit = Math.max(Math.min(lease.attemptLimit, patience / members.count), 100);
     const {id} = (await members.call(request, {patience, limit, signal})).json();
-    return new Session(context, keepers, id, lease, isOfOneLock);
+    return new Session(context, keepers, id, lease, isOfOneLock, request.took);
 }
 
 export class Session {
@@ -41,7 +41,7 @@ export class Session {
     #context;
     #callOffBeacon;
     #wasInJeopardy = false;
-    #roundTrip = 0;  // Of the last keep-alive.
+    #roundTrip;  // Of its opening, and then of the last keep-alive.
     /** @type {Map<string, () => void>} Names whose acquire is under way, with what makes it ask again. */
     #wanted = new Map();
     /** @type {Map<string, Lock>} */
@@ -55,9 +55,10 @@ export class Session {
 
     /**
      * @param {Context} context @param {Keepers} keepers @param {string} id @param {Lease} lease
-     * @param {boolean} isOfOneLock
+     * @param {boolean} isOfOneLock @param {number} roundTrip
      */
-    constructor(context, keepers, id, lease, isOfOneLock) {
+    constructor(context, keepers, id, lease, isOfOneLock, roundTrip) {
+        this.#roundTrip = roundTrip;
         this.id = id;
         this.ttl = lease.ttl;
         this.lease = lease;

@@ -108,10 +108,12 @@ class Lock:
         if self._has_own_session and len(self.names) == 1:
             was_held = self.session.close()
         else:
-            was_held = self.session.release(self.names, self.token)
-            self.session.forget(self.names)
-            if self._has_own_session:
-                self.session.close()
+            try:
+                was_held = self.session.release(self.names, self.token)
+            finally:  # After a Ctrl-C the keep-alives would else hold it for ever.
+                self.session.forget(self.names)
+                if self._has_own_session:
+                    self.session.close()
         self._why = self._why or ('' if was_held else 'it was taken away')
         return not self._why
 

@@ -6,6 +6,7 @@ import ipaddress
 import json
 import os
 import secrets
+import selectors
 import socket
 import ssl
 import threading
@@ -81,6 +82,7 @@ class Request:
     body: bytes | None = None
     headers: dict[str, str] = field(default_factory=dict)
     attempts: int = 0  # That may have reached a member.
+    took: float = 0  # The attempt that was answered.
     is_taken_back: bool = False  # If it is cancelled. Through another member that could come first.
 
     def once(self) -> 'Request':
@@ -215,6 +217,7 @@ class Members:
         stop.pause(0)
         connection = self._idle_connection(at) or self._connect(self.endpoints[at], min(limit, 2))
         request.attempts += 1
+        began = time.monotonic()
         try:
             connection.sock.settimeout(limit)
             with stop.watching(connection.sock):
@@ -226,6 +229,7 @@ class Members:
         except BaseException:
             connection.close()
             raise
+        request.took = time.monotonic() - began
         if connection.sock and len(self._idle[at]) < 8:
             self._idle[at].append((connection, time.monotonic()))
         else:
@@ -236,7 +240,7 @@ class Members:
         with contextlib.suppress(IndexError):
             while True:
                 connection, since = self._idle[at].pop()
-                if connection.sock.fileno() >= 0 and time.monotonic() - since < LONGEST_WAIT:
+                if time.monotonic() - since < LONGEST_WAIT and _is_open(connection.sock):
                     return connection
                 connection.close()
         return None
@@ -285,6 +289,15 @@ class Members:
         if not (token.isascii() and token.isprintable()):
             raise GavelError('bad-file', f'{self._token_file} holds more than a token')
         return {'Authorization': f'Bearer {token}'}
+
+
+def _is_open(idle: socket.socket) -> bool:
+    """A request into one that the member has closed would count as one that may have been done."""
+    if idle.fileno() < 0:
+        return False
+    with selectors.DefaultSelector() as selector:
+        selector.register(idle, selectors.EVENT_READ)
+        return not selector.select(0)
 
 
 def _judged(answer: Answer, endpoint: Endpoint) -> Answer:

@@ -51,12 +51,12 @@ class Session:
         self._claims: dict[str, Lock | Stop] = {}  # A Stop: its acquire is under way.
         self._released: dict[str, int] = {}  # An acquire may still be answered with these tokens.
         self._keeping = Stop()
-        self._round_trip = 0.0  # Of the last keep-alive.
         wish = {'name': f'{socket.gethostname()}:{self._pid}'[-200:], 'ttl': duration(ttl),
                 'lock_delay': duration(lock_delay), 'ends_with_locks': is_of_one_lock}
         request = with_json('POST', '/v1/sessions', wish).once()
         limit = min(self.attempt_limit(), patience / len(members.endpoints))
         self.id: str = members.call(request, patience, limit, stop).json()['id']
+        self._round_trip = request.took  # Later that of the last keep-alive.
 
     def start(self) -> None:
         for work in (self._keep_alive, self._watch):
@@ -204,7 +204,7 @@ class Session:
         with self.changed:
             self.judge()
             strays = self._compare(answer) if 'held' in answer else {}
-            self._confirmed, self._round_trip = sent, time.monotonic() - sent[0]
+            self._confirmed, self._round_trip = sent, request.took
             self.changed.notify_all()
         if strays and not self.is_of_one_lock:
             threading.Thread(target=lambda: [self.release([name], token) for name, token in strays.items()],
