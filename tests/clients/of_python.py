@@ -143,6 +143,17 @@ def test_8_ctrl_c_within_a_release_keeps_no_lock(run: Run) -> None:
         pass
 
 
+def test_a_process_without_a_free_descriptor_goes_on_with_its_connections(run: Run) -> None:
+    with stage_for(run, 'python') as stage, program(stage, '''
+        import resource
+        gavel = Gavel()
+        gavel.put('key', 'value')
+        resource.setrlimit(resource.RLIMIT_NOFILE, (3, 3))
+        assert gavel.get('key').text == 'value'
+            '''):
+        pass
+
+
 def test_a_write_that_is_cancelled_is_not_sent_again(run: Run) -> None:
     with stage_for(run, 'python') as stage, program(stage, '''
         import socket

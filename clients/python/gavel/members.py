@@ -295,7 +295,8 @@ def _is_open(idle: socket.socket) -> bool:
     """A request into one that the member has closed would count as one that may have been done."""
     if idle.fileno() < 0:
         return False
-    with selectors.DefaultSelector() as selector:
+    # The default one needs a descriptor, and a process that has none left must keep its locks.
+    with getattr(selectors, 'PollSelector', selectors.SelectSelector)() as selector:
         selector.register(idle, selectors.EVENT_READ)
         return not selector.select(0)
 
