@@ -102,7 +102,7 @@ TEST(SessionResource, IsKeptAliveUntilItHasEnded) {
     const auto kept = desk.post("/v1/sessions/s1/keepalive");
     EXPECT_EQ(kept->status(), 200U);
     EXPECT_EQ(kept->json(), json::parse(R"({"id":"s1","ttl":"5s","expires_in":"5s",
-        "leader_start":0})"));
+        "leader_start":0,"held":[],"held_count":0,"revision":1})"));
 
     EXPECT_EQ(desk.remove("/v1/sessions/s1")->status(), 204U);
     const auto late = desk.post("/v1/sessions/s1/keepalive");
