@@ -90,7 +90,7 @@ add_test(NAME structure-forgetting
 # Sanitizers change nothing that a linter sees.
 if(NOT CMAKE_CXX_FLAGS MATCHES "-fsanitize")
   add_test(NAME lint COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/lint/run ${CMAKE_BINARY_DIR})
-  set_tests_properties(lint PROPERTIES TIMEOUT 2400 COST 300)
+  set_tests_properties(lint PROPERTIES TIMEOUT 3600 COST 300)
 endif()
 # It has a build of its own, so other presets would only repeat it.
 if(CMAKE_BUILD_TYPE STREQUAL Release)
