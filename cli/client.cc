@@ -203,7 +203,8 @@ Result<HttpResponse, Failure> Client::repeat(const Call& call, bool& may_be_done
         // Only a repeat can tell what became of a write that is in doubt.
         const bool is_in_vain =
             !call.outlasts_no_leader && !(may_be_done && call.method != "GET") &&
-            Clock::now() - began >= leaderless_patience && answer.error().code == "no-leader" && excuses.say_that_nobody_leads();
+            Clock::now() - began >= leaderless_patience && answer.error().code == "no-leader" &&
+            excuses.say_that_nobody_leads();
         if (next >= deadline || is_in_vain) {
             Failure failure = excuses.best();
             if (is_in_vain) failure.detail += "; gavel doctor tells who is missing";

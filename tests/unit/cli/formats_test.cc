@@ -58,9 +58,9 @@ const std::map<std::string, std::vector<std::string>>& needs() {
 // print what has a form of its own. Their own tests look at what they print.
 const std::vector<std::string>& others() {
     static const std::vector<std::string> all{
-        "lock",    "watch",       "playground",  "completion", "edit",  "backup",
-        "cert ca", "cert member", "cert client", "cert show",  "login", "restart",
-"wait cluster", "wait key", "wait lock"};
+        "lock",   "watch",   "playground",   "completion",  "edit",
+        "backup", "cert ca", "cert member",  "cert client", "cert show",
+        "login",  "restart", "wait cluster", "wait key",    "wait lock"};
     return all;
 }
 
