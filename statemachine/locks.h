@@ -52,7 +52,7 @@ public:
     std::size_t free_held(Step& step, SessionId session, ReleaseReason reason, DurationMs delay,
                           std::size_t most, Names& touched);
     void hand_on(Step& step, Names touched);
-    // If that attempt still waits there, it does so by the step's caller from now on.
+    // If that attempt still waits there, it does so by the step's caller and member from now on.
     void change_asker(Step& step, const std::string& lock, SessionId session, Revision attempt);
     // Ends the waits that `may_go_on` refuses. Others move up only by hand_on(), so that none of
     // these is granted anything on the way.
