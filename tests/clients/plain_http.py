@@ -59,9 +59,9 @@ def test_the_shortest_repeat_begins_the_time_anew(run: Run) -> None:
         member = cluster.members[0]
         member.ask('PUT', '/v1/locks/a?ttl=5m')
         session = session_at(member)
-        for _ in range(10):
+        for _ in range(8):
             waiting(member, session, '&leave_after=3s', Idempotency_Key='k').close()
-            time.sleep(0.5)  # The client's pause.
+            time.sleep(1.83)  # Two pauses exceed the time, so each repeat has to count.
         assert queue_at(member) == [session]
 
 
