@@ -2899,7 +2899,8 @@ components:
       description: |
         The id last seen; wins over `since`. Of another cluster, it gets a `reset`. An empty one counts as
         absent. The header field `Last-Event-ID`, which an EventSource sends when it comes back, says the
-        same, and is read in its place.
+        same, and is read in its place. A member that cannot go on from there yet sends `retry: 1000` alone,
+        and ends the stream.
       allowEmptyValue: true
       schema: {$ref: '#/components/schemas/Position'}
 

@@ -8,7 +8,7 @@ import {cluster} from './cluster.mjs';
 import {Chance} from './chance.mjs';
 import {Document} from './document.mjs';
 import {asCurl, call} from './http.mjs';
-import {Judge, problem} from './judge.mjs';
+import {Judge, comeAgain, problem} from './judge.mjs';
 import {limits} from './limits.mjs';
 import {Memory} from './memory.mjs';
 import {Requests, targetOf} from './requests.mjs';
@@ -52,6 +52,7 @@ async function drive() {
         if (answer.status >= 300) throw new Error(`${method} of a key: ${answer.body}`);
     }
     await askToLetGo(operations, judge);
+    await resumeAhead(watches, judge);
     await hearAll(watches, judge);
     for (let count = 0; count < wanted; ++count) {
         if (count === Math.floor(wanted / 2)) {
@@ -108,6 +109,21 @@ async function askToLetGo(operations, judge) {
     await ask('explainLock', '/v1/locks/asked', 200, 'asked_to_let_go');
     await ask('getSession', `/v1/sessions/${session}`, 200, 'asked_to_let_go');
     await ask('keepSessionAlive', `/v1/sessions/${session}/keepalive`, 404, 'code');
+}
+
+// Chance seldom names a position of this history that no member has reached.
+async function resumeAhead(watches, judge) {
+    const [endpoint] = members.endpoints;
+    const now = await call(endpoint, {method: 'GET', target: '/v1/watch?prefix=&wait=0s', headers: {}});
+    const ahead = JSON.parse(now.body).position.replace(/^\d+/, revision => Number(revision) + 1000000);
+    await Promise.all(watches.map(async (operation, index) => {
+        const request = {operation, method: 'GET', kind: 'fit', target: `${operation.path}?prefix=`, headers: {'Last-Event-ID': ahead}};
+        const member = members.endpoints[index];
+        const answer = await call(member, request);
+        const {faults} = judge.judge(request, answer);
+        if (String(answer.body) !== comeAgain) faults.push('a stream ahead of its member is not told to come again');
+        for (const fault of faults) found(request, fault, member, request);
+    }));
 }
 
 // At each member, for one of them leads.

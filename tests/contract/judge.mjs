@@ -5,6 +5,9 @@ const failures = [503, 504, 507];
 // What `default` stands for: see AnyProblem.
 const whateverIsAsked = [400, 403, 404, 405, 408, 413, 414, 417, 421, 431, 501, 503, 505];
 
+// All of a stream that cannot be resumed yet.
+export const comeAgain = 'retry: 1000\n\n';
+
 export class Judge {
     constructor(document) {
         this.document = document;
@@ -27,7 +30,7 @@ export class Judge {
         if (kind === 'unfit' && status < 400) faults.push(`answered ${status} although ${request.what}`);
         if (kind === 'odd' && !passing) this.expect(expected, status, faults);
         this.head(said, answer, faults);
-        const schema = this.body(said, answer, request.method, faults);
+        const schema = this.body(said, answer, request, faults);
         return {faults, schema};
     }
 
@@ -43,7 +46,7 @@ export class Judge {
         if (status >= 400) {
             const said = this.document.resolve(this.document.content.components.responses.AnyProblem);
             this.head(said, answer, faults);
-            this.body(said, answer, request.method, faults);
+            this.body(said, answer, request, faults);
         }
         return {faults};
     }
@@ -64,7 +67,8 @@ export class Judge {
         if (answer.status === 405 && !answer.headers.allow) faults.push('there is no Allow');
     }
 
-    body(said, answer, method, faults) {
+    body(said, answer, request, faults) {
+        const {method} = request;
         const {body} = answer;
         const content = said.content ?? {};
         const types = Object.keys(content);
@@ -83,6 +87,10 @@ export class Judge {
             return undefined;
         }
         if (type === 'text/event-stream') {
+            if (String(body) === comeAgain) {
+                if (!resumes(request)) faults.push('a stream that does not resume is told to come again');
+                return undefined;
+            }
             // Only the data of an event without a name is all that its schema says.
             const {contentSchema} = media.schema;
             const kinds = (contentSchema ?? media.schema).$ref.split('/').at(-1);
@@ -115,6 +123,10 @@ export class Judge {
         let last;
         for (const block of text.split('\n\n').slice(0, -1)) {
             const fields = Object.fromEntries(block.split('\n').map(line => line.split(/: (.*)/s)));
+            if (fields.data === undefined) {
+                faults.push(`an event has no data: ${block}`);
+                continue;
+            }
             const event = {event: fields.event, ...JSON.parse(fields.data)};
             this.kinds.set(event.event, (this.kinds.get(event.event) ?? 0) + 1);
             const to = mapping[event.event];
@@ -158,6 +170,10 @@ export class Judge {
         if (event.revision === last.revision && last.id !== undefined && !closes) faults.push(`revision ${event.revision} goes on behind its id`);
         if (event.revision > last.revision && last.id === undefined) faults.push(`revision ${last.revision} ends without an id`);
     }
+}
+
+function resumes({headers, query, target}) {
+    return /last[-_]event[-_]id/i.test(JSON.stringify([headers, query, target]));
 }
 
 export function problem(answer) {

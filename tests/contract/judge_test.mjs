@@ -70,6 +70,7 @@ test('a stream without names passes', () => {
 const wrongOfUnnamed = {
     'a stream without its time to retry': unnamed({event: 'put', ...put}),
     'an event that has a name': retry + told('put', {event: 'put', ...put}, 7),
+    'an event without data': retry + retry,
     'data without its kind': retry + unnamed(put),
     'data that is not as its kind says': retry + unnamed({event: 'put', ...without(put, 'key')}),
 };
