@@ -5,6 +5,7 @@
 
 #include "api/access/documents.h"
 #include "api/access/words.h"
+#include "api/access_alarms.h"
 #include "api/resources/resources.h"
 #include "base/address.h"
 
@@ -86,15 +87,6 @@ Response right_explained(const Call& call, const RightAsked& asked, const RightF
 
 }  // namespace
 
-std::string plain_member_elsewhere(const Call& call, const Status& status) {
-    if (call.services.options.access.peers_need_tls) return {};
-    for (const MemberView& view : status.members) {
-        const auto address = parse_address(view.member.peer_address);
-        if (!address || !is_loopback(*address)) return view.member.name;
-    }
-    return {};
-}
-
 void get_access(const CallPtr& call) {
     read(
         call, [](const statemachine::Machine& state) { return state.access(); },
@@ -120,7 +112,8 @@ void enable_access(const CallPtr& call) {
         call->pass.count_as_socket();
     }
     look_at_status(call, [](const CallPtr& back, const Status& status) {
-        if (const auto name = plain_member_elsewhere(*back, status); !name.empty()) {
+        const bool needs_tls = back->services.options.access.peers_need_tls;
+        if (const auto name = plain_member_elsewhere(status, needs_tls); !name.empty()) {
             return respond(back,
                            {ProblemCode::access_refused,
                             "members believe each other about who calls, and " + name +

@@ -94,8 +94,6 @@ void remove_member(const CallPtr& call);
 void get_access(const CallPtr& call);
 void enable_access(const CallPtr& call);
 void explain_access(const CallPtr& call);
-// The name of a member that could speak plain to this one from another machine; empty: none.
-std::string plain_member_elsewhere(const Call& call, const Status& status);
 // identities.cc
 void list_policies(const CallPtr& call);
 void get_policy(const CallPtr& call);

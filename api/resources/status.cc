@@ -1,6 +1,7 @@
 #include <chrono>
 
 #include "api/access/ledger.h"
+#include "api/access_alarms.h"
 #include "api/durations.h"
 #include "api/json/json.h"
 #include "api/resources/resources.h"
@@ -58,17 +59,8 @@ void add_access_alarms(const Call& call, Status& status) {
         for (auto& alarm : options.alarms()) status.alarms.push_back(std::move(alarm));
     }
     const auto book = call.services.gateway.access();
-    if (!book->is_on() || book == statemachine::closed_book()) return;
-    if (!book->is_narrowed()) {
-        status.alarms.emplace_back(
-            "anonymous may still do everything: gavel access status tells who comes without an "
-            "identity");
-    }
-    if (!plain_member_elsewhere(call, status).empty()) {
-        status.alarms.emplace_back(
-            "whoever reaches the peers' port can get around access control: it needs --peer-tls "
-            "require");
-    }
+    for (auto& alarm : access_alarms(book, status, options.peers_need_tls))
+        status.alarms.push_back(std::move(alarm));
 }
 
 Response described(const Call& call, const Status& status) {

@@ -7,6 +7,7 @@
 #include <iterator>
 #include <utility>
 
+#include "api/access_alarms.h"
 #include "api/numbers.h"
 #include "base/hash.h"
 #include "core/roster.h"
@@ -97,6 +98,8 @@ void Node::Impl::tell_diary(api::Status own) {
     std::erase(own.alarms, words_for(volume_));
     if (options_.audit_alarms)
         std::ranges::move(options_.audit_alarms(), std::back_inserter(own.alarms));
+    std::ranges::move(api::access_alarms(access(), own, !options_.peer_tls.allows_plain),
+                      std::back_inserter(own.alarms));
     diary_.note(own, Clock::now());
 }
 
