@@ -5,6 +5,8 @@
 
 #include <algorithm>
 #include <string>
+#include <string_view>
+#include <vector>
 
 #include "tls/owned.h"
 #include "tls/session.h"
@@ -44,6 +46,25 @@ bool show(SSL_CTX* context, const Proof& proof) {
     return SSL_CTX_use_PrivateKey(context, proof.key.native()) == 1;
 }
 
+// As a list of RFC 7301 has it: the length, then the name.
+constexpr std::string_view offer_of_http{"\x08http/1.1"};
+
+// Members offer no protocol, so a client at their port can be told apart within the handshake.
+int refuse_http(SSL*, const unsigned char**, unsigned char*, const unsigned char* offered,
+                unsigned size, void*) {
+    const std::string list(offered, offered + size);
+    const bool is_client = list.find(offer_of_http) != std::string::npos;
+    return is_client ? SSL_TLSEXT_ERR_ALERT_FATAL : SSL_TLSEXT_ERR_NOACK;
+}
+
+void choose_protocols(SSL_CTX* context, Party other) {
+    if (other == Party::member) SSL_CTX_set_alpn_select_cb(context, &refuse_http, nullptr);
+    if (other != Party::server) return;
+    const std::vector<unsigned char> offer(offer_of_http.begin(), offer_of_http.end());
+    surely(SSL_CTX_set_alpn_protos(context, offer.data(), static_cast<unsigned>(offer.size())) ==
+           0);
+}
+
 void ask_for_proof(SSL_CTX* context, Party other, const Trust& trust) {
     // A probe has no certificate. So the request decides whether a client needs one.
     const int needed = other == Party::member ? SSL_VERIFY_FAIL_IF_NO_PEER_CERT : 0;
@@ -62,6 +83,7 @@ Result<std::shared_ptr<SSL_CTX>, ConfigError> make_context(Party other, const Pr
     const std::shared_ptr<SSL_CTX> context(surely(SSL_CTX_new(TLS_method())), SSL_CTX_free);
     choose_ciphers(context.get(), other);
     forbid_resumption(context.get());
+    choose_protocols(context.get(), other);
     // Frames and HTTP have their own lengths, and most clients close without a word.
     SSL_CTX_set_options(context.get(), SSL_OP_IGNORE_UNEXPECTED_EOF);
     // Without its two buffers an idle connection takes 34 kB less.
@@ -81,6 +103,7 @@ Result<std::shared_ptr<SSL_CTX>, ConfigError> make_context(Party other, const Pr
 std::optional<ConfigError> try_to_serve(SSL_CTX* context) {
     const auto of_client = make_context(Party::server, nullptr, nullptr);
     const auto client = owned(surely(SSL_new(of_client->get())), SSL_free);
+    SSL_set_alpn_protos(client.get(), nullptr, 0);  // The port for members is tried, too.
     const auto server = owned(surely(SSL_new(context)), SSL_free);
     BIO* near = nullptr;
     BIO* far = nullptr;

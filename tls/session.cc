@@ -52,6 +52,11 @@ std::string words_for_failure(unsigned long error) {
     const int reason = ERR_GET_REASON(error);
     if (const char* refusal = words_for_refusal(reason)) return refusal;
     if (reason == SSL_R_WRONG_VERSION_NUMBER) return speaks_no_tls;
+    if (reason == SSL_R_TLSV1_ALERT_NO_APPLICATION_PROTOCOL) {
+        return "it serves no HTTP, like the port for members (--peer-listen); clients use that of "
+               "--listen, by default 7400";
+    }
+    if (reason == SSL_R_NO_APPLICATION_PROTOCOL) return "it speaks HTTP, as a client does";
     if (reason == SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE) return "it shows no certificate";
     return "TLS fails: " + reason_of(error);
 }
