@@ -32,8 +32,9 @@ std::string summary(const Survey& survey) {
     }
     const auto members = best.members.size();
     return std::to_string(members) + (members == 1 ? " member, " : " members, ") + leader + ", " +
-           std::to_string(std::max(margin.tolerated(), 0L)) + " of " +
-           std::to_string(margin.voters) + (margin.voters == 1 ? " voter" : " voters") +
+           (margin.unsure > 0 ? "it is not known how many"
+                              : std::to_string(std::max(margin.tolerated(), 0L))) +
+           " of " + std::to_string(margin.voters) + (margin.voters == 1 ? " voter" : " voters") +
            " may be lost";
 }
 
@@ -80,7 +81,8 @@ void print(const Context& context, const Survey& survey, const std::vector<Findi
     nlohmann::json document{
         {"healthy", is_healthy(findings)}, {"cluster_id", survey.best()->status.cluster},
         {"voters", margin.voters},         {"alive", margin.alive},
-        {"quorum", margin.quorum},         {"tolerated", margin.tolerated()}};
+        {"quorum", margin.quorum},         {"tolerated", margin.tolerated()},
+        {"unsure", margin.unsure}};
     switch (context.format) {
         case Format::table:
             return print_for_people(context, survey, findings);

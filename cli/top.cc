@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <span>
 #include <sstream>
 
 #include "base/invariant.h"
@@ -73,6 +74,27 @@ Table table_of(const TopView& view) {
     return table;
 }
 
+std::string margin_text(const TopView& view) {
+    const std::string voters =
+        std::to_string(view.voters) + (view.voters == 1 ? " voter, " : " voters, ");
+    if (view.may_tolerate_more) return voters + "not all could be asked";
+    return voters +
+           (view.tolerated < 0 ? "no quorum" : std::to_string(view.tolerated) + " may be lost");
+}
+
+// Side by side, and on further lines where `columns` has no room for that.
+void add_facts(const std::vector<std::string>& facts, std::size_t columns,
+               std::vector<std::string>& lines) {
+    lines.push_back(facts.front());
+    for (const std::string& fact : std::span(facts).subspan(1)) {
+        if (columns != 0 && width(lines.back()) + 2 + width(fact) > columns) {
+            lines.push_back(fact);
+        } else {
+            lines.back() += "  " + fact;
+        }
+    }
+}
+
 }  // namespace
 
 TopView view_of(const Survey& before, const Survey& now, std::chrono::milliseconds apart) {
@@ -87,6 +109,7 @@ TopView view_of(const Survey& before, const Survey& now, std::chrono::millisecon
                  .keys = best->status.keys,
                  .key_bytes = best->status.key_bytes};
     view.is_partial = now.is_partial();
+    view.may_tolerate_more = margin.unsure > 0 && !margin.lacks_quorum();
     std::uint64_t furthest = 0;
     for (const auto& asked : now.asked) {
         if (!asked.answered()) {
@@ -119,22 +142,30 @@ std::vector<std::string> draw(const TopView& view, std::size_t columns, std::siz
     std::vector<std::string> drawn;
     const std::string leaderless = view.is_partial ? "no leader is known" : "nobody leads";
     const std::string leads = view.leader.empty() ? leaderless : view.leader + " leads";
-    drawn.push_back(
-        "cluster " + view.cluster + "  " + leads + "  epoch " + std::to_string(view.epoch) + "  " +
-        std::to_string(view.voters) + (view.voters == 1 ? " voter, " : " voters, ") +
-        (view.tolerated < 0 ? "no quorum" : std::to_string(view.tolerated) + " may be lost"));
-    drawn.push_back(std::to_string(view.sessions) + " sessions  " + std::to_string(view.keys) +
-                    " keys (" + size_text(view.key_bytes) + ")  " + std::to_string(view.watches) +
-                    " watches  " + std::to_string(view.waiting) + " waiting for locks");
-    if (view.refusals) drawn.back() += "  " + std::to_string(*view.refusals) + " refused";
+    add_facts({"cluster " + view.cluster, leads, "epoch " + std::to_string(view.epoch),
+               margin_text(view)},
+              columns, drawn);
+    std::vector<std::string> counts{
+        std::to_string(view.sessions) + " sessions",
+        std::to_string(view.keys) + " keys (" + size_text(view.key_bytes) + ")",
+        std::to_string(view.watches) + " watches",
+        std::to_string(view.waiting) + " waiting for locks"};
+    if (view.refusals) counts.push_back(std::to_string(*view.refusals) + " refused");
+    add_facts(counts, columns, drawn);
     drawn.emplace_back();
+    const std::size_t first_table_end = drawn.size() + 1 + view.rows.size();
     std::ostringstream text;
-    table_of(view).print(text, false);
+    table_of(view).print(text, false, columns);
     std::istringstream rows(text.str());
     for (std::string row; std::getline(rows, row);) drawn.push_back(row);
-    if (!view.alarms.empty() || !view.errors.empty()) drawn.emplace_back();
-    for (const auto& alarm : view.alarms) drawn.push_back("alarm: " + alarm);
-    for (const auto& error : view.errors) drawn.push_back("away: " + error);
+    std::vector<std::string> troubles;
+    if (!view.alarms.empty() || !view.errors.empty()) troubles.emplace_back();
+    for (const auto& alarm : view.alarms) troubles.push_back("alarm: " + alarm);
+    for (const auto& error : view.errors) troubles.push_back("away: " + error);
+    // The further tables of a narrow screen must not push the alarms off it.
+    while (lines != 0 && drawn.size() + troubles.size() > lines && drawn.size() > first_table_end)
+        drawn.resize(drawn.size() - view.rows.size() - 2);
+    drawn.insert(drawn.end(), troubles.begin(), troubles.end());
 
     if (lines != 0 && drawn.size() > lines) drawn.resize(lines);
     for (auto& line : drawn) {

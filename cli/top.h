@@ -37,6 +37,7 @@ struct TopView {
     std::uint64_t epoch = 0;
     std::size_t voters = 0;
     long tolerated = 0;
+    bool may_tolerate_more = false;  // Voters that cannot be asked may be well.
     std::uint64_t sessions = 0;
     std::uint64_t keys = 0;
     std::uint64_t key_bytes = 0;

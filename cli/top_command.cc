@@ -148,7 +148,8 @@ private:
             return;
         }
         if (!live_) {
-            for (const auto& line : draw(view, 0, 0)) context_.out << toned(line) << '\n';
+            for (const auto& line : draw(view, context_.columns, 0))
+                context_.out << toned(line) << '\n';
             return;
         }
         winsize size{};

@@ -54,12 +54,13 @@ Margin margin_of(const Picture& picture) {
         ++margin.voters;
         const MemberStatus* told = picture.find(member.id);
         if (told != nullptr && told->is_founding) continue;  // It answers, and has no vote.
-        // One that has lost its directory answers a handshake, too. A member with a leader knows
-        // better.
+        // A member with a leader would have heard of it.
         const bool is_led = picture.best != nullptr && picture.best->leader != 0;
-        const bool answers =
-            told != nullptr || (!is_led && picture.out_of_reach.contains(member.id));
-        if (answers || member.is_heard()) ++margin.alive;
+        if (told != nullptr || member.is_heard()) {
+            ++margin.alive;
+        } else if (!is_led && picture.out_of_reach.contains(member.id)) {
+            ++margin.unsure;
+        }
     }
     margin.quorum = margin.voters / 2 + 1;
     return margin;
@@ -132,6 +133,7 @@ void Examination::leader() {
     std::set<std::uint64_t> leaders;
     std::string without;
     for (const MemberStatus* told : picture_.told) {
+        if (told->is_founding) continue;  // It is said that its directory is lost.
         leaders.insert(told->leader);
         if (told->leader == 0) {
             without += (without.empty() ? "" : ", ") + name_of(*told);
@@ -156,9 +158,13 @@ void Examination::margin() {
         count(margin.alive, "voter") + " of " + std::to_string(margin.voters) +
         (margin.alive == 1 ? " answers or is heard from, " : " answer or are heard from, ") +
         std::to_string(margin.quorum) + (margin.quorum == 1 ? " is needed" : " are needed");
-    if (margin.tolerated() < 0) {
+    if (margin.lacks_quorum()) {
         add(Level::problem, "no-quorum", "", state,
             "Start members that are down. If a majority is lost for good: gaveld recover.");
+    } else if (margin.unsure > 0) {
+        add(Level::problem, "quorum-unknown", "",
+            state + "; " + std::to_string(margin.unsure) + " more could not be asked",
+            "Ask them, too, as the notes below say.");
     } else if (margin.voters == 1) {
         add(Level::note, "single-voter", "",
             "there is one voter: the loss of its disk is the loss of everything",
@@ -190,12 +196,28 @@ void Examination::lag() {
     }
 }
 
+// A removal needs a quorum.
+std::string Examination::advice_on_lost_directory(const std::string& who) const {
+    const Margin margin = margin_of(picture_);
+    const auto lost = static_cast<std::size_t>(
+        std::ranges::count_if(picture_.members, [this](const KnownMember& member) {
+            const MemberStatus* told = picture_.find(member.id);
+            return member.voter && told != nullptr && told->is_founding;
+        }));
+    if (margin.voters < lost + margin.quorum) {
+        return "Give it the old one back. If that is gone, too few are left for a majority: stop "
+               "all members and run gaveld recover (recovery.md).";
+    }
+    return std::string(margin.lacks_quorum() ? "Start the members that are down first. " : "") +
+           "If the old one is gone: gavel member rm " + who + ", then gaveld --join.";
+}
+
 void Examination::one_member(const MemberStatus& status) {
     const std::string who = name_of(status);
     if (status.is_founding) {
         add(Level::problem, "directory-lost", who,
             "it has an empty directory, and the cluster has formed without that",
-            "If the old one is gone: gavel member rm " + who + ", then gaveld --join.");
+            advice_on_lost_directory(who));
     } else if (!status.ready) {
         add(Level::problem, "not-ready", who, "it is not ready",
             "Look at " + status.url + "/readyz?verbose and at its log.");

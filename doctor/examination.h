@@ -32,9 +32,12 @@ struct Margin {
     std::size_t voters = 0;
     std::size_t alive = 0;  // They answer, or the member asked heard from them lately.
     std::size_t quorum = 0;
+    // More that only answer a handshake, as one does that has lost its directory.
+    std::size_t unsure = 0;
 
     // Voters that may be lost now; less than nothing: as many are missing.
     long tolerated() const { return static_cast<long>(alive) - static_cast<long>(quorum); }
+    bool lacks_quorum() const { return alive + unsure < quorum; }
 };
 
 // What is known of one cluster. It points into what the caller keeps.
@@ -78,6 +81,7 @@ private:
     void margin();
     void lag();
     void one_member(const MemberStatus& status);
+    std::string advice_on_lost_directory(const std::string& who) const;
     void alarms();
     void anonymous();
     void versions();

@@ -81,7 +81,19 @@ def test_a_member_that_is_cut_off_does_not_speak_for_the_others(run: Run) -> Non
         await_that('it has lost its leader', lambda: not alone.status()['leader_id'])
         told = at_home(cluster, 'doctor').stdout
         assert '(no-leader-known)' in told and 'recover' not in told and 'nobody leads' not in told, told
+        assert '(quorum-unknown)' in told and 'it is not known how many of 3' in told, told
+        assert 'not all could be asked' in at_home(cluster, 'top --once --interval 100ms').stdout
         assert alone.metric('gavel_tls_handshakes_failed_total') == 0
+
+
+def test_the_port_for_members_says_what_it_is_by_tls_too(run: Run) -> None:
+    with Secured(run, 1) as cluster:
+        cluster.secure()
+        cluster.start()
+        member = cluster.members[0]
+        said = cluster.gavel(f'--endpoint https://127.0.0.1:{member.peer_port} get key')
+        assert said.returncode == 125 and 'the port for members' in said.stderr, said
+        await_that('it logs the cause', lambda: 'it speaks HTTP, as a client does' in member.log())
 
 
 def test_streams_waits_and_large_values_pass(run: Run) -> None:

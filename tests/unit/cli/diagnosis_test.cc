@@ -93,15 +93,17 @@ TEST(Diagnosis, CountsAVoterThatTheLeaderHearsThoughWeDoNot) {
     EXPECT_THAT(found(survey), ElementsAre("problem member-unreachable n3"));
 }
 
-TEST(Diagnosis, CountsAVoterThatCannotBeAskedOnlyIfNobodyKnowsBetter) {
+TEST(Diagnosis, IsUnsureOfAVoterThatCannotBeAskedIfNobodyKnowsBetter) {
     doctor::MemberStatus asked;
     doctor::Picture picture{
         .best = &asked, .members = {{.id = 2, .voter = true}}, .out_of_reach = {2}};
-    EXPECT_EQ(doctor::margin_of(picture).alive, 1U);
+    EXPECT_EQ(doctor::margin_of(picture).alive, 0U);
+    EXPECT_EQ(doctor::margin_of(picture).unsure, 1U);
 
     asked.leader = 1;
 
     EXPECT_EQ(doctor::margin_of(picture).alive, 0U);
+    EXPECT_EQ(doctor::margin_of(picture).unsure, 0U);
 }
 
 TEST(Diagnosis, CannotTellAtOnceWhetherAMemberHasEnded) {

@@ -92,7 +92,22 @@ TEST(Top, DrawsWhatFits) {
     const auto some = draw(view, 20, 5);
     EXPECT_EQ(some.size(), 5U);
     for (const auto& line : some) EXPECT_LE(width(line), 20U);
-    EXPECT_THAT(some[0], EndsWith("…"));
+    EXPECT_THAT(some[2], EndsWith("…"));
+}
+
+TEST(Top, ShowsEveryColumnInANarrowTerminalButAlarmsFirst) {
+    auto now = healthy();
+    now.asked[0].status.alarms = {"the disk is slow"};
+    const auto view = view_of(healthy(), now, milliseconds{1'000});
+
+    const auto all = draw(view, 50, 0);
+    EXPECT_THAT(all, testing::Each(testing::Not(EndsWith("…"))));
+    EXPECT_THAT(all, testing::Contains(EndsWith("STATE")));
+    EXPECT_THAT(all, testing::Contains(EndsWith("1 may be lost")));
+
+    const auto low = draw(view, 50, 12);
+    EXPECT_LE(low.size(), 12U);
+    EXPECT_EQ(low.back(), "alarm: n1: the disk is slow");
 }
 
 // A member that has done `count` more each time it is asked.
