@@ -234,8 +234,6 @@ int add(const Context& context, const Newcomer& newcomer, const Terms& terms) {
     } else {
         context.out << "added " << member_called(*answer) << ": " << role_of(*answer)
                     << ", from slot " << text_of(*answer, "from_slot") << " on\n";
-        if (!newcomer.voter)
-            context.say("gaveld --join gives it a vote, unless it also has --join-as learner");
     }
     return exit_success;
 }

@@ -190,10 +190,11 @@ Result<Newcomer, ConfigError> join_cluster(const Options& options) {
     if (auto lack = check_own_certificate(options.tls, own)) return *std::move(lack);
     const json wish{{"name", identity.name},
                     {"peer_address", identity.peer_address},
-                    {"role", options.join_as},
+                    {"role", options.join_as.value_or("voter")},
                     {"incarnation", hex(*incarnation)}};
     // The release at 705a2b5 would refuse another field of the body.
     fields += "Gavel-Levels: 1-" + std::to_string(statemachine::newest_level) + "\r\n";
+    if (!options.join_as) fields += "Prefer: registered-role\r\n";
     std::vector<std::string> said(options.join.size());
     net::Turns turns;
     bool may_be_registered = was_joining;

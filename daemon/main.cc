@@ -52,8 +52,9 @@ int run(const std::vector<std::string>& arguments) {
     }
     if (invocation->print) return print(*invocation->print);
     if (invocation->only_checks) return check_service(invocation->options);
-    return run_service(invocation->options,
-                       [&] { return parse_options(arguments, environment_of_process()); });
+    return run_service(invocation->options, [&] {
+        return parse_options(arguments, environment_at_reload(environment_of_process()));
+    });
 }
 
 }  // namespace

@@ -216,6 +216,12 @@ Given standard_config(const Environment& environment) {
     return type == std::filesystem::file_type::not_found ? Given{} : Given{path, variable};
 }
 
+void add_variable(std::string_view entry, Environment& environment) {
+    const auto equals = entry.find('=');
+    if (equals == std::string_view::npos) return;
+    environment.emplace(entry.substr(0, equals), entry.substr(equals + 1));
+}
+
 std::string name_of_host() {
     std::array<char, host_bytes_max + 2> name{};
     return ::gethostname(name.data(), name.size() - 1) == 0 ? name.data() : "";
@@ -298,13 +304,15 @@ Result<void, ConfigError> set_all(const GivenTexts& given, Options& options) {
 
 Environment environment_of_process() {
     Environment found;
-    for (char** entry = environ; *entry != nullptr; ++entry) {
-        const std::string_view text(*entry);
-        const auto equals = text.find('=');
-        if (equals == std::string_view::npos) continue;
-        found.emplace(text.substr(0, equals), text.substr(equals + 1));
-    }
+    for (char** entry = environ; *entry != nullptr; ++entry) add_variable(*entry, found);
     return found;
+}
+
+Environment environment_at_reload(const Environment& at_start) {
+    std::ifstream noted(in_folder_of_unit(at_start, "RUNTIME_DIRECTORY", "environment"));
+    Environment found;
+    for (std::string entry; std::getline(noted, entry, '\0');) add_variable(entry, found);
+    return found.empty() ? at_start : found;
 }
 
 Result<Invocation, ConfigError> parse_options(std::span<const std::string> arguments,

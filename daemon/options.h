@@ -31,7 +31,7 @@ struct Options {
     std::optional<std::uint64_t> alpha{};
     std::vector<Address> join{};  // Members of a running cluster, where they serve clients.
     bool joins_by_tls = false;
-    std::string join_as = "voter";
+    std::optional<std::string> join_as{};  // None: as it was registered, and else a voter.
     bool begins_by_clock = true;  // A cluster that this member founds; false: at revision 1.
 
     std::string host_name{};  // Of this machine; no option.
@@ -79,6 +79,8 @@ inline constexpr std::string_view name_default = "default";
 
 using Environment = std::map<std::string, std::string>;
 Environment environment_of_process();
+// What the unit has noted at its last reload, if anything, and else `at_start`.
+Environment environment_at_reload(const Environment& at_start);
 
 // What a command line asks for: to run, or only to print something and to end.
 struct Invocation {

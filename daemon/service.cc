@@ -226,8 +226,7 @@ void reload(const Options& given, const ReadOptionsAgain& read_again, Wires& wir
     if (again) {
         log::set_level(again->options.log_level);
         wires.reload(again->options.tls);
-        log::info("reloaded", {{"log_level", to_string(again->options.log_level)},
-                               {"not_read_again", "flags and environment"}});
+        log::info("reloaded", {{"log_level", to_string(again->options.log_level)}});
         for (const std::string& name : changes_that_need_a_restart(given, again->options))
             log::warning("a changed option needs a restart", {{"option", name}});
     } else {

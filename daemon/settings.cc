@@ -364,8 +364,10 @@ std::vector<Setting> identity_settings() {
          set_initial_cluster, [](const Options& o) { return o.initial_cluster.value_or(""); }},
         {"join", "URL,…", "members of a running cluster, which this one joins when it starts empty",
          set_join, show_join},
-        {"join-as", "voter|learner", "what a member that joins is to become", set_join_as,
-         [](const Options& o) { return o.join_as; }},
+        {"join-as", "voter|learner",
+         "what a member that joins is to become; without it a voter, unless it was added as a "
+         "learner",
+         set_join_as, [](const Options& o) { return o.join_as.value_or(""); }},
         {"cluster-token", "TEXT", "tells clusters with equal initial members apart",
          set_cluster_token, [](const Options& o) { return o.cluster_token.value_or(""); }},
         {"cluster-name", "TEXT", "what the page calls this cluster, such as production",

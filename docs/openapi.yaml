@@ -1510,6 +1510,11 @@ paths:
           description: The format levels that a program knows which registers itself. Without it, only level 1.
           schema: {type: string, pattern: '^[1-9][0-9]{0,4}-[1-9][0-9]{0,4}$'}
           example: 1-4
+        - name: Prefer
+          in: header
+          description: With `registered-role` a member that joins keeps the role with which it was added. Other values are ignored.
+          schema: {type: string}
+          example: registered-role
       requestBody:
         required: true
         content:

@@ -392,18 +392,33 @@ void carry_out(const CallPtr& call, const Status& status, const MemberWish& wish
     execute(call, signed_by(*call, plan.command), finish);
 }
 
-void change(const CallPtr& call, const Result<MemberWish, Problem>& wish) {
-    if (!wish) return respond(call, wish.error());
+// A newcomer that was told no role does not ask for a vote that the operator has withheld.
+MemberWish with_registered_role(const Call& call, const Status& status, MemberWish wish) {
+    auto* add = std::get_if<statemachine::AddMember>(&wish);
+    const auto* preferred = call.request.header("prefer");
+    if (add == nullptr || add->incarnation == 0 || preferred == nullptr ||
+        *preferred != "registered-role" || status.epochs.empty())
+        return wish;
+    const auto& members = status.epochs.back().members;
+    const auto there = std::ranges::find(members, add->name, &statemachine::Member::name);
+    if (there != members.end() && there->role == Role::learner) add->wants_vote = there->wants_vote;
+    return wish;
+}
+
+void change(const CallPtr& call, const Result<MemberWish, Problem>& parsed) {
+    if (!parsed) return respond(call, parsed.error());
     const auto terms = terms_of(*call);
     if (!terms) return respond(call, terms.error());
     if (const auto problem = bad_idempotency_key(*call)) return respond(call, *problem);
-    const auto go_on = [wish = *wish, terms = *terms](const CallPtr& back, const Status& status) {
+    const auto go_on = [asked = *parsed, terms = *terms](const CallPtr& back,
+                                                         const Status& status) {
+        const MemberWish wish = with_registered_role(*back, status, asked);
         if (const auto problem = check_level(status, wish)) return respond(back, *problem);
         if (terms.dry_run) return show_plan(back, status, plan_members(status, wish, terms.epoch));
         carry_out(back, status, wish, terms);
     };
     if (terms->dry_run) return look_at_status(call, go_on);
-    look_at_members_again(call, *wish, *terms, go_on);
+    look_at_members_again(call, *parsed, *terms, go_on);
 }
 
 void set_role(const CallPtr& call, Role role) {

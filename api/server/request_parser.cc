@@ -19,22 +19,12 @@ namespace http = boost::beast::http;
 using boost::system::error_code;
 
 // Those that some part of Gavel looks at; the rest is parsed and forgotten.
-constexpr std::array<std::string_view, 16> kept_fields{"host",
-                                                       "content-type",
-                                                       "content-encoding",
-                                                       "content-range",
-                                                       "if-match",
-                                                       "if-none-match",
-                                                       "if-unmodified-since",
-                                                       "expect",
-                                                       "x-request-id",
-                                                       "traceparent",
-                                                       "last-event-id",
-                                                       "origin",
-                                                       "idempotency-key",
-                                                       "authorization",
-                                                       "sec-fetch-site",
-                                                       "x-forwarded-for"};
+constexpr std::array<std::string_view, 17> kept_fields{
+    "host",           "content-type",    "content-encoding",    "content-range",
+    "if-match",       "if-none-match",   "if-unmodified-since", "expect",
+    "x-request-id",   "traceparent",     "last-event-id",       "origin",
+    "prefer",         "idempotency-key", "authorization",       "sec-fetch-site",
+    "x-forwarded-for"};
 constexpr std::string_view kept_prefix = "gavel-";
 
 // What one of them says another one takes back.

@@ -79,6 +79,39 @@ def test_the_doctor_names_the_founder_that_never_came(run: Run) -> None:
         await_that('another leads', lambda: gavel(cluster, 'put', 'key', '1').code == 0)
         said = gavel(cluster, 'doctor')
         assert '(directory-lost)' in said.out and '0 of 3 voters may be lost' in said.out, said
+        assert 'gavel member rm n3' in said.out and 'no-leader-known' not in said.out, said
+
+        second = cluster.members[1]
+        second.kill()
+        assert 'Start the members that are down first' in gavel(cluster, 'doctor').out
+        shutil.rmtree(second.directory)
+        second.start()
+        await_that('it answers', lambda: second.ask('GET', '/livez').ok)
+        said = gavel(cluster, 'doctor')
+        assert said.out.count('(directory-lost)') == 2 and 'member rm' not in said.out, said
+        assert 'too few are left for a majority' in said.out, said
+
+
+def test_a_member_joins_in_the_role_that_it_was_added_with(run: Run) -> None:
+    with Cluster(run, 1) as cluster:
+        cluster.start()
+
+        def roles() -> list[tuple[str, bool]]:
+            members = cluster.members[0].ask('GET', '/v1/members').json()['members']
+            return [(each['role'], each['wants_vote']) for each in members[1:]]
+
+        def join(is_added: bool, *options: str) -> None:
+            member = cluster.add()
+            member.options = [each for each in member.options if 'join-as' not in each] + [*options]
+            address = f'--peer-address=127.0.0.1:{member.peer_port}'
+            assert not is_added or gavel(cluster, 'member', 'add', member.name, address).code == 0
+            cluster.start()
+
+        learner, voter = ('learner', False), ('voter', False)
+        join(True)
+        join(True, '--join-as=voter')
+        join(False)
+        await_that('only the last two vote', lambda: roles() == [learner, voter, voter])
 
 
 def test_changes_of_members_and_lapsed_locks_are_logged(run: Run) -> None:

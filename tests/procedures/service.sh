@@ -24,6 +24,10 @@ on 1 'echo "log-level = \"warning\"" >/etc/gaveld.toml
     echo "log-level = \"info\"" >/etc/gaveld.toml
     systemctl reload gaveld'
 eventually on 1 'journalctl -u gaveld -o cat | grep ^reloaded' >/dev/null
+on 1 'chmod 600 /etc/default/gaveld; echo GAVELD_LOG_LEVEL=debug >>/etc/default/gaveld; systemctl reload gaveld'
+eventually on 1 'journalctl -u gaveld -o cat | grep -q "^reloaded log_level=debug"'
+on 1 'sed -i /GAVELD_LOG_LEVEL/d /etc/default/gaveld; systemctl reload gaveld'
+eventually on 1 'journalctl -u gaveld -o cat | grep ^reloaded | tail -n 1 | grep -q log_level=info'
 
 on 1 'echo GAVELD_SKIP_SLOTS=2,3 >>/etc/default/gaveld; systemctl restart gaveld'
 eventually on 1 'journalctl -u gaveld -o cat | grep -c "nothing to skip" | grep -qx 2'
