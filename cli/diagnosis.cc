@@ -29,6 +29,13 @@ bool is_loopback(const Endpoint& endpoint) {
            endpoint.host.starts_with("127.");
 }
 
+// It waits to found a cluster that has removed it. A member of today may have its name.
+bool is_left_over(const Asked& asked, const Asked& best) {
+    return asked.answered() && asked.status.is_founding &&
+           asked.status.cluster == best.status.cluster &&
+           std::ranges::find(best.members, asked.status.id, &KnownMember::id) == best.members.end();
+}
+
 doctor::Picture picture_of(const Survey& survey) {
     const Asked* best = survey.best();
     if (best == nullptr) return {};
@@ -39,8 +46,12 @@ doctor::Picture picture_of(const Survey& survey) {
     for (const Asked& asked : survey.asked) {
         // A member that was asked at two addresses is looked at once.
         if (!asked.answered() || survey.find(asked.status.id) != &asked) continue;
+        if (is_left_over(asked, *best)) continue;
         picture.told.push_back(asked.status.id == best->status.id ? picture.best : &asked.status);
     }
+    picture.has_tried_all = std::ranges::all_of(best->members, [&](const KnownMember& member) {
+        return !member.voter || !member.client_address.empty() || survey.find(member.id) != nullptr;
+    });
     for (const KnownMember& member : best->members) {
         if (survey.cannot_ask(member)) picture.out_of_reach.insert(member.id);
     }
@@ -80,6 +91,12 @@ private:
 
     void clusters() {
         for (const auto& asked : survey_.asked) {
+            if (is_left_over(asked, *best_)) {
+                add(Level::problem, "member-removed", asked.url,
+                    "member " + std::to_string(asked.status.id) + " runs there, and was removed",
+                    "Stop it. Empty its directory before it joins anew, or take it out of your "
+                    "endpoints.");
+            }
             if (!asked.answered() || asked.status.cluster == best_->status.cluster) continue;
             add(Level::problem, "different-clusters", called(asked),
                 asked.url + " belongs to cluster " + asked.status.cluster + ", " + best_->url +
@@ -121,10 +138,9 @@ private:
             const std::string who = member != nullptr ? called(*member) : asked.url;
             add(Level::problem, member != nullptr ? "member-unreachable" : "endpoint-unreachable",
                 who, asked.error,
-                member != nullptr
-                    ? doctor::advice_on_unreachable(who)
-                    : "Take it out of --endpoint or GAVEL_ENDPOINTS, or start what is to be "
-                      "there.");
+                member != nullptr ? doctor::advice_on_unreachable(who)
+                                  : "Start what is to be there. If nothing is, take it out of "
+                                    "--endpoint or GAVEL_ENDPOINTS.");
         }
     }
 

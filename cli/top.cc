@@ -36,6 +36,10 @@ TopRow row_of(const KnownMember& member, const Survey& before, const Survey& now
         if (now.cannot_ask(member)) row.role = "not-asked";
         return row;
     }
+    if (asked->status.is_founding && !now.best()->status.is_founding) {
+        row.role = "empty";
+        return row;
+    }
     row.answers = true;
     row.status = asked->status;
     row.role = asked->status.role;
@@ -77,7 +81,8 @@ Table table_of(const TopView& view) {
 std::string margin_text(const TopView& view) {
     const std::string voters =
         std::to_string(view.voters) + (view.voters == 1 ? " voter, " : " voters, ");
-    if (view.may_tolerate_more) return voters + "not all could be asked";
+    if (view.unsure > 0 && view.tolerated + static_cast<long>(view.unsure) >= 0)
+        return voters + "not all could be asked";
     return voters +
            (view.tolerated < 0 ? "no quorum" : std::to_string(view.tolerated) + " may be lost");
 }
@@ -109,7 +114,7 @@ TopView view_of(const Survey& before, const Survey& now, std::chrono::millisecon
                  .keys = best->status.keys,
                  .key_bytes = best->status.key_bytes};
     view.is_partial = now.is_partial();
-    view.may_tolerate_more = margin.unsure > 0 && !margin.lacks_quorum();
+    view.unsure = margin.unsure;
     std::uint64_t furthest = 0;
     for (const auto& asked : now.asked) {
         if (!asked.answered()) {
@@ -170,7 +175,7 @@ std::vector<std::string> draw(const TopView& view, std::size_t columns, std::siz
     if (lines != 0 && drawn.size() > lines) drawn.resize(lines);
     for (auto& line : drawn) {
         line = printable(line);
-        if (columns != 0) line = shorten(line, columns);
+        if (columns != 0 && lines != 0) line = shorten(line, columns);
     }
     return drawn;
 }

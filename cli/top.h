@@ -37,7 +37,7 @@ struct TopView {
     std::uint64_t epoch = 0;
     std::size_t voters = 0;
     long tolerated = 0;
-    bool may_tolerate_more = false;  // Voters that cannot be asked may be well.
+    std::size_t unsure = 0;  // Voters that cannot be asked, and may be well.
     std::uint64_t sessions = 0;
     std::uint64_t keys = 0;
     std::uint64_t key_bytes = 0;
@@ -54,7 +54,8 @@ TopView view_of(const Survey& before, const Survey& now, std::chrono::millisecon
 // Of a line of the view.
 Tone tone_of_line(const std::string& line);
 
-// The view as lines, no longer than `columns` and no more than `lines`; 0: as many as there are.
+// The view as lines, laid out for `columns`, and no more than `lines`; 0: as many as there are.
+// Only where both are given is a long line cut.
 std::vector<std::string> draw(const TopView& view, std::size_t columns, std::size_t lines);
 
 }  // namespace gavel::cli

@@ -58,6 +58,7 @@ nlohmann::json row_json(const TopView& view) {
                             {"sessions", view.sessions},   {"keys", view.keys},
                             {"key_bytes", view.key_bytes}, {"watches", view.watches},
                             {"waiting", view.waiting},     {"alarms", view.alarms}};
+    document["unsure"] = view.unsure;
     if (view.refusals) document["refusals"] = *view.refusals;
     document["leader"] = nullptr;
     if (!view.leader.empty()) document["leader"] = view.leader;
@@ -85,6 +86,7 @@ public:
         }
         redraws_.emplace({SIGWINCH, SIGTSTP});
         open();
+        show();
         std::optional<int> signal;
         while (!(signal = look_again())) show();
         close();

@@ -54,9 +54,10 @@ Margin margin_of(const Picture& picture) {
         ++margin.voters;
         const MemberStatus* told = picture.find(member.id);
         if (told != nullptr && told->is_founding) continue;  // It answers, and has no vote.
-        // A member with a leader would have heard of it.
+        // A member with a leader hears all that can vote with it.
         const bool is_led = picture.best != nullptr && picture.best->leader != 0;
-        if (told != nullptr || member.is_heard()) {
+        const bool is_cut_off = is_led && told != nullptr && told->leader == 0;
+        if ((told != nullptr && !is_cut_off) || member.is_heard()) {
             ++margin.alive;
         } else if (!is_led && picture.out_of_reach.contains(member.id)) {
             ++margin.unsure;
@@ -123,10 +124,22 @@ void Examination::contact() {
     for (const auto& member : picture_.members) {
         if (picture_.find(member.id) != nullptr || member.last_contact) continue;
         add(Level::problem, "never-heard-from", name_of(member),
-            name_of(*picture_.best) + " never heard from it",
-            "If it is new, start it: gaveld --join. If it will not come: gavel member rm " +
-                name_of(member) + ".");
+            name_of(*picture_.best) + " has not heard from it since its own start",
+            "Start it; a new one with gaveld --join." +
+                (picture_.best->leader == 0
+                     ? ""
+                     : " If it will not come: gavel member rm " + name_of(member) + "."));
     }
+}
+
+// One who is cut off sees what one sees who is left alone.
+std::string Examination::advice_on_lost_majority() const {
+    return std::string(
+               picture_.has_tried_all
+                   ? ""
+                   : "Ask the other members first: they may have gone on without this one. ") +
+           "Start members that are down, and mend the network. If a majority is lost for good: "
+           "gaveld recover.";
 }
 
 void Examination::leader() {
@@ -141,8 +154,9 @@ void Examination::leader() {
     }
     if (leaders == std::set<std::uint64_t>{0} && !picture_.is_partial) {
         add(Level::problem, "no-leader", "", "nobody leads: no writes, no linearizable reads",
-            "An election takes a second. If it does not end, a majority of the voters is down "
-            "or cut off: bring them back. If they are lost for good: gaveld recover.");
+            "An election takes a second. If it does not end, a majority of the voters is down or "
+            "cut off. " +
+                advice_on_lost_majority());
     } else if (leaders.contains(0)) {
         add(Level::problem, "no-leader-known", without, "knows of no leader",
             "Look whether it reaches the other members' peer addresses.");
@@ -159,8 +173,7 @@ void Examination::margin() {
         (margin.alive == 1 ? " answers or is heard from, " : " answer or are heard from, ") +
         std::to_string(margin.quorum) + (margin.quorum == 1 ? " is needed" : " are needed");
     if (margin.lacks_quorum()) {
-        add(Level::problem, "no-quorum", "", state,
-            "Start members that are down. If a majority is lost for good: gaveld recover.");
+        add(Level::problem, "no-quorum", "", state, advice_on_lost_majority());
     } else if (margin.unsure > 0) {
         add(Level::problem, "quorum-unknown", "",
             state + "; " + std::to_string(margin.unsure) + " more could not be asked",
@@ -171,7 +184,8 @@ void Examination::margin() {
             "Let two more join: gaveld --join. Until then take backups: gavel backup.");
     } else if (margin.tolerated() == 0) {
         add(Level::problem, "no-fault-tolerated", "",
-            state + ": the loss of one more stops the cluster",
+            state + (picture_.best->leader == 0 ? ": none may be lost"
+                                                : ": the loss of one more stops the cluster"),
             margin.alive < margin.voters
                 ? "Start the members that are down, or replace them: gavel member rm, then "
                   "gaveld --join."
@@ -209,7 +223,8 @@ std::string Examination::advice_on_lost_directory(const std::string& who) const 
                "all members and run gaveld recover (recovery.md).";
     }
     return std::string(margin.lacks_quorum() ? "Start the members that are down first. " : "") +
-           "If the old one is gone: gavel member rm " + who + ", then gaveld --join.";
+           "If the old one is gone: stop it, run gavel member rm " + who +
+           ", empty its directory again, then gaveld --join.";
 }
 
 void Examination::one_member(const MemberStatus& status) {
@@ -219,8 +234,11 @@ void Examination::one_member(const MemberStatus& status) {
             "it has an empty directory, and the cluster has formed without that",
             advice_on_lost_directory(who));
     } else if (!status.ready) {
+        const bool is_socket = status.url.starts_with("unix:");
         add(Level::problem, "not-ready", who, "it is not ready",
-            "Look at " + status.url + "/readyz?verbose and at its log.");
+            is_socket ? "Look at its log, and at: curl --unix-socket " + status.url.substr(5) +
+                            " 'localhost/readyz?verbose'"
+                      : "Look at " + status.url + "/readyz?verbose and at its log.");
     }
     if (status.log_bytes_max > 0 && status.log_bytes > status.log_bytes_max / 4 * 3) {
         add(Level::problem, "log-filling", who,

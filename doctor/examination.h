@@ -48,6 +48,7 @@ struct Picture {
     std::vector<const MemberStatus*> told{};  // Of each member that has told of itself, once.
     std::set<std::uint64_t> out_of_reach{};   // They may be well, but cannot be asked.
     bool is_partial{};                        // Such a one may lead.
+    bool has_tried_all{};                     // Each voter was asked directly, if in vain.
     bool knows_callers = true;                // Of every member that has told.
 
     const MemberStatus* find(std::uint64_t member) const;
@@ -77,6 +78,7 @@ public:
 private:
     void add(Finding::Level level, const std::string& code, const std::string& who,
              const std::string& what, const std::string& advice);
+    std::string advice_on_lost_majority() const;
     void leader();
     void margin();
     void lag();

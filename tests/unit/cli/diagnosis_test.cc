@@ -106,6 +106,41 @@ TEST(Diagnosis, IsUnsureOfAVoterThatCannotBeAskedIfNobodyKnowsBetter) {
     EXPECT_EQ(doctor::margin_of(picture).unsure, 0U);
 }
 
+TEST(Diagnosis, CountsNoVoterThatAnswersButIsCutOffFromTheLeader) {
+    auto survey = healthy();
+    const auto cut_off = survey.asked[2];
+    lose(survey, 3);
+    survey.asked[2] = cut_off;
+    survey.asked[2].status.leader = 0;
+
+    EXPECT_THAT(found(survey),
+                ElementsAre("problem no-leader-known n3", "problem no-fault-tolerated"));
+}
+
+TEST(Diagnosis, AdvisesNoRemovalOfTheMemberThatHasTheNameOfAWipedOneNow) {
+    auto survey = healthy();
+    auto wiped = survey.asked[2];
+    wiped.url = "http://10.0.0.9:7400";
+    wiped.status.id = 9;
+    wiped.status.leader = 0;
+    wiped.status.role = "follower";
+    wiped.status.is_founding = true;
+    survey.asked.push_back(wiped);
+
+    EXPECT_THAT(found(survey), ElementsAre("problem member-removed http://10.0.0.9:7400"));
+}
+
+TEST(Diagnosis, WarnsOfRecoveryWhileOthersWereNotEvenTried) {
+    auto survey = healthy();
+    lose(survey, 2);
+    lose(survey, 3);
+    survey.asked[0].status.leader = 0;
+    EXPECT_THAT(diagnose(survey)[1].advice, testing::StartsWith("Start members"));
+
+    survey.asked[0].members[1].client_address.clear();
+    EXPECT_THAT(diagnose(survey)[1].advice, testing::StartsWith("Ask the other members first"));
+}
+
 TEST(Diagnosis, CannotTellAtOnceWhetherAMemberHasEnded) {
     Survey survey = healthy();
     EXPECT_FALSE(may_have_ended(survey));
