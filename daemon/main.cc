@@ -45,7 +45,8 @@ int run(const std::vector<std::string>& arguments) {
     if (arguments.size() == 2 && arguments.front() == dispensable_call) {
         return is_dispensable(arguments.back()) ? 0 : 1;
     }
-    const auto invocation = parse_options(arguments, environment_of_process());
+    Environment environment = environment_of_process();
+    const auto invocation = parse_options(arguments, environment);
     if (!invocation) {
         complain(invocation.error().what);
         return exit_usage;
@@ -53,7 +54,10 @@ int run(const std::vector<std::string>& arguments) {
     if (invocation->print) return print(*invocation->print);
     if (invocation->only_checks) return check_service(invocation->options);
     return run_service(invocation->options, [&] {
-        return parse_options(arguments, environment_at_reload(environment_of_process()));
+        Environment noted = take_environment_of_reload(environment);
+        auto again = parse_options(arguments, noted);
+        if (again) environment = std::move(noted);
+        return again;
     });
 }
 

@@ -308,11 +308,13 @@ Environment environment_of_process() {
     return found;
 }
 
-Environment environment_at_reload(const Environment& at_start) {
-    std::ifstream noted(in_folder_of_unit(at_start, "RUNTIME_DIRECTORY", "environment"));
+Environment take_environment_of_reload(const Environment& in_force) {
+    const std::string path = in_folder_of_unit(in_force, "RUNTIME_DIRECTORY", "environment");
+    std::ifstream noted(path);
+    if (noted) ::unlink(path.c_str());
     Environment found;
     for (std::string entry; std::getline(noted, entry, '\0');) add_variable(entry, found);
-    return found.empty() ? at_start : found;
+    return found.empty() ? in_force : found;
 }
 
 Result<Invocation, ConfigError> parse_options(std::span<const std::string> arguments,

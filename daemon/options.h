@@ -79,8 +79,8 @@ inline constexpr std::string_view name_default = "default";
 
 using Environment = std::map<std::string, std::string>;
 Environment environment_of_process();
-// What the unit has noted at its last reload, if anything, and else `at_start`.
-Environment environment_at_reload(const Environment& at_start);
+// What the unit has noted for this reload, which is taken away; without that, `in_force`.
+Environment take_environment_of_reload(const Environment& in_force);
 
 // What a command line asks for: to run, or only to print something and to end.
 struct Invocation {

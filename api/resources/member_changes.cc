@@ -392,16 +392,26 @@ void carry_out(const CallPtr& call, const Status& status, const MemberWish& wish
     execute(call, signed_by(*call, plan.command), finish);
 }
 
-// A newcomer that was told no role does not ask for a vote that the operator has withheld.
+bool prefers_registered_role(const Call& call) {
+    const auto* preferred = call.request.header("prefer");
+    for (std::string_view rest = preferred != nullptr ? std::string_view(*preferred) : "";
+         !rest.empty();) {
+        const std::string_view one = rest.substr(0, rest.find(','));
+        if (lower(trimmed(one)) == "registered-role") return true;
+        rest.remove_prefix(std::min(one.size() + 1, rest.size()));
+    }
+    return false;
+}
+
+// A newcomer that was told no role asks for no vote. One that its registration promises stays.
 MemberWish with_registered_role(const Call& call, const Status& status, MemberWish wish) {
     auto* add = std::get_if<statemachine::AddMember>(&wish);
-    const auto* preferred = call.request.header("prefer");
-    if (add == nullptr || add->incarnation == 0 || preferred == nullptr ||
-        *preferred != "registered-role" || status.epochs.empty())
+    if (add == nullptr || add->incarnation == 0 || status.epochs.empty() ||
+        !prefers_registered_role(call))
         return wish;
     const auto& members = status.epochs.back().members;
-    const auto there = std::ranges::find(members, add->name, &statemachine::Member::name);
-    if (there != members.end() && there->role == Role::learner) add->wants_vote = there->wants_vote;
+    if (std::ranges::find(members, add->name, &statemachine::Member::name) != members.end())
+        add->wants_vote = false;
     return wish;
 }
 

@@ -160,6 +160,24 @@ def test_a_reload_names_what_it_does_not_take_over(run: Run) -> None:
         assert member.log().count('needs a restart') == 1 and 'log_level=debug' in member.log()
 
 
+def test_a_refused_environment_spoils_no_later_reload(run: Run) -> None:
+    with Cluster(run, 1) as cluster:
+        member, runtime = cluster.members[0], cluster.folder / 'gavel'
+        runtime.mkdir()
+        member.environment = {'RUNTIME_DIRECTORY': str(runtime)}
+        cluster.start()
+
+        def reload(variable: str, said: str, times: int) -> None:
+            if variable:
+                (runtime / 'environment').write_text(f'RUNTIME_DIRECTORY={runtime}\0{variable}\0')
+            member.send(signal.SIGHUP)
+            await_that('it says so', lambda: member.log().count(said) == times)
+
+        reload('GAVELD_LOG_LEVEL=debug', 'reloaded log_level=debug', 1)
+        reload('GAVELD_LOGLEVEL=info', 'not reloaded', 1)
+        reload('', 'reloaded log_level=debug', 2)
+
+
 def test_a_sampled_trace_reaches_the_log(run: Run) -> None:
     with Cluster(run, 1, ['--log-traces']) as cluster:
         cluster.start()
