@@ -16,6 +16,7 @@
 #include <thread>
 #include <utility>
 
+#include "base/thread_name.h"
 #include "tls/token.h"
 
 namespace gavel::daemon::log {
@@ -69,7 +70,10 @@ public:
         stop();
         format_ = format;
         running_ = true;
-        thread_ = std::thread([this] { run(); });
+        thread_ = std::thread([this] {
+            name_thread("gaveld-diary");
+            run();
+        });
     }
 
     void set_format(Format format) { format_ = format; }

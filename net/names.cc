@@ -10,6 +10,7 @@
 #include <mutex>
 #include <system_error>
 #include <thread>
+#include "base/thread_name.h"
 
 namespace gavel::net {
 namespace {
@@ -53,6 +54,7 @@ int ask_the_resolver(const std::string& host, std::vector<Address>& found) {
 }
 
 void run_lookup(const std::string& host) {
+    name_thread("lookup");
     std::vector<Address> found;
     const int error = ask_the_resolver(host, found);
     const std::lock_guard lock(names().mutex);

@@ -13,6 +13,7 @@
 #include <thread>
 
 #include "api/server/worker.h"
+#include "base/thread_name.h"
 #include "net/listen.h"
 #include "net/local_socket.h"
 
@@ -67,7 +68,10 @@ public:
                    std::bind_front(&SocketUsers::arrival_of, SocketUsers::of_this_process()));
         }
         for (auto& worker : workers_) {
-            threads_.emplace_back([worker] { worker->run(); });
+            threads_.emplace_back([worker] {
+                name_thread("gaveld-http");
+                worker->run();
+            });
         }
     }
 

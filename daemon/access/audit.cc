@@ -7,6 +7,7 @@
 #include <system_error>
 #include <utility>
 
+#include "base/thread_name.h"
 #include "daemon/log.h"
 #include "tls/token.h"
 
@@ -56,7 +57,11 @@ Result<std::shared_ptr<Audit>, ConfigError> Audit::open(const std::string& path)
 }
 
 Audit::Audit(std::string path, int file) : path_(std::move(path)), file_(file) {
-    if (!path_.empty()) thread_ = std::thread([this] { run(); });
+    if (!path_.empty())
+        thread_ = std::thread([this] {
+            name_thread("gaveld-audit");
+            run();
+        });
 }
 
 Audit::~Audit() {

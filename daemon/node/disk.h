@@ -157,10 +157,10 @@ private:
     statemachine::FormatLevel state_marked_at_first_ = state_.marked();
     paxos::Slot cut_target_{};
     // Last, so that they end before what their jobs touch.
-    Writer log_writer_;
-    Writer log_keeper_;
-    Writer state_writer_{Writer::Priority::low};
-    Writer aside_;
+    Writer log_writer_{"gaveld-log"};
+    Writer log_keeper_{"gaveld-keeper"};
+    Writer state_writer_{"gaveld-state", Writer::Priority::low};
+    Writer aside_{"gaveld-reader"};
 };
 
 }  // namespace gavel::daemon

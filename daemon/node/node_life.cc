@@ -3,6 +3,7 @@
 #include <boost/asio/post.hpp>
 #include <cstdlib>
 
+#include "base/thread_name.h"
 #include "core/roster.h"
 #include "daemon/bootstrap.h"
 #include "daemon/log.h"
@@ -108,7 +109,10 @@ void Node::Impl::start(std::uint16_t port) {
         log::info("waiting to meet every initial member before voting");
     }
     tick();
-    thread_ = std::thread([this] { io_.run(); });
+    thread_ = std::thread([this] {
+        name_thread("gaveld-core");
+        io_.run();
+    });
 }
 
 // A founder that never took part in anything first has to know where the cluster begins.

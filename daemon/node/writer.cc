@@ -6,11 +6,13 @@
 #include <utility>
 
 #include "base/invariant.h"
+#include "base/thread_name.h"
 
 namespace gavel::daemon {
 
-Writer::Writer(Priority priority)
-    : thread_([this, priority] {
+Writer::Writer(const char* name, Priority priority)
+    : thread_([this, name, priority] {
+          name_thread(name);
           // On Linux it is the thread's own. A refusal costs only latency.
           // Half of a normal share: backups and removals wait for this work on a busy machine, too.
           constexpr int nicer_by = 3;

@@ -17,7 +17,7 @@ public:
     // Where processors are few, long work leaves more of them to the threads that answer clients.
     enum class Priority : bool { normal, low };
 
-    explicit Writer(Priority priority = Priority::normal);
+    explicit Writer(const char* name, Priority priority = Priority::normal);
     ~Writer();  // Waits for the job under way.
     Writer(const Writer&) = delete;
     Writer& operator=(const Writer&) = delete;
