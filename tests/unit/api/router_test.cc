@@ -706,6 +706,8 @@ TEST(OpenApi, HasEachHeaderFieldThatIsLookedAtAndNoOther) {
             const auto& parameter = Contract::resolve(given);
             // No note refuses a change of members: signatures_test.cc shows that they are read.
             if (given.value("$ref", "").starts_with("#/components/parameters/Member")) continue;
+            // No preference refuses anything (RFC 7240): upgrade_test.cc shows that it is read.
+            if (parameter["name"] == "Prefer") continue;
             if (parameter["in"] == "header") documented.insert(parameter["name"]);
             // Generators would give both one name, so this parameter describes the field.
             if (parameter["name"] == "last_event_id") documented.insert("Last-Event-ID");

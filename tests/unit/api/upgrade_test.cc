@@ -56,6 +56,22 @@ protected:
     testing::Desk desk{{}, {}, {testing::a_member(1), testing::a_member(2), testing::a_member(3)}};
 };
 
+TEST_F(UpgradeOverHttp, GivesNoVoteToANewcomerThatPrefersItsRegisteredRole) {
+    const auto wants_vote_with = [this](const std::string& preferred) {
+        return desk
+            .post("/v1/members",
+                  R"({"name":"n4","peer_address":"db4:1","role":"voter",)"
+                  R"("incarnation":"00000000000000ff"})",
+                  {{"gavel-levels", all_levels}, {"prefer", preferred}})
+            ->json()["wants_vote"];
+    };
+    desk.post("/v1/members", R"({"name":"n4","peer_address":"db4:1"})");
+
+    EXPECT_EQ(wants_vote_with("registered-role"), false);
+    EXPECT_EQ(wants_vote_with("wait=10, Registered-Role"), false);
+    EXPECT_EQ(wants_vote_with("wait=10"), true);
+}
+
 TEST_F(UpgradeOverHttp, RaisesTheLevelOnceAndNotInADryRun) {
     EXPECT_EQ(upgrade("?dry_run=true")->json()["dry_run"], true);
     EXPECT_EQ(desk.gateway.level(), 1U);
