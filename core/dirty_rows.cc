@@ -1,5 +1,8 @@
 #include "core/dirty_rows.h"
 
+#include <algorithm>
+#include <functional>
+#include <limits>
 #include <utility>
 #include <variant>
 
@@ -9,49 +12,65 @@
 namespace gavel::core {
 
 void DirtyRows::mark(statemachine::Row row) {
-    const auto is_gone = [](const statemachine::Row& one) {
-        return std::holds_alternative<std::monostate>(one.value);
-    };
-    rows_.push_back(std::move(row));
-    const auto [place, is_new] = places_.insert(place_of(rows_.size() - 1));
-    statemachine::Row& kept = rows_[place->at];
-    if (!is_new) {
-        // These rows are written once. One that is dropped before it was ever handed over needs no
-        // write at all.
-        const bool is_written_once = kept.key.table == statemachine::Table::history ||
-                                     kept.key.table == statemachine::Table::versions;
-        const bool needs_no_write = is_written_once && is_gone(rows_.back()) && !is_gone(kept);
-        bytes_ -= room_to_commit(kept.key, kept.value);
-        kept.value = std::move(rows_.back().value);
-        rows_.pop_back();
-        if (needs_no_write) return drop(place->at);
-    }
-    bytes_ += room_to_commit(kept.key, kept.value);
+    using statemachine::Table;
+    const Table table = row.key.table;
+    const bool is_gone = std::holds_alternative<std::monostate>(row.value);
+    const auto room = static_cast<std::uint32_t>(std::min<std::uint64_t>(
+        room_to_commit(row.key, row.value), std::numeric_limits<std::uint32_t>::max()));
+    const std::uint64_t hash = hash64(row.key.key, static_cast<std::uint64_t>(table));
+    const std::uint32_t at = store(std::move(row));
+    Places& places = places_of(table);
+    const auto [place, is_new] = places.insert({hash, at, room});
+    bytes_ += room;
+    if (is_new) return;
+
+    statemachine::RowValue& kept = rows_[place->at].value;
+    // These rows are written once. One that is dropped before it was ever handed over needs no
+    // write at all.
+    const bool needs_no_write = (table == Table::history || table == Table::versions) && is_gone &&
+                                !std::holds_alternative<std::monostate>(kept);
+    bytes_ -= std::exchange(place->room, room);
+    kept = std::move(rows_[at].value);
+    free(at);
+    if (!needs_no_write) return;
+    bytes_ -= room;
+    free(place->at);
+    places.erase(place);
 }
 
 std::vector<statemachine::Row> DirtyRows::take() {
+    std::ranges::sort(holes_, std::greater{});
+    for (const std::uint32_t hole : holes_) {
+        if (hole + 1 != rows_.size()) rows_[hole] = std::move(rows_.back());
+        rows_.pop_back();
+    }
+    holes_.clear();
     auto taken = std::exchange(rows_, {});
     rows_.reserve(taken.size());
-    places_.clear();
+    for (Places* places : {&of_history_, &of_requests_, &of_others_}) places->clear();
     bytes_ = 0;
     return taken;
 }
 
-DirtyRows::Place DirtyRows::place_of(std::size_t at) const {
-    const statemachine::RowKey& key = rows_[at].key;
-    return {hash64(key.key, static_cast<std::uint64_t>(key.table)), at};
+DirtyRows::Places& DirtyRows::places_of(statemachine::Table table) {
+    if (table == statemachine::Table::history) return of_history_;
+    return table == statemachine::Table::requests ? of_requests_ : of_others_;
 }
 
-void DirtyRows::drop(std::size_t at) {
-    const std::size_t last = rows_.size() - 1;
-    places_.erase(place_of(at));
-    if (at != last) {
-        const Place moved = place_of(last);
-        places_.erase(moved);
-        rows_[at] = std::move(rows_[last]);
-        places_.insert({moved.hash, at});
+std::uint32_t DirtyRows::store(statemachine::Row row) {
+    if (holes_.empty()) {
+        rows_.push_back(std::move(row));
+        return static_cast<std::uint32_t>(rows_.size() - 1);
     }
-    rows_.pop_back();
+    const std::uint32_t at = holes_.back();
+    holes_.pop_back();
+    rows_[at] = std::move(row);
+    return at;
+}
+
+void DirtyRows::free(std::uint32_t at) {
+    rows_[at] = {};
+    holes_.push_back(at);
 }
 
 }  // namespace gavel::core

@@ -21,15 +21,18 @@ public:
     // Each key once; not sorted.
     std::vector<statemachine::Row> take();
 
-    std::size_t size() const { return rows_.size(); }
+    std::size_t size() const { return rows_.size() - holes_.size(); }
     std::uint64_t bytes() const { return bytes_; }  // Of pages that a commit writes anew, about.
 
 private:
     struct Place {
         std::uint64_t hash{};
-        std::size_t at{};  // Among the rows.
+        std::uint32_t at{};  // Among the rows.
+        // What the row counts for in bytes(). To work it out again would wait for memory.
+        mutable std::uint32_t room{};
     };
     struct Hash {
+        using is_avalanching = void;
         std::size_t operator()(const Place& place) const { return place.hash; }
     };
     struct HaveOneKey {
@@ -38,12 +41,18 @@ private:
             return one.hash == other.hash && (*rows)[one.at].key == (*rows)[other.at].key;
         }
     };
+    using Places = boost::unordered_flat_set<Place, Hash, HaveOneKey>;
 
-    Place place_of(std::size_t at) const;
-    void drop(std::size_t at);
+    Places& places_of(statemachine::Table table);
+    std::uint32_t store(statemachine::Row row);
+    void free(std::uint32_t at);
 
     std::vector<statemachine::Row> rows_;
-    boost::unordered_flat_set<Place, Hash, HaveOneKey> places_{0, Hash{}, HaveOneKey{&rows_}};
+    std::vector<std::uint32_t> holes_;  // Among the rows; the next ones fill them.
+    // Each command changes rows of these two small tables. Apart, they stay in the cache.
+    Places of_history_{0, Hash{}, HaveOneKey{&rows_}};
+    Places of_requests_{0, Hash{}, HaveOneKey{&rows_}};
+    Places of_others_{0, Hash{}, HaveOneKey{&rows_}};
     std::uint64_t bytes_ = 0;
 };
 

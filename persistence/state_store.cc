@@ -254,6 +254,15 @@ void StateStore::commit(std::span<const Row> rows, const Globals& globals,
     }
 }
 
+void StateStore::release_pages() {
+    impl_->written_bytes += bytes_used();
+    try {
+        impl_->free_memory();
+    } catch (const DiskError& error) {
+        end_process(state_environment, error);
+    }
+}
+
 void StateStore::mark(statemachine::FormatLevel level) {
     try {
         impl_->room_wait.run([&] {

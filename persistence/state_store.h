@@ -81,6 +81,9 @@ public:
     Result<std::optional<statemachine::Globals>, StorageError> load(
         const std::function<void(statemachine::Row)>& row) const;
 
+    // Takes the pages that load() has read of a large state out of this process's memory.
+    void release_pages();
+
     // What is there now. Null for a fresh store.
     Result<std::unique_ptr<StateReader>, StorageError> snapshot() const;
 

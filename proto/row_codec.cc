@@ -88,17 +88,17 @@ void put_into(const KeyValue& from, schema::KeyValue& to) {
     static_assert(fields_of<KeyValue> == 13);
     to.set_key(from.key);
     to.set_value(from.value.view().data(), from.value.size());
-    to.set_content_type(from.content_type);
-    to.set_author(from.author);
+    to.set_content_type(std::string(from.content_type));
+    to.set_author(std::string(from.author));
     to.set_created(from.created);
     to.set_modified(from.modified);
     to.set_version(from.version);
     to.set_modified_at(from.modified_at);
     to.set_session(from.session);
     to.set_schema(from.schema);
-    to.set_reason(from.reason);
+    to.set_reason(std::string(from.reason));
     to.set_deleted_before(from.deleted_before);
-    if (!from.identity.empty()) to.set_identity(from.identity);
+    if (!from.identity.empty()) to.set_identity(std::string(from.identity));
 }
 
 void put_into(const KeyDeletion& from, schema::KeyDeletion& to) {
@@ -298,17 +298,17 @@ KeyValue take(schema::KeyValue& from, Check& check) {
     static_assert(fields_of<KeyValue> == 13);
     return {.key = check.text(from.mutable_key(), name_bytes_max),
             .value = check.bytes(from.mutable_value(), value_bytes_max),
-            .content_type = check.text(from.mutable_content_type(), label_bytes_max),
-            .author = check.text(from.mutable_author(), label_bytes_max),
+            .content_type = check.common(from.content_type(), label_bytes_max),
+            .author = check.common(from.author(), label_bytes_max),
             .created = from.created(),
             .modified = from.modified(),
             .version = from.version(),
             .modified_at = from.modified_at(),
             .session = from.session(),
-            .reason = check.text(from.mutable_reason(), label_bytes_max),
+            .reason = check.common(from.reason(), label_bytes_max),
             .deleted_before = from.deleted_before(),
             .schema = from.schema(),
-            .identity = check.text(from.mutable_identity(), access_name_bytes_max)};
+            .identity = check.common(from.identity(), access_name_bytes_max)};
 }
 
 KeyDeletion take(schema::KeyDeletion& from, Check& check) {

@@ -63,6 +63,10 @@ public:
         that(from->size() <= bytes_max);
         return from->empty() ? Bytes() : Bytes(std::move(*from));
     }
+    Bytes common(const std::string& from, std::size_t bytes_max) {
+        that(from.size() <= bytes_max);
+        return ok_ ? Bytes::common(from) : Bytes();
+    }
     std::int64_t duration(std::int64_t ms) {
         that(ms >= 0);
         return ms;

@@ -81,52 +81,54 @@ void History::erase(Step& step, std::string_view key, Revision present) {
         return put != nullptr && put->value->key == key && event.revision != present;
     };
     const auto latest = std::find_if(changes_.rbegin(), changes_.rend(), [&](const auto& entry) {
-        return std::ranges::any_of(entry.second.change->events, is_old_value);
+        return std::ranges::any_of(entry.change->events, is_old_value);
     });
     if (latest == changes_.rend()) return;
-    for (const Revision through = latest->first; floor_ < through;) forget_oldest(step);
+    for (const Revision through = latest->revision; floor_ < through;) forget_oldest(step);
 }
 
 void History::forget_oldest(Step& step) {
     const auto oldest = changes_.begin();
     invariant(oldest != changes_.end(), "an empty history takes no room");
-    floor_ = oldest->first;
-    bytes_ -= oldest->second.bytes;
-    step.rows.erase(history_row(oldest->first), oldest->second.hash);
-    changes_.erase(oldest);
+    floor_ = oldest->revision;
+    bytes_ -= oldest->bytes;
+    step.rows.erase(history_row(oldest->revision), oldest->hash);
+    changes_.pop_front();
 }
 
 void History::keep(Ptr<Change> change, std::uint64_t hash) {
     const Revision revision = change->revision;
     const std::uint64_t bytes = footprint(*change);
     bytes_ += bytes;
-    changes_.emplace_hint(changes_.end(), revision, Entry{std::move(change), hash, bytes});
+    const bool is_newest = changes_.empty() || changes_.back().revision < revision;
+    const auto next = is_newest
+                          ? changes_.end()
+                          : std::ranges::upper_bound(changes_, revision, {}, &Entry::revision);
+    changes_.insert(next, {revision, std::move(change), hash, bytes});
 }
 
 std::vector<Ptr<Change>> History::since(Revision revision, std::size_t limit) const {
     std::vector<Ptr<Change>> found;
-    auto at = changes_.upper_bound(revision);
-    for (; at != changes_.end() && found.size() < limit; ++at) found.push_back(at->second.change);
+    auto at = std::ranges::upper_bound(changes_, revision, {}, &Entry::revision);
+    for (; at != changes_.end() && found.size() < limit; ++at) found.push_back(at->change);
     return found;
 }
 
 std::vector<Ptr<Change>> History::before(Revision revision, std::size_t limit) const {
     std::vector<Ptr<Change>> found;
-    for (auto at = changes_.lower_bound(revision); at != changes_.begin() && found.size() < limit;)
-        found.push_back((--at)->second.change);
+    auto at = std::ranges::lower_bound(changes_, revision, {}, &Entry::revision);
+    while (at != changes_.begin() && found.size() < limit) found.push_back((--at)->change);
     return found;
 }
 
 void History::append_rows(std::vector<Row>& rows) const {
-    for (const auto& [revision, entry] : changes_) {
-        rows.push_back({history_row(revision), entry.change});
-    }
+    for (const Entry& entry : changes_) rows.push_back({history_row(entry.revision), entry.change});
 }
 
 void History::check_invariants() const {
     invariant(changes_.size() <= limits_.history_changes, "the history keeps to its length");
     invariant(bytes_ <= limits_.history_bytes, "the history keeps to its size");
-    invariant(changes_.empty() || changes_.begin()->first > floor_,
+    invariant(changes_.empty() || changes_.front().revision > floor_,
               "what the history holds is above its floor");
 }
 

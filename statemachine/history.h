@@ -1,7 +1,7 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
+#include <deque>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -37,6 +37,7 @@ public:
 
 private:
     struct Entry {
+        Revision revision{};
         Ptr<Change> change{};
         std::uint64_t hash{};
         std::uint64_t bytes{};
@@ -46,7 +47,7 @@ private:
     void forget_oldest(Step& step);
 
     const Limits& limits_;
-    std::map<Revision, Entry> changes_;
+    std::deque<Entry> changes_;  // By revision.
     std::uint64_t bytes_{};
     Revision floor_{};
 };

@@ -40,22 +40,22 @@ Ptr<KeyValue> successor(const Step& step, const Ptr<KeyValue>& old, const PutOpe
     return std::make_shared<const KeyValue>(
         KeyValue{.key = put.key,
                  .value = put.value,
-                 .content_type = put.content_type,
-                 .author = std::string(step.author),
+                 .content_type = Bytes::common(put.content_type),
+                 .author = Bytes::common(step.author),
                  .created = old ? old->created : step.revision,
                  .modified = step.revision,
                  .version = old ? old->version + 1 : 1,
                  .modified_at = step.time,
                  .session = put.session,
-                 .reason = std::string(step.reason),
+                 .reason = Bytes(step.reason),
                  .deleted_before = old ? old->deleted_before : 0,
                  .schema = put.schema,
-                 .identity = step.identity_name()});
+                 .identity = Bytes::common(step.identity_name())});
 }
 
 Outcome Keys::put(Step& step, const PutKey& command) {
-    const auto at = keys_.lower_bound(std::string_view(command.key));
-    const bool exists = at != keys_.end() && at->name == command.key;
+    const auto at = place_of(command.key);
+    const bool exists = at != keys_.end();
     if (command.session != 0 && !sessions_.contains(command.session)) {
         return SessionNotFound{command.session};
     }
@@ -72,7 +72,7 @@ Outcome Keys::put(Step& step, const PutKey& command) {
 }
 
 Outcome Keys::remove(Step& step, const DeleteKey& command) {
-    const auto at = keys_.find(std::string_view(command.key));
+    const auto at = place_of(command.key);
     const bool exists = at != keys_.end();
     const Revision present = exists ? at->value->modified : 0;
     if (!holds(command.precondition, present)) return PreconditionFailed{present};
@@ -89,7 +89,7 @@ Outcome Keys::remove_prefix(Step& step, const DeletePrefix& command) {
     if (doomed.size() > limits_.deleted_at_once) return TooMuch{TooMuch::What::keys_deleted};
     auto at = keys_.end();
     for (const auto& value : doomed) {
-        if (at == keys_.end() || at->value != value) at = keys_.find(std::string_view(value->key));
+        if (at == keys_.end() || at->value != value) at = place_of(value->key);
         change(step, at++, {value, nullptr});
     }
     return PrefixDeleted{doomed.size()};
@@ -108,7 +108,7 @@ Outcome Keys::roll_back(Step& step, const RollBackPlan& plan, std::uint64_t judg
         change.after = successor(step, present,
                                  {.key = past->key,
                                   .value = past->value,
-                                  .content_type = past->content_type,
+                                  .content_type = std::string(past->content_type),
                                   .schema = fits ? governing(past->key) : no_schema});
     }
     if (const auto refused = refusal(step, changes)) return *refused;
@@ -162,7 +162,7 @@ std::optional<Outcome> Keys::refusal(const Step& step, std::span<const KeyChange
 }
 
 void Keys::change(Step& step, const KeyChange& change) {
-    this->change(step, keys_.lower_bound(change.key()), change);
+    this->change(step, place_of(change.key()), change);
 }
 
 void Keys::change(Step& step, Table::const_iterator at, const KeyChange& change) {
@@ -172,17 +172,18 @@ void Keys::change(Step& step, Table::const_iterator at, const KeyChange& change)
     if (!after) {
         step.events.emplace_back(KeyDeletedEvent{before->key, before->version});
         step.rows.erase(key_row(before->key), at->hash);
+        index_.erase(before->key);
         keys_.erase(at);
         return count(change);
     }
     step.events.emplace_back(KeyPutEvent{after});
     const std::uint64_t hash = step.rows.put(key_row(after->key), after, before ? at->hash : 0);
     if (before) {
-        at->name = after->key;
         at->value = after;
         at->hash = hash;
     } else {
-        at = keys_.insert(at, Entry{after->key, after, hash});
+        at = keys_.insert(Entry{after, hash}).first;
+        index_.insert(at);
     }
     join(*at);
     count(change);
@@ -206,7 +207,7 @@ void Keys::count(const KeyChange& change) {
 
 void Keys::walk(std::string_view from, const Tally::Visit& visit) const {
     for (auto at = keys_.lower_bound(from); at != keys_.end(); ++at) {
-        if (!visit(at->name, static_cast<std::uint64_t>(signed_footprint(at->value)))) return;
+        if (!visit(at->name(), static_cast<std::uint64_t>(signed_footprint(at->value)))) return;
     }
 }
 
@@ -225,17 +226,24 @@ void Keys::load(Ptr<KeyValue> value, std::uint64_t hash) {
     const std::string_view name = value->key;
     const auto bytes = static_cast<std::uint64_t>(signed_footprint(value));
     const std::size_t before = keys_.size();
-    join(*keys_.insert(keys_.end(), Entry{name, std::move(value), hash}));
+    join(*keys_.insert(keys_.end(), Entry{std::move(value), hash}));
     if (keys_.size() > before) tally_.add(name, bytes);
 }
 
-bool Keys::finish_load() const {
+bool Keys::finish_load() {
+    index_.reserve(keys_.size());
+    for (auto at = keys_.begin(); at != keys_.end(); ++at) index_.insert(at);
     return std::ranges::all_of(ephemeral_,
                                [this](const auto& of) { return sessions_.may_own(of.first); });
 }
 
+Keys::Table::const_iterator Keys::place_of(std::string_view key) const {
+    const auto* found = index_.find(key);
+    return found != nullptr ? *found : keys_.end();
+}
+
 Ptr<KeyValue> Keys::find(std::string_view key) const {
-    const auto at = keys_.find(key);
+    const auto at = place_of(key);
     return at == keys_.end() ? nullptr : at->value;
 }
 
@@ -248,7 +256,7 @@ std::vector<std::string_view> Keys::names_of(SessionId session) const {
     std::vector<std::string_view> names;
     const auto of = ephemeral_.find(session);
     if (of == ephemeral_.end()) return names;
-    for (const Entry* entry : of->second) names.push_back(entry->name);
+    for (const Entry* entry : of->second) names.push_back(entry->name());
     return names;
 }
 
@@ -258,7 +266,7 @@ std::vector<Ptr<KeyValue>> Keys::list(std::string_view prefix, std::string_view 
     const bool from_prefix = after.empty() || after < prefix;
     auto at = from_prefix ? keys_.lower_bound(prefix) : keys_.upper_bound(after);
     for (; at != keys_.end() && found.size() < limit; ++at) {
-        if (!at->name.starts_with(prefix)) break;
+        if (!at->name().starts_with(prefix)) break;
         found.push_back(at->value);
     }
     return found;
@@ -275,9 +283,9 @@ void Keys::check_invariants() const {
         ++use.keys;
         use.bytes += static_cast<std::uint64_t>(signed_footprint(entry.value));
         if (entry.value->session != 0) ++ephemeral;
-        invariant(entry.name.data() == entry.value->key.data(),
-                  "a key's name is that of its value");
+        invariant(find(entry.name()) == entry.value, "a key is found by its name");
     }
+    invariant(index_.size() == keys_.size(), "nothing else is found");
     invariant(use == tally_.all(), "the keys and their bytes are counted");
     tally_.check_invariants();
     invariant(keys_.size() <= limits_.keys, "there are no more keys than allowed");

@@ -10,6 +10,7 @@
 
 #include "statemachine/commands.h"
 #include "statemachine/limits.h"
+#include "statemachine/name_index.h"
 #include "statemachine/quotas.h"
 #include "statemachine/schemas.h"
 #include "statemachine/sessions.h"
@@ -65,7 +66,7 @@ public:
 
     void load(Ptr<KeyValue> value, std::uint64_t hash);
     // False: a key is of a session that is not there.
-    [[nodiscard]] bool finish_load() const;
+    [[nodiscard]] bool finish_load();
 
     Ptr<KeyValue> find(std::string_view key) const;
     std::vector<Ptr<KeyValue>> list(std::string_view prefix, std::string_view after,
@@ -81,23 +82,27 @@ public:
 
 private:
     // A set and not a map, because the name is in the value already: with millions of keys a
-    // second copy of it is felt. `name` only points there, to spare the search a step. A put
-    // replaces the value by one of the same name, so the order stays.
+    // second copy of it is felt. A put replaces the value by one of the same name, so the order
+    // stays.
     struct Entry {
-        mutable std::string_view name{};
         mutable Ptr<KeyValue> value{};
         mutable std::uint64_t hash{};
+        std::string_view name() const { return value->key; }
     };
     struct ByName {
         using is_transparent = void;
-        bool operator()(const Entry& a, const Entry& b) const { return a.name < b.name; }
-        bool operator()(const Entry& a, std::string_view b) const { return a.name < b; }
-        bool operator()(std::string_view a, const Entry& b) const { return a < b.name; }
-        bool operator()(const Entry* a, const Entry* b) const { return a->name < b->name; }
+        bool operator()(const Entry& a, const Entry& b) const { return a.name() < b.name(); }
+        bool operator()(const Entry& a, std::string_view b) const { return a.name() < b; }
+        bool operator()(std::string_view a, const Entry& b) const { return a < b.name(); }
+        bool operator()(const Entry* a, const Entry* b) const { return a->name() < b->name(); }
     };
     using Table = std::set<Entry, ByName>;
+    struct NameAt {
+        std::string_view operator()(Table::const_iterator at) const { return at->name(); }
+    };
 
-    // `at` is where the key stands, or would.
+    Table::const_iterator place_of(std::string_view key) const;  // The end: there is no such key.
+    // `at` is its place_of().
     void change(Step& step, Table::const_iterator at, const KeyChange& change);
     void count(const KeyChange& change);
     void walk(std::string_view from, const Tally::Visit& visit) const;
@@ -110,6 +115,7 @@ private:
     Quotas& quotas_;
     const Schemas& schemas_;
     Table keys_;
+    NameIndex<Table::const_iterator, NameAt> index_;  // Of all keys, once they are loaded.
     // Of names and values together.
     Tally tally_{[this](std::string_view from, const Tally::Visit& visit) { walk(from, visit); }};
     std::map<SessionId, std::set<const Entry*, ByName>> ephemeral_;

@@ -89,21 +89,22 @@ struct Waiter {
     bool operator==(const Waiter&) const = default;
 };
 
+// There may be millions, so its texts are Bytes: most are empty, or the same in many keys.
 struct KeyValue {
     std::string key{};
     Bytes value{};
-    std::string content_type{};
-    std::string author{};
+    Bytes content_type{};
+    Bytes author{};
     Revision created{};
     Revision modified{};
     std::uint64_t version{};  // 1 when created, one more with each put.
     TimeMs modified_at{};
     SessionId session{};  // Whose end deletes the key; 0: it stays.
-    std::string reason{};
+    Bytes reason{};
     // Of the deletion that its creation followed; 0: of none that was remembered.
     Revision deleted_before{};
-    Revision schema{};       // That it was found to fit; 0: none governed the key.
-    std::string identity{};  // That made the change; empty: anonymous, or the cluster.
+    Revision schema{};  // That it was found to fit; 0: none governed the key.
+    Bytes identity{};   // That made the change; empty: anonymous, or the cluster.
     bool operator==(const KeyValue&) const = default;
 };
 

@@ -41,6 +41,7 @@ void Tally::add(std::string_view name, std::uint64_t bytes) {
 }
 
 void Tally::replace(std::string_view name, std::uint64_t before, std::uint64_t after) {
+    if (after == before) return;
     block_of(name)->second.bytes += after - before;
     all_.bytes += after - before;
 }

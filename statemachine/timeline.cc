@@ -151,7 +151,7 @@ std::optional<RollBackRefused> Timeline::change_since(const Name& one, Revision 
 std::vector<Timeline::Name> Timeline::names(std::string_view prefix, std::string_view after,
                                             std::size_t limit) const {
     auto present = keys_.list(prefix, after, limit);
-    const auto past = versions_.list(prefix, after, limit);
+    const auto past = versions_.list_deleted(prefix, after, limit);
     std::vector<Name> names;
     names.reserve(std::max(present.size(), past.size()));
     auto here = present.begin();
@@ -161,9 +161,10 @@ std::vector<Timeline::Name> Timeline::names(std::string_view prefix, std::string
             here != present.end() && (gone == past.end() || (*here)->key <= gone->key);
         const bool was_here =
             gone != past.end() && (here == present.end() || gone->key <= (*here)->key);
-        names.push_back({.key = is_here ? std::string_view((*here)->key) : gone->key,
+        const std::string_view key = is_here ? std::string_view((*here)->key) : gone->key;
+        names.push_back({.key = key,
                          .present = is_here ? std::move(*here) : nullptr,
-                         .past = was_here ? gone->past : nullptr});
+                         .past = was_here ? gone->past : versions_.find(key)});
         if (is_here) ++here;
         if (was_here) ++gone;
     }
@@ -175,16 +176,16 @@ Timeline::Name Timeline::name(std::string_view key) const {
 }
 
 void Timeline::check_invariants() const {
-    for (const Name& one : names({}, {}, keys_.size() + versions_.size())) {
-        if (one.past == nullptr) continue;
+    versions_.visit_pasts([this](const Versions::Named& named) {
+        const Name one = name(named.key);
         const PastVersion& last = *one.past->back().version;
         const bool deleted = std::holds_alternative<Ptr<KeyDeletion>>(last.change);
         invariant(one.present || deleted, "what is gone was deleted");
-        if (!one.present) continue;
+        if (!one.present) return;
         invariant(
             deleted ? one.present->deleted_before == last.over : one.present->modified == last.over,
             "the present follows the past");
-    }
+    });
 }
 
 }  // namespace gavel::statemachine

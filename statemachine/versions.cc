@@ -1,6 +1,7 @@
 #include "statemachine/versions.h"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "base/invariant.h"
@@ -27,6 +28,11 @@ bool is_deletion(const KeyRecord& change) {
 
 Revision revision_of(const Versions::Piece& piece) {
     return statemachine::revision_of(piece.version->change);
+}
+
+bool goes_before(const Versions::Turn& one, const Versions::Turn& other) {
+    if (one.over != other.over) return one.over < other.over;
+    return std::tie(one.record->key, one.revision) < std::tie(other.record->key, other.revision);
 }
 
 // It was deleted and put again at once, or not there before. `deleted` is the revision of the
@@ -65,18 +71,37 @@ Ptr<KeyValue> Versions::note(Step& step, const Ptr<KeyValue>& before, const Ptr<
         return created_after(revision_of(past->back()), after);
     }
     invariant(before->modified < step.revision, "a command changes a key once");
-    const auto at = pasts_.try_emplace(before->key).first;
-    add(step, at, before);
+    Record& record = record_of(before->key);
+    add(step, record, before);
     if (!after) {
-        bury(step, at, before);
+        bury(step, record, before);
     } else if (after->created == step.revision) {
         return created_after(step.revision, after);
     }
     return after;
 }
 
-void Versions::bury(Step& step, Pasts::iterator at, const Ptr<KeyValue>& last) {
-    add(step, at,
+Versions::Record& Versions::record_of(const std::string& key) {
+    if (const auto* found = records_.find(key)) return **found;
+    auto made = std::make_unique<Record>(Record{.key = key});
+    Record& record = *made;
+    records_.insert(std::move(made));
+    return record;
+}
+
+// Once its past has another last piece, or none.
+void Versions::note_end(Record& record) {
+    const bool is_deleted = !record.past.empty() && is_deletion(record.past.back().version->change);
+    if (std::exchange(record.ends_in_deletion, is_deleted) == is_deleted) return;
+    if (is_deleted) {
+        deleted_.emplace(record.key, &record);
+    } else {
+        deleted_.erase(record.key);
+    }
+}
+
+void Versions::bury(Step& step, Record& record, const Ptr<KeyValue>& last) {
+    add(step, record,
         std::make_shared<const KeyDeletion>(KeyDeletion{.key = last->key,
                                                         .revision = step.revision,
                                                         .version = last->version,
@@ -86,16 +111,28 @@ void Versions::bury(Step& step, Pasts::iterator at, const Ptr<KeyValue>& last) {
                                                         .identity = step.identity_name()}));
 }
 
-void Versions::add(Step& step, Pasts::iterator at, KeyRecord change) {
-    const Revision revision = statemachine::revision_of(change);
+void Versions::add(Step& step, Record& record, KeyRecord change) {
+    const Turn turn{step.revision, statemachine::revision_of(change), step.age_clock, &record};
     auto version = std::make_shared<const PastVersion>(
-        PastVersion{.change = std::move(change), .over = step.revision, .over_at = step.age_clock});
-    const std::uint64_t hash = step.rows.put(version_row(at->first, revision), version);
+        PastVersion{.change = std::move(change), .over = turn.over, .over_at = turn.over_at});
+    const std::uint64_t hash = step.rows.put(version_row(record.key, turn.revision), version);
 
     bytes_ += footprint(*version);
-    turns_.insert(turns_.end(), turn_of(at->first, *version, at));
-    at->second.push_back({std::move(version), hash});
-    if (at->second.size() > limits_.versions_per_key) forget_first(step, at);
+    if (!turns_.empty() && goes_before(turn, turns_.back())) is_in_order_ = false;
+    record.past.push_back({std::move(version), hash, turns_.insert(turns_.end(), turn)});
+    note_end(record);
+    if (record.past.size() > limits_.versions_per_key) forget_first(step, record);
+}
+
+// A command may change its keys in any order, so its turns are sorted once it has made them all.
+void Versions::put_in_order() {
+    if (std::exchange(is_in_order_, true) || turns_.empty()) return;
+    auto first = turns_.end();
+    while (first != turns_.begin() && std::prev(first)->over == turns_.back().over) --first;
+    std::list<Turn> latest;
+    latest.splice(latest.end(), turns_, first, turns_.end());
+    latest.sort(goes_before);
+    turns_.splice(turns_.end(), latest);
 }
 
 void Versions::expire(Step& step) {
@@ -106,102 +143,100 @@ void Versions::expire(Step& step) {
 }
 
 void Versions::make_room(Step& step) {
+    put_in_order();
     for (int i = 0; i < made_room_for_per_command && !turns_.empty(); ++i) forget_next(step);
 }
 
 void Versions::trim(Step& step) {
+    put_in_order();
     while (bytes_ > limits_.version_bytes) forget_next(step);
 }
 
 // The deletion of a key that is gone stays. Without it the floor of all keys would rise.
 std::size_t Versions::erase(Step& step, std::string_view key, bool is_present) {
-    const auto at = pasts_.find(key);
-    if (at == pasts_.end()) return 0;
+    const auto* found = records_.find(key);
+    if (found == nullptr) return 0;
+    Record& record = **found;
     std::size_t values = 0;
-    const bool ends_in_deletion = is_deletion(at->second.back().version->change);
     const Revision floor = floor_;
-    for (auto left = at->second.size() - (ends_in_deletion && !is_present ? 1 : 0); left > 0;
-         --left) {
-        if (!is_deletion(at->second.front().version->change)) ++values;
-        forget_first(step, at);
+    for (auto left = record.past.size() - (record.ends_in_deletion && !is_present ? 1 : 0);
+         left > 0; --left) {
+        if (!is_deletion(record.past.front().version->change)) ++values;
+        forget_first(step, record);
     }
     floor_ = floor;  // A key that is there tells itself from when on it is known.
     return values;
 }
 
 void Versions::forget_next(Step& step) {
-    const auto next = turns_.begin();
-    invariant(next != turns_.end(), "a past that is empty takes no room");
-    invariant(revision_of(next->past->second.front()) == next->revision,
-              "a past is forgotten from its beginning");
-    forget_first(step, next->past);
+    invariant(!turns_.empty(), "a past that is empty takes no room");
+    Record& record = *turns_.front().record;
+    invariant(record.past.front().turn == turns_.begin(), "a past is forgotten from its beginning");
+    forget_first(step, record);
 }
 
-void Versions::forget_first(Step& step, Pasts::iterator at) {
-    Past& past = at->second;
-    const Piece first = std::move(past.front());
-    drop(step, at->first, first);
-    past.erase(past.begin());
-    if (!past.empty()) return;
-    if (is_deletion(first.version->change)) floor_ = std::max(floor_, revision_of(first));
-    pasts_.erase(at);
-}
-
-void Versions::drop(Step& step, std::string_view key, const Piece& piece) {
-    bytes_ -= footprint(*piece.version);
-    const Turn turn = turn_of(key, *piece.version);
-    const auto at = *turns_.begin() < turn ? turns_.find(turn) : turns_.begin();
-    invariant(at != turns_.end() && !(turn < *at), "a piece that goes had its turn");
-    turns_.erase(at);
-    step.rows.erase(version_row(key, revision_of(piece)), piece.hash);
-}
-
-// `name` is what the past is kept under, which lives longest.
-Versions::Turn Versions::turn_of(std::string_view name, const PastVersion& version,
-                                 Pasts::iterator past) {
-    return {.over = version.over,
-            .key = name,
-            .revision = statemachine::revision_of(version.change),
-            .over_at = version.over_at,
-            .past = past};
+void Versions::forget_first(Step& step, Record& record) {
+    const Piece first = std::move(record.past.front());
+    const Revision revision = first.turn->revision;
+    record.past.erase(record.past.begin());
+    turns_.erase(first.turn);
+    bytes_ -= footprint(*first.version);
+    step.rows.erase(version_row(record.key, revision), first.hash);
+    if (!record.past.empty()) return;
+    if (record.ends_in_deletion) floor_ = std::max(floor_, revision);
+    note_end(record);
+    records_.erase(record.key);
 }
 
 void Versions::load(Ptr<PastVersion> version, std::uint64_t hash) {
-    const auto at = pasts_.try_emplace(name_of(version->change)).first;
+    Record& record = record_of(name_of(version->change));
     bytes_ += footprint(*version);
-    turns_.insert(turn_of(at->first, *version, at));
-    at->second.push_back({std::move(version), hash});
+    const Turn turn{version->over, statemachine::revision_of(version->change), version->over_at,
+                    &record};
+    record.past.push_back({std::move(version), hash, turns_.insert(turns_.end(), turn)});
 }
 
 bool Versions::finish_load(Revision floor) {
     floor_ = floor;
-    std::size_t count = 0;
-    for (auto& [name, past] : pasts_) {
-        std::ranges::sort(past, {}, [](const Piece& piece) { return revision_of(piece); });
+    std::vector<Record*> records;
+    for (auto turn = turns_.begin(); turn != turns_.end(); ++turn) {
+        if (turn->record->past.front().turn == turn) records.push_back(turn->record);
+    }
+    for (Record* record : records) {
+        Past& past = record->past;
+        std::ranges::sort(past, {}, [](const Piece& piece) { return piece.turn->revision; });
         const auto goes_back = [](const Piece& one, const Piece& next) {
-            return revision_of(one) >= revision_of(next) || one.version->over > next.version->over;
+            return one.turn->revision >= next.turn->revision || one.turn->over > next.turn->over;
         };
         if (std::ranges::adjacent_find(past, goes_back) != past.end()) return false;
-        count += past.size();
+        note_end(*record);
     }
-    return count == turns_.size();
+    turns_.sort(goes_before);
+    return true;
 }
 
 const Versions::Past* Versions::find(std::string_view key) const {
-    const auto at = pasts_.find(key);
-    return at == pasts_.end() ? nullptr : &at->second;
+    const auto* found = records_.find(key);
+    return found == nullptr ? nullptr : &(*found)->past;
 }
 
-std::vector<Versions::Named> Versions::list(std::string_view prefix, std::string_view after,
-                                            std::size_t limit) const {
+std::vector<Versions::Named> Versions::list_deleted(std::string_view prefix, std::string_view after,
+                                                    std::size_t limit) const {
     std::vector<Named> found;
     const bool from_prefix = after.empty() || after < prefix;
-    auto at = from_prefix ? pasts_.lower_bound(prefix) : pasts_.upper_bound(after);
-    for (; at != pasts_.end() && found.size() < limit; ++at) {
+    auto at = from_prefix ? deleted_.lower_bound(prefix) : deleted_.upper_bound(after);
+    for (; at != deleted_.end() && found.size() < limit; ++at) {
         if (!at->first.starts_with(prefix)) break;
-        found.push_back({at->first, &at->second});
+        found.push_back({at->first, &at->second->past});
     }
     return found;
+}
+
+void Versions::visit_pasts(const std::function<void(const Named&)>& visit) const {
+    for (auto turn = turns_.begin(); turn != turns_.end(); ++turn) {
+        const Record& record = *turn->record;
+        if (record.past.front().turn == turn) visit({record.key, &record.past});
+    }
 }
 
 KeyAt Versions::at(const Ptr<KeyValue>& present, const Past* past, Revision revision) const {
@@ -230,25 +265,35 @@ Revision Versions::known_from(const Ptr<KeyValue>& present, const Past* past) co
 }
 
 void Versions::append_rows(std::vector<Row>& rows) const {
-    for (const auto& [name, past] : pasts_) {
-        for (const Piece& piece : past) {
-            rows.push_back({version_row(name, revision_of(piece)), piece.version});
+    visit_pasts([&rows](const Named& one) {
+        for (const Piece& piece : *one.past) {
+            rows.push_back({version_row(one.key, revision_of(piece)), piece.version});
         }
-    }
+    });
 }
 
 void Versions::check_invariants() const {
     std::uint64_t bytes = 0;
-    std::size_t count = 0;
-    for (const auto& [name, past] : pasts_) {
-        invariant(!past.empty() && past.size() <= limits_.versions_per_key,
-                  "a past has something, and no more than allowed");
+    std::size_t count = 0, pasts = 0, deleted = 0;
+    visit_pasts([&](const Named& one) {
+        const Past& past = *one.past;
+        invariant(find(one.key) == &past, "a past is found by its name");
+        invariant(past.size() <= limits_.versions_per_key, "a past has no more than allowed");
         for (const Piece& piece : past) {
             bytes += footprint(*piece.version);
-            invariant(turns_.contains(turn_of(name, *piece.version)), "each piece has its turn");
+            invariant(&piece.turn->record->past == &past &&
+                          piece.turn->over == piece.version->over &&
+                          piece.turn->revision == revision_of(piece),
+                      "each piece has its turn");
         }
+        const bool is_deleted = is_deletion(past.back().version->change);
+        invariant(deleted_.contains(one.key) == is_deleted, "what was deleted is listed");
+        deleted += is_deleted ? 1 : 0;
         count += past.size();
-    }
+        ++pasts;
+    });
+    invariant(pasts == records_.size() && deleted == deleted_.size(), "there are no other pasts");
+    invariant(std::ranges::is_sorted(turns_, goes_before), "the turns are in order");
     invariant(count == turns_.size(), "nothing else has a turn");
     invariant(bytes == bytes_, "the bytes of the past are counted");
     invariant(bytes_ <= limits_.version_bytes, "the past keeps to its size");

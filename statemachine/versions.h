@@ -1,15 +1,18 @@
 #pragma once
 
+#include <boost/container/small_vector.hpp>
 #include <cstdint>
+#include <functional>
+#include <list>
 #include <map>
-#include <set>
+#include <memory>
 #include <string>
 #include <string_view>
-#include <tuple>
 #include <vector>
 
 #include "base/invariant.h"
 #include "statemachine/limits.h"
+#include "statemachine/name_index.h"
 #include "statemachine/past.h"
 #include "statemachine/step.h"
 
@@ -27,11 +30,26 @@ std::uint64_t footprint(const PastVersion& version);
 // which stands for all the keys of which nothing is known.
 class Versions {
 public:
+    struct Record;
+    // The place of a piece in the order in which pieces are forgotten: by `over`, the key and
+    // `revision`. Along a key's past it never goes back.
+    struct Turn {
+        Revision over{};
+        Revision revision{};
+        TimeMs over_at{};
+        Record* record{};
+    };
     struct Piece {
         Ptr<PastVersion> version{};
         std::uint64_t hash{};
+        std::list<Turn>::const_iterator turn{};
     };
-    using Past = std::vector<Piece>;  // Oldest first, never empty.
+    using Past = boost::container::small_vector<Piece, 1>;  // Oldest first, never empty.
+    struct Record {
+        std::string key{};
+        Past past{};
+        bool ends_in_deletion{};
+    };
 
     explicit Versions(const Limits& limits) : limits_(limits) {
         invariant(limits.versions_per_key > 0, "a past keeps its newest piece");
@@ -45,7 +63,8 @@ public:
     void expire(Step& step);
     // Room is spared: forgets the oldest, some at a time, whatever there is.
     void make_room(Step& step);
-    // Forgets the oldest while there is too much: no more than what commands have added.
+    // Forgets the oldest while there is too much: no more than what commands have added. Each
+    // command ends with it.
     void trim(Step& step);
     // Forgets all old values of one key, and gives their number.
     std::size_t erase(Step& step, std::string_view key, bool is_present);
@@ -64,9 +83,11 @@ public:
         std::string_view key{};
         const Past* past{};
     };
-    // Of keys with the prefix, strictly after `after` (when not empty), in bytewise order.
-    std::vector<Named> list(std::string_view prefix, std::string_view after,
-                            std::size_t limit) const;
+    // The pasts that end in a deletion, so all of keys that are gone: with the prefix, strictly
+    // after `after` (when not empty), in bytewise order.
+    std::vector<Named> list_deleted(std::string_view prefix, std::string_view after,
+                                    std::size_t limit) const;
+    void visit_pasts(const std::function<void(const Named&)>& visit) const;
     // What the key was at a revision that is not above the applied slot. `present` is null when it
     // is not there now, `past` when nothing is kept of it.
     KeyAt at(const Ptr<KeyValue>& present, const Past* past, Revision revision) const;
@@ -77,30 +98,24 @@ public:
     void check_invariants() const;
 
 private:
-    using Pasts = std::map<std::string, Past, std::less<>>;
-    // The order in which pieces are forgotten. Along a key's past it never goes back.
-    struct Turn {
-        Revision over{};
-        std::string_view key{};
-        Revision revision{};
-        std::int64_t over_at{};
-        Pasts::iterator past{};
-        bool operator<(const Turn& other) const {
-            return std::tie(over, key, revision) < std::tie(other.over, other.key, other.revision);
-        }
+    struct NameOfRecord {
+        std::string_view operator()(const std::unique_ptr<Record>& one) const { return one->key; }
     };
 
-    void bury(Step& step, Pasts::iterator at, const Ptr<KeyValue>& last);
-    void add(Step& step, Pasts::iterator at, KeyRecord change);
-    void forget_first(Step& step, Pasts::iterator at);
+    Record& record_of(const std::string& key);  // Made if there is none.
+    void note_end(Record& record);
+    void bury(Step& step, Record& record, const Ptr<KeyValue>& last);
+    void add(Step& step, Record& record, KeyRecord change);
+    void put_in_order();
+    void forget_first(Step& step, Record& record);
     void forget_next(Step& step);
-    void drop(Step& step, std::string_view key, const Piece& piece);
-    static Turn turn_of(std::string_view name, const PastVersion& version,
-                        Pasts::iterator past = {});
 
     const Limits& limits_;
-    Pasts pasts_;
-    std::set<Turn> turns_;
+    NameIndex<std::unique_ptr<Record>, NameOfRecord> records_;
+    // Only these need an order of their own: the others have that of the keys.
+    std::map<std::string_view, const Record*> deleted_;
+    std::list<Turn> turns_;
+    bool is_in_order_ = true;  // False only within a command.
     std::uint64_t bytes_{};
     Revision floor_{};
 };

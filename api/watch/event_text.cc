@@ -109,7 +109,7 @@ void write_rest(JsonWriter& json, const statemachine::Event& event, Values value
 
 }  // namespace
 
-void write_identity(JsonWriter& json, const std::string& identity) {
+void write_identity(JsonWriter& json, std::string_view identity) {
     if (!identity.empty()) json.text("identity", identity);
 }
 

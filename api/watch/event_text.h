@@ -27,7 +27,7 @@ std::string_view event_name(const statemachine::EventBody& body);
 void write_event(JsonWriter& json, const statemachine::Event& event, Values values = Values::with);
 
 // Of a change; nothing where anonymous or the cluster made it.
-void write_identity(JsonWriter& json, const std::string& identity);
+void write_identity(JsonWriter& json, std::string_view identity);
 
 // One event of a stream (WHATWG, server-sent events). `id` stands only on the last event of a
 // revision, so that a stream is never resumed in the middle of one.

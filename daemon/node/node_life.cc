@@ -37,6 +37,7 @@ Result<std::unique_ptr<Node>, persistence::StorageError> Node::open(Options opti
                     "remove this member and let it join anew, empty",
             .is_final = true};
     }
+    state.release_pages();
     auto durable = log.recover({machine.applied()}, {state.replaced()});
     if (!durable) return durable.error();
     if (const auto tell = std::exchange(options.on_recovered, {})) tell();

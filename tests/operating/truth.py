@@ -1,8 +1,10 @@
 """What an operator is told when something is wrong, and how soon."""
 import json
+import re
 import shutil
 import signal
 import time
+from pathlib import Path
 
 from asking import await_that
 from console import gavel
@@ -176,6 +178,30 @@ def test_a_refused_environment_spoils_no_later_reload(run: Run) -> None:
         reload('GAVELD_LOG_LEVEL=debug', 'reloaded log_level=debug', 1)
         reload('GAVELD_LOGLEVEL=info', 'not reloaded', 1)
         reload('', 'reloaded log_level=debug', 2)
+
+
+def test_each_thread_says_what_it_is_for(run: Run) -> None:
+    with Cluster(run, 1) as cluster:
+        cluster.start()
+        process = cluster.members[0].process
+        assert process is not None
+        names = {f'gaveld-{each}' for each in ('core', 'http', 'log', 'keeper', 'state', 'reader', 'diary')}
+        await_that('all are named', lambda: names <= {
+            each.read_text().strip() for each in Path(f'/proc/{process.pid}/task').glob('*/comm')})
+
+
+def test_a_member_keeps_no_pages_of_the_state_that_it_has_loaded(run: Run) -> None:
+    with Cluster(run, 1) as cluster:
+        cluster.start()
+        member = cluster.members[0]
+        for number in range(40):
+            cluster.write(f'large{number}', 1 << 20)
+        member.stop()
+        cluster.start()
+        assert member.process is not None
+        maps = Path(f'/proc/{member.process.pid}/smaps').read_text()
+        [resident_kib] = re.findall(r'state/data\.mdb\n.*?^Rss: +(\d+)', maps, re.S | re.M)
+        assert int(resident_kib) < 10_000
 
 
 def test_a_sampled_trace_reaches_the_log(run: Run) -> None:

@@ -14,6 +14,26 @@ TEST(Bytes, ShareTheirRunWithTheirCopies) {
     EXPECT_EQ(copy, bytes);
 }
 
+TEST(Bytes, OutliveTheOneThatTheyWereCopiedFrom) {
+    Bytes first = "one";
+    Bytes second = first;
+
+    first = "two";
+    const Bytes third = std::move(second);
+
+    EXPECT_EQ(first, "two");
+    EXPECT_EQ(third, "one");
+}
+
+TEST(Bytes, ThatAreCommonShareOneRunWithTheirEqualsAlone) {
+    const Bytes type = Bytes::common("text/plain");
+
+    EXPECT_EQ(Bytes::common("text/plain").view().data(), type.view().data());
+    EXPECT_EQ(Bytes::common("next/plain"), "next/plain");
+    EXPECT_EQ(type, "text/plain");
+    EXPECT_TRUE(Bytes::common("").empty());
+}
+
 TEST(Bytes, AreEqualByContent) {
     EXPECT_EQ(Bytes("a"), Bytes(std::string("a")));
     EXPECT_NE(Bytes("a"), Bytes("b"));

@@ -219,6 +219,21 @@ TEST(Timeline, ForgetsTheOldestWhenThereIsTooMuch) {
     EXPECT_EQ(driver.machine().version_count(), 0U) << "one that is larger than all leaves none";
 }
 
+// A member that has loaded its state knows no other order.
+TEST(Timeline, ForgetsWhatOneCommandReplacedInTheOrderOfTheNames) {
+    Driver driver({.version_bytes = 2 * 600});
+    for (const char* key : {"a", "b", "c"}) driver.put(key, "1");
+    const Revision before = driver.machine().applied();
+
+    driver.run(Transact{.then = {PutOperation{.key = "c", .value = "2"},
+                                 PutOperation{.key = "a", .value = "2"},
+                                 PutOperation{.key = "b", .value = "2"}}});
+
+    EXPECT_FALSE(driver.machine().key_at("a", before).known);
+    EXPECT_EQ(at(driver.machine(), "b", before), "1");
+    EXPECT_EQ(at(driver.machine(), "c", before), "1");
+}
+
 TEST(Timeline, ForgetsAFewPerCommand) {
     Driver driver({.versions_per_key = 100, .version_ms = 1'000});
     for (int i = 0; i < 31; ++i) driver.put("a", "1");
