@@ -609,8 +609,8 @@ std::vector<Ptr<KeyValue>> Machine::keys(std::string_view prefix, std::string_vi
     return impl_->keys_.list(prefix, after, limit);
 }
 std::size_t Machine::name_count(std::string_view prefix, std::size_t most) const {
-    return std::max(keys(prefix, {}, most).size(),
-                    impl_->versions_.list_deleted(prefix, {}, most).size());
+    return std::min(most, keys(prefix, {}, most).size() +
+                              impl_->versions_.list_deleted(prefix, {}, most).size());
 }
 bool Machine::has_executed(const RequestId& request) const {
     return impl_->requests_.find(request) != nullptr;
