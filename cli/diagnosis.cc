@@ -36,6 +36,12 @@ bool is_left_over(const Asked& asked, const Asked& best) {
            std::ranges::find(best.members, asked.status.id, &KnownMember::id) == best.members.end();
 }
 
+bool misses(const Asked& asked, std::uint64_t member) {
+    const auto known = std::ranges::find(asked.members, member, &KnownMember::id);
+    return !asked.status.is_founding && !asked.lacks_state && known != asked.members.end() &&
+           !known->is_heard();
+}
+
 doctor::Picture picture_of(const Survey& survey) {
     const Asked* best = survey.best();
     if (best == nullptr) return {};
@@ -48,6 +54,13 @@ doctor::Picture picture_of(const Survey& survey) {
         if (!asked.answered() || survey.find(asked.status.id) != &asked) continue;
         if (is_left_over(asked, *best)) continue;
         picture.told.push_back(asked.status.id == best->status.id ? picture.best : &asked.status);
+    }
+    for (const MemberStatus* one : picture.told) {
+        for (const MemberStatus* other : picture.told) {
+            if (one->id < other->id && misses(*survey.find(one->id), other->id) &&
+                misses(*survey.find(other->id), one->id))
+                picture.apart.emplace(one->id, other->id);
+        }
     }
     picture.has_tried_all = std::ranges::all_of(best->members, [&](const KnownMember& member) {
         return !member.voter || !member.client_address.empty() || survey.find(member.id) != nullptr;
@@ -101,8 +114,13 @@ private:
             add(Level::problem, "different-clusters", called(asked),
                 asked.url + " belongs to cluster " + asked.status.cluster + ", " + best_->url +
                     " to " + best_->status.cluster,
-                "Ask one cluster at a time: correct --endpoint or GAVEL_ENDPOINTS. If one of them "
-                "was made from the other by gaveld recover, stop the old one for good.");
+                std::string(whose(asked.url) != nullptr
+                                ? "A member of this cluster should be there. If it has lost its "
+                                  "directory and founded another: stop it, remove that member, and "
+                                  "let it join anew, empty. Else ask "
+                                : "Ask ") +
+                    "one cluster at a time: correct --endpoint or GAVEL_ENDPOINTS. If one of them "
+                    "was made from the other by gaveld recover, stop the old one for good.");
         }
     }
 
@@ -138,7 +156,7 @@ private:
             const std::string who = member != nullptr ? called(*member) : asked.url;
             add(Level::problem, member != nullptr ? "member-unreachable" : "endpoint-unreachable",
                 who, asked.error,
-                member != nullptr ? doctor::advice_on_unreachable(who)
+                member != nullptr ? doctor::advice_on_unreachable(*member)
                                   : "Start what is to be there. If nothing is, take it out of "
                                     "--endpoint or GAVEL_ENDPOINTS.");
         }
@@ -209,7 +227,13 @@ private:
             });
             if (!is_given) missing += (missing.empty() ? "" : ", ") + called(member);
         }
-        if (missing.empty() || std::ranges::any_of(survey_.asked, is_mismatched)) return;
+        // The advised list would lead to another cluster.
+        const bool has_strangers = std::ranges::any_of(survey_.asked, [&](const Asked& asked) {
+            return asked.answered() && asked.status.cluster != best_->status.cluster &&
+                   whose(asked.url) != nullptr;
+        });
+        if (missing.empty() || has_strangers || std::ranges::any_of(survey_.asked, is_mismatched))
+            return;
         add(Level::note, "endpoints-incomplete", missing,
             "not among your endpoints: when those that are fail, you have none",
             survey_.cluster.empty() ? "export GAVEL_ENDPOINTS=" + all
@@ -231,7 +255,8 @@ Margin margin_of(const Survey& survey) {
 std::vector<Finding> diagnose(const Survey& survey) { return Doctor(survey).examine(); }
 
 bool is_passing(const std::vector<Finding>& findings) {
-    const std::set<std::string> passing{"no-leader", "no-leader-known", "leaders-differ"};
+    const std::set<std::string> passing{"no-leader", "no-leader-known", "leaders-differ",
+                                        "members-apart"};
     return std::ranges::any_of(findings,
                                [&](const Finding& each) { return passing.contains(each.code); });
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 #include <thread>
+#include <tuple>
 
 #include "cli/api_call.h"
 #include "cli/credentials.h"
@@ -233,9 +234,13 @@ void add_unasked(const Endpoint& endpoint, const std::vector<Asked>& asked,
 
 const Asked* Survey::best() const {
     const Asked* best = nullptr;
-    const auto rank = [](const Asked& each) {
-        return std::pair(each.status.role == "leader" ? each.status.ballot : 0,
-                         each.status.applied);
+    // Ballots and slots of two clusters say nothing about each other.
+    const auto rank = [this](const Asked& each) {
+        const auto endpoints = std::ranges::count_if(asked, [&](const Asked& other) {
+            return other.given && other.answered() && other.status.cluster == each.status.cluster;
+        });
+        return std::tuple(endpoints, each.status.role == "leader" ? each.status.ballot : 0,
+                          each.status.applied);
     };
     for (const auto& each : asked) {
         if (each.lacks_state) continue;

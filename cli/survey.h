@@ -58,7 +58,7 @@ struct Survey {
     bool is_partial() const;
 
     // What the member knows that knows most: the leader if it answered, else the one furthest on.
-    // Null: nobody answered.
+    // Of the cluster that most given endpoints belong to. Null: nobody answered.
     const Asked* best() const;
     // The member of the same cluster as best(): another one's has nothing but its number in common.
     const Asked* find(std::uint64_t member) const;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <span>
 #include <utility>
 
 #include "base/invariant.h"
@@ -15,6 +16,24 @@ using Level = Finding::Level;
 constexpr std::uint64_t key_bytes_limit = 4ULL << 30;
 
 std::string name_of(const auto& member) { return called(member.name, member.id); }
+
+// Commands take digits for an id, even where they are another member's name.
+std::string removal_of(const auto& member) {
+    const bool is_number = member.name.find_first_not_of("0123456789") == std::string::npos;
+    return "gavel member rm " + (is_number ? std::to_string(member.id) : member.name);
+}
+
+// There are seven voters at most.
+std::size_t largest_group(std::span<const std::uint64_t> voters, const Picture& picture) {
+    if (picture.apart.empty() || voters.empty()) return voters.size();
+    std::vector<std::uint64_t> near_first;
+    for (const std::uint64_t other : voters.subspan(1)) {
+        if (!picture.apart.contains(std::minmax(voters.front(), other)))
+            near_first.push_back(other);
+    }
+    return std::max(1 + largest_group(near_first, picture),
+                    largest_group(voters.subspan(1), picture));
+}
 
 std::string count(std::size_t number, const std::string& one) {
     return std::to_string(number) + ' ' + one + (number == 1 ? "" : "s");
@@ -49,20 +68,23 @@ const MemberStatus* Picture::find(std::uint64_t member) const {
 
 Margin margin_of(const Picture& picture) {
     Margin margin;
+    std::vector<std::uint64_t> running;
     for (const auto& member : picture.members) {
         if (!member.voter) continue;
         ++margin.voters;
         const MemberStatus* told = picture.find(member.id);
         if (told != nullptr && told->is_founding) continue;  // It answers, and has no vote.
-        // A member with a leader hears all that can vote with it.
         const bool is_led = picture.best != nullptr && picture.best->leader != 0;
-        const bool is_cut_off = is_led && told != nullptr && told->leader == 0;
-        if ((told != nullptr && !is_cut_off) || member.is_heard()) {
-            ++margin.alive;
+        // To answer is not enough: it may be cut off from the others.
+        const bool takes_part =
+            told != nullptr && (told == picture.best || (is_led && told->leader != 0));
+        if (takes_part || member.is_heard()) {
+            running.push_back(member.id);
         } else if (!is_led && picture.out_of_reach.contains(member.id)) {
             ++margin.unsure;
         }
     }
+    margin.alive = largest_group(running, picture);
     margin.quorum = margin.voters / 2 + 1;
     return margin;
 }
@@ -97,6 +119,7 @@ bool Examination::founding() {
 void Examination::majority() {
     leader();
     margin();
+    links();
 }
 
 void Examination::members() {
@@ -128,7 +151,8 @@ void Examination::contact() {
             "Start it; a new one with gaveld --join." +
                 (picture_.best->leader == 0
                      ? ""
-                     : " If it will not come: gavel member rm " + name_of(member) + "."));
+                     : " If it runs, mend the network to it. If it will not come: " +
+                           removal_of(member) + "."));
     }
 }
 
@@ -166,6 +190,15 @@ void Examination::leader() {
     }
 }
 
+void Examination::links() {
+    for (const auto& [one, other] : picture_.apart) {
+        add(Level::problem, "members-apart",
+            name_of(*picture_.find(one)) + ", " + name_of(*picture_.find(other)),
+            "both run, and neither hears the other",
+            "Mend the network between their peer addresses. Their logs name a refusal.");
+    }
+}
+
 void Examination::margin() {
     const Margin margin = margin_of(picture_);
     const std::string state =
@@ -187,8 +220,8 @@ void Examination::margin() {
             state + (picture_.best->leader == 0 ? ": none may be lost"
                                                 : ": the loss of one more stops the cluster"),
             margin.alive < margin.voters
-                ? "Start the members that are down, or replace them: gavel member rm, then "
-                  "gaveld --join."
+                ? "Start the members that are down, and mend the network. Replace one that is "
+                  "lost: gavel member rm, then gaveld --join."
                 : "Let another one join: gaveld --join.");
     }
     if (margin.voters > 1 && margin.voters % 2 == 0) {
@@ -211,7 +244,7 @@ void Examination::lag() {
 }
 
 // A removal needs a quorum.
-std::string Examination::advice_on_lost_directory(const std::string& who) const {
+std::string Examination::advice_on_lost_directory(const MemberStatus& status) const {
     const Margin margin = margin_of(picture_);
     const auto lost = static_cast<std::size_t>(
         std::ranges::count_if(picture_.members, [this](const KnownMember& member) {
@@ -223,7 +256,7 @@ std::string Examination::advice_on_lost_directory(const std::string& who) const 
                "all members and run gaveld recover (recovery.md).";
     }
     return std::string(margin.lacks_quorum() ? "Start the members that are down first. " : "") +
-           "If the old one is gone: stop it, run gavel member rm " + who +
+           "If the old one is gone: stop it, run " + removal_of(status) +
            ", empty its directory again, then gaveld --join.";
 }
 
@@ -232,7 +265,7 @@ void Examination::one_member(const MemberStatus& status) {
     if (status.is_founding) {
         add(Level::problem, "directory-lost", who,
             "it has an empty directory, and the cluster has formed without that",
-            advice_on_lost_directory(who));
+            advice_on_lost_directory(status));
     } else if (!status.ready) {
         const bool is_socket = status.url.starts_with("unix:");
         add(Level::problem, "not-ready", who, "it is not ready",
@@ -384,10 +417,9 @@ void Examination::pending_changes() {
     }
 }
 
-std::string advice_on_unreachable(const std::string& member) {
-    return "Start it, or mend the network to it. If its disk is lost and a majority runs: gavel "
-           "member rm " +
-           member + ", then gaveld --join with an empty directory.";
+std::string advice_on_unreachable(const KnownMember& member) {
+    return "Start it, or mend the network to it. If its disk is lost and a majority runs: " +
+           removal_of(member) + ", then gaveld --join with an empty directory.";
 }
 
 }  // namespace gavel::doctor

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "doctor/accounts.h"
@@ -30,7 +31,7 @@ const char* to_string(Finding::Level level);
 // Voters, by who may be lost.
 struct Margin {
     std::size_t voters = 0;
-    std::size_t alive = 0;  // They answer, or the member asked heard from them lately.
+    std::size_t alive = 0;  // The most that run and hear each other, as far as is known.
     std::size_t quorum = 0;
     // More that only answer a handshake, as one does that has lost its directory.
     std::size_t unsure = 0;
@@ -47,16 +48,18 @@ struct Picture {
     bool has_pending{};
     std::vector<const MemberStatus*> told{};  // Of each member that has told of itself, once.
     std::set<std::uint64_t> out_of_reach{};   // They may be well, but cannot be asked.
-    bool is_partial{};                        // Such a one may lead.
-    bool has_tried_all{};                     // Each voter was asked directly, if in vain.
-    bool knows_callers = true;                // Of every member that has told.
+    // Two that both answer, and neither hears the other; the lower id first.
+    std::set<std::pair<std::uint64_t, std::uint64_t>> apart{};
+    bool is_partial{};          // Such a one may lead.
+    bool has_tried_all{};       // Each voter was asked directly, if in vain.
+    bool knows_callers = true;  // Of every member that has told.
 
     const MemberStatus* find(std::uint64_t member) const;
 };
 Margin margin_of(const Picture& picture);
 
 std::string called(const std::string& name, std::uint64_t id);
-std::string advice_on_unreachable(const std::string& member);
+std::string advice_on_unreachable(const KnownMember& member);
 // It tells of a step on the way to TLS, which `gavel doctor` explains.
 bool is_alarm_of_plain(const std::string& alarm);
 
@@ -80,10 +83,11 @@ private:
              const std::string& what, const std::string& advice);
     std::string advice_on_lost_majority() const;
     void leader();
+    void links();
     void margin();
     void lag();
     void one_member(const MemberStatus& status);
-    std::string advice_on_lost_directory(const std::string& who) const;
+    std::string advice_on_lost_directory(const MemberStatus& status) const;
     void alarms();
     void anonymous();
     void versions();

@@ -115,7 +115,7 @@ std::vector<Finding> findings_in(const doctor::Picture& picture) {
         if (member.is_heard() || !member.last_contact) continue;
         examination.add({Finding::Level::problem, "member-unreachable", member.name,
                          picture.best->name + " does not hear from it",
-                         doctor::advice_on_unreachable(member.name)});
+                         doctor::advice_on_unreachable(member)});
     }
     examination.contact();
     examination.members();

@@ -117,6 +117,41 @@ TEST(Diagnosis, CountsNoVoterThatAnswersButIsCutOffFromTheLeader) {
                 ElementsAre("problem no-leader-known n3", "problem no-fault-tolerated"));
 }
 
+TEST(Diagnosis, CountsOnlyVotersThatHearEachOther) {
+    auto survey = healthy();
+    survey.asked[1].members[2].last_contact = milliseconds{5'000};
+    EXPECT_THAT(found(survey), IsEmpty()) << "one of them may just have started";
+
+    survey.asked[2].members[1].last_contact.reset();
+    EXPECT_THAT(found(survey),
+                ElementsAre("problem no-fault-tolerated", "problem members-apart n2, n3"));
+
+    for (auto& asked : survey.asked) {
+        asked.status.leader = 0;
+        for (auto& member : asked.members) member.last_contact.reset();
+    }
+    EXPECT_EQ(margin_of(survey).tolerated(), -1);
+}
+
+TEST(Diagnosis, AdvisesARemovalByIdWhereTheNameIsANumber) {
+    auto survey = healthy();
+    lose(survey, 3);
+    survey.asked[0].members[2].name = "2";
+
+    EXPECT_THAT(diagnose(survey).back().advice, HasSubstr("gavel member rm 3,"));
+}
+
+TEST(Diagnosis, StaysWithItsClusterWhereAnotherAnswersAtAMembersAddress) {
+    auto survey = healthy();
+    survey.asked[1].given = survey.asked[2].given = false;
+    survey.asked[2].status.cluster = "c2";
+    survey.asked[2].status.role = "leader";
+    survey.asked[2].status.applied = 5'000;
+
+    EXPECT_EQ(survey.best()->status.cluster, "c1");
+    EXPECT_THAT(found(survey), ElementsAre("problem different-clusters n3"));
+}
+
 TEST(Diagnosis, AdvisesNoRemovalOfTheMemberThatHasTheNameOfAWipedOneNow) {
     auto survey = healthy();
     auto wiped = survey.asked[2];
