@@ -48,6 +48,7 @@ doctor::Picture picture_of(const Survey& survey) {
     doctor::Picture picture{.best = &best->status,
                             .members = best->members,
                             .has_pending = best->has_pending,
+                            .apart = survey.apart,
                             .is_partial = survey.is_partial()};
     for (const Asked& asked : survey.asked) {
         // A member that was asked at two addresses is looked at once.

@@ -209,6 +209,37 @@ const Asked* lasting_refusal(Endpoint endpoint, const Survey& last, milliseconds
     return nullptr;
 }
 
+// The program of level 1 does not know the route, and tells nothing.
+void ask_who_is_apart(const Endpoint& endpoint, milliseconds patience, int interrupt_fd,
+                      Survey& survey) {
+    Client client({endpoint}, interrupt_fd);
+    const auto health = call_json(
+        client, {.target = "/v1/health", .attempt_limit = patience, .patience = milliseconds{0}});
+    if (!health || !health->is_object()) return;
+    const auto& members = survey.best()->members;
+    for (const auto& finding : health->value("findings", json::array())) {
+        if (!finding.is_object() || text(finding, "code") != "members-apart") continue;
+        for (const KnownMember& one : members) {
+            for (const KnownMember& other : members) {
+                if (text(finding, "who") == one.name + ", " + other.name)
+                    survey.apart.emplace(std::minmax(one.id, other.id));
+            }
+        }
+    }
+}
+
+// An address that does not answer belongs to those who name it.
+bool is_of_cluster(const Asked& address, const std::string& cluster,
+                   const std::vector<Asked>& all) {
+    if (address.answered()) return address.status.cluster == cluster;
+    return std::ranges::any_of(all, [&](const Asked& one) {
+        return one.status.cluster == cluster &&
+               std::ranges::any_of(one.members, [&](const KnownMember& member) {
+                   return same_place(member.client_address, address.url);
+               });
+    });
+}
+
 template <class Ask>
 void ask_all(const std::vector<Endpoint>& endpoints, Ask ask, std::vector<Asked>& into) {
     const std::size_t before = into.size();
@@ -237,7 +268,7 @@ const Asked* Survey::best() const {
     // Ballots and slots of two clusters say nothing about each other.
     const auto rank = [this](const Asked& each) {
         const auto endpoints = std::ranges::count_if(asked, [&](const Asked& other) {
-            return other.given && other.answered() && other.status.cluster == each.status.cluster;
+            return other.given && is_of_cluster(other, each.status.cluster, asked);
         });
         return std::tuple(endpoints, each.status.role == "leader" ? each.status.ballot : 0,
                           each.status.applied);
@@ -322,6 +353,10 @@ Survey take_survey(const std::vector<Endpoint>& endpoints, milliseconds patience
     const bool has_list = survey.best() != nullptr;
     for (auto& each : survey.asked) {
         if (has_list && each.lacks_state) each.error.clear();
+    }
+    if (has_list && survey.is_partial()) {
+        const auto best = std::ranges::find(given, survey.best()->url, &Endpoint::url);
+        if (best != given.end()) ask_who_is_apart(*best, patience, interrupt_fd, survey);
     }
     return survey;
 }

@@ -3,7 +3,9 @@
 #include <chrono>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "cli/endpoint.h"
@@ -46,6 +48,8 @@ struct Survey {
     bool is_by_socket_alone = false;  // No other endpoint was given, and no file of TLS.
     std::string cluster{};            // Its name in config.toml, if any.
     Turns turns{};                    // Only the doctor asks for them.
+    // Where not all could be asked: who does not hear whom, as best() has been told.
+    std::set<std::pair<std::uint64_t, std::uint64_t>> apart{};
 
     // It may be well: whoever comes by the socket has no certificate or token for the members'
     // ports.

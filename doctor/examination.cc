@@ -17,10 +17,11 @@ constexpr std::uint64_t key_bytes_limit = 4ULL << 30;
 
 std::string name_of(const auto& member) { return called(member.name, member.id); }
 
-// Commands take digits for an id, even where they are another member's name.
+// Commands take digits for an id, and a dash for an option, even where they begin a name.
 std::string removal_of(const auto& member) {
-    const bool is_number = member.name.find_first_not_of("0123456789") == std::string::npos;
-    return "gavel member rm " + (is_number ? std::to_string(member.id) : member.name);
+    const bool misleads = member.name.find_first_not_of("0123456789") == std::string::npos ||
+                          member.name.starts_with('-');
+    return "gavel member rm " + (misleads ? std::to_string(member.id) : member.name);
 }
 
 // There are seven voters at most.
@@ -84,8 +85,11 @@ Margin margin_of(const Picture& picture) {
             ++margin.unsure;
         }
     }
-    margin.alive = largest_group(running, picture);
     margin.quorum = margin.voters / 2 + 1;
+    margin.alive = largest_group(running, picture);
+    // While a leader lasts, its voters need to hear only that one.
+    if (picture.best != nullptr && picture.best->leader != 0 && running.size() >= margin.quorum)
+        margin.alive = std::max(margin.alive, margin.quorum);
     return margin;
 }
 
@@ -191,9 +195,12 @@ void Examination::leader() {
 }
 
 void Examination::links() {
+    const auto named = [this](std::uint64_t id) {
+        const auto member = std::ranges::find(picture_.members, id, &KnownMember::id);
+        return called(member != picture_.members.end() ? member->name : "", id);
+    };
     for (const auto& [one, other] : picture_.apart) {
-        add(Level::problem, "members-apart",
-            name_of(*picture_.find(one)) + ", " + name_of(*picture_.find(other)),
+        add(Level::problem, "members-apart", named(one) + ", " + named(other),
             "both run, and neither hears the other",
             "Mend the network between their peer addresses. Their logs name a refusal.");
     }
@@ -201,9 +208,11 @@ void Examination::links() {
 
 void Examination::margin() {
     const Margin margin = margin_of(picture_);
+    const char* are_there =
+        margin.alive == 1 ? " answers or is heard from, " : " answer or are heard from, ";
     const std::string state =
         count(margin.alive, "voter") + " of " + std::to_string(margin.voters) +
-        (margin.alive == 1 ? " answers or is heard from, " : " answer or are heard from, ") +
+        (picture_.apart.empty() ? are_there : " can act together, ") +
         std::to_string(margin.quorum) + (margin.quorum == 1 ? " is needed" : " are needed");
     if (margin.lacks_quorum()) {
         add(Level::problem, "no-quorum", "", state, advice_on_lost_majority());

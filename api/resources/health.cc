@@ -73,12 +73,21 @@ MemberStatus own_account(const Call& call, const Status& status) {
     return account;
 }
 
+bool is_alarm_of_silence(const std::string& alarm, std::uint64_t id, const std::string& name) {
+    return alarm.starts_with("member " + std::to_string(id) + " (" + name + ") was ") &&
+           alarm.find("heard from") != std::string::npos;
+}
+
 // That a member is missing is found once, and not again in the alarms of all others.
 void drop_alarms_of_silence(MemberStatus& account, const KnownMember& missing) {
-    const std::string beginning =
-        "member " + std::to_string(missing.id) + " (" + missing.name + ") was ";
     std::erase_if(account.alarms, [&](const std::string& alarm) {
-        return alarm.starts_with(beginning) && alarm.find("heard from") != std::string::npos;
+        return is_alarm_of_silence(alarm, missing.id, missing.name);
+    });
+}
+
+bool misses(const MemberStatus& one, const MemberStatus& other) {
+    return std::ranges::any_of(one.alarms, [&](const std::string& alarm) {
+        return is_alarm_of_silence(alarm, other.id, other.name);
     });
 }
 
@@ -101,6 +110,12 @@ doctor::Picture picture_of(const Call& call, const Status& status,
         picture.told.push_back(&account);
         for (const KnownMember& known : picture.members) {
             if (!known.is_heard()) drop_alarms_of_silence(account, known);
+        }
+    }
+    for (const MemberStatus& one : accounts) {
+        for (const MemberStatus& other : accounts) {
+            if (one.id < other.id && misses(one, other) && misses(other, one))
+                picture.apart.emplace(one.id, other.id);
         }
     }
     std::ranges::sort(picture.told, {}, &MemberStatus::id);

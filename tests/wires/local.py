@@ -86,6 +86,27 @@ def test_a_member_that_is_cut_off_does_not_speak_for_the_others(run: Run) -> Non
         assert alone.metric('gavel_tls_handshakes_failed_total') == 0
 
 
+def test_a_member_tells_of_two_others_that_do_not_hear_each_other(run: Run) -> None:
+    with Secured(run) as cluster:
+        cluster.secure()
+        between, *others = cluster.members
+        give_socket(between)
+        cluster.start()
+        for member in others:
+            member.stop()
+            set_option(member, 'peer-names', f'n1,{member.name}')
+            member.start()
+
+        def is_told() -> bool:
+            health = between.ask('GET', '/v1/health').json()
+            return health['alive'] == 2 and 'members-apart' in [each['code'] for each in health['findings']]
+
+        await_that('its health says so', is_told)
+        told = at_home(cluster, 'doctor')
+        assert told.returncode == 1 and 'n2, n3: both run' in told.stdout, told
+        assert '0 of 3 voters may be lost' in told.stdout, told
+
+
 def test_the_port_for_members_says_what_it_is_by_tls_too(run: Run) -> None:
     with Secured(run, 1) as cluster:
         cluster.secure()

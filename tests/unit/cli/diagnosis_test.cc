@@ -133,6 +133,27 @@ TEST(Diagnosis, CountsOnlyVotersThatHearEachOther) {
     EXPECT_EQ(margin_of(survey).tolerated(), -1);
 }
 
+TEST(Diagnosis, SeesAQuorumWhereAllHearOnlyTheLeader) {
+    auto survey = healthy(5);
+    for (std::size_t one = 1; one < 5; ++one) {
+        for (std::size_t other = 1; other < 5; ++other)
+            survey.asked[one].members[other].last_contact.reset();
+    }
+
+    EXPECT_EQ(margin_of(survey).tolerated(), 0);
+}
+
+TEST(Diagnosis, CountsASilentEndpointForTheClusterThatNamesIt) {
+    auto survey = healthy();
+    lose(survey, 2);
+    survey.asked[0].status.role = "follower";
+    survey.asked[2].status.cluster = "c2";
+    survey.asked[2].status.role = "leader";
+    survey.asked[2].members = {survey.asked[2].members[2]};
+
+    EXPECT_EQ(survey.best()->status.cluster, "c1");
+}
+
 TEST(Diagnosis, AdvisesARemovalByIdWhereTheNameIsANumber) {
     auto survey = healthy();
     lose(survey, 3);
