@@ -261,6 +261,34 @@ void add_unasked(const Endpoint& endpoint, const std::vector<Asked>& asked,
     if (!known && asked.size() + endpoints.size() < asked_max) endpoints.push_back(endpoint);
 }
 
+Endpoint as_named(Endpoint endpoint, const std::vector<Endpoint>& given) {
+    endpoint.credentials = given.front().credentials;
+    endpoint.is_hearsay = !std::ranges::all_of(given, &Endpoint::is_on_this_machine);
+    return endpoint;
+}
+
+// Whom the answers so far name, and nobody has asked yet.
+std::vector<Endpoint> named_in(const Survey& survey, const std::vector<Endpoint>& given) {
+    std::vector<Endpoint> named;
+    const Asked* best = survey.best();
+    for (const auto& each : survey.asked) {
+        // A stranger at a member's address does not lead this tool on to its own cluster.
+        if (!each.given && (best == nullptr || each.status.cluster != best->status.cluster))
+            continue;
+        const bool would_refuse = survey.is_by_socket_alone &&
+                                  (each.status.clients.mode != "off" || each.status.access.is_on);
+        for (const auto& member : each.members) {
+            if (would_refuse && member.id == each.status.id) continue;
+            const auto endpoint = parse_endpoint(member.client_address);
+            // A server does not send this tool to the sockets of the caller's machine.
+            if (!member.client_address.empty() && endpoint && !endpoint->is_socket()) {
+                add_unasked(as_named(*endpoint, given), survey.asked, named);
+            }
+        }
+    }
+    return named;
+}
+
 }  // namespace
 
 const Asked* Survey::best() const {
@@ -321,21 +349,6 @@ Survey take_survey(const std::vector<Endpoint>& endpoints, milliseconds patience
     survey.is_by_socket_alone = std::ranges::all_of(given, [](const Endpoint& each) {
         return each.is_socket() && !(each.credentials && each.credentials->has_files());
     });
-    std::vector<Endpoint> named;
-    for (const auto& each : survey.asked) {
-        const bool would_refuse = survey.is_by_socket_alone &&
-                                  (each.status.clients.mode != "off" || each.status.access.is_on);
-        for (const auto& member : each.members) {
-            if (would_refuse && member.id == each.status.id) continue;
-            auto endpoint = parse_endpoint(member.client_address);
-            // A server does not send this tool to the sockets of the caller's machine.
-            if (!member.client_address.empty() && endpoint && !endpoint->is_socket()) {
-                endpoint->credentials = given.front().credentials;
-                endpoint->is_hearsay = !std::ranges::all_of(given, &Endpoint::is_on_this_machine);
-                add_unasked(*endpoint, survey.asked, named);
-            }
-        }
-    }
     // A socket has no scheme, so its member tells what the ports speak.
     const bool is_secure =
         std::ranges::any_of(given, &Endpoint::is_secure) ||
@@ -348,15 +361,22 @@ Survey take_survey(const std::vector<Endpoint>& endpoints, milliseconds patience
         return is_secure ? ask_securely(each, patience, interrupt_fd)
                          : ask_member(each, false, patience, interrupt_fd);
     };
-    ask_all(named, ask_named, survey.asked);
+    // A member that has restarted knows only the addresses of those whom it has met since.
+    for (auto named = named_in(survey, given); !named.empty(); named = named_in(survey, given))
+        ask_all(named, ask_named, survey.asked);
     // A newcomer lists no members yet. Its status is worth showing beside the list of another.
     const bool has_list = survey.best() != nullptr;
     for (auto& each : survey.asked) {
         if (has_list && each.lacks_state) each.error.clear();
     }
     if (has_list && survey.is_partial()) {
-        const auto best = std::ranges::find(given, survey.best()->url, &Endpoint::url);
-        if (best != given.end()) ask_who_is_apart(*best, patience, interrupt_fd, survey);
+        const std::string& url = survey.best()->url;
+        const auto as_given = std::ranges::find(given, url, &Endpoint::url);
+        if (as_given != given.end()) {
+            ask_who_is_apart(*as_given, patience, interrupt_fd, survey);
+        } else if (const auto named = parse_endpoint(url)) {
+            ask_who_is_apart(as_named(*named, given), patience, interrupt_fd, survey);
+        }
     }
     return survey;
 }

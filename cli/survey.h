@@ -68,10 +68,10 @@ struct Survey {
     const Asked* find(std::uint64_t member) const;
 };
 
-// Asks all endpoints at once, then the members that these name and that nobody asked yet. Takes
-// little more than twice `patience`, whoever is silent; nobody is waited for any more once
-// `interrupt_fd` is readable. A member that refused the caller in `last` is for a minute only asked
-// whether it lives, since each refusal goes into its audit.
+// Asks all endpoints at once, then the members that these name and that nobody asked yet, and
+// so on. Each round takes little more than `patience`, whoever is silent; nobody is waited for any
+// more once `interrupt_fd` is readable. A member that refused the caller in `last` is for a minute
+// only asked whether it lives, since each refusal goes into its audit.
 Survey take_survey(const std::vector<Endpoint>& endpoints, std::chrono::milliseconds patience,
                    int interrupt_fd = -1, const Survey& last = {});
 // Asks only the endpoints.

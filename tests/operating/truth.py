@@ -94,6 +94,20 @@ def test_the_doctor_names_the_founder_that_never_came(run: Run) -> None:
         assert 'too few are left for a majority' in said.out, said
 
 
+def test_the_doctor_asks_a_member_that_only_another_one_names(run: Run) -> None:
+    with Cluster(run) as cluster:
+        cluster.start()
+        asked, other, lost = cluster.members
+        await_that('it knows their addresses', lambda: all(
+            each.get('client_address') for each in other.ask('GET', '/v1/members').json()['members']))
+        asked.stop()
+        lost.kill()
+        cluster.members.remove(lost)
+        cluster.start()
+        said = gavel(cluster, 'doctor', ports=[asked.port])
+        assert f'unreachable: http://127.0.0.1:{lost.port}' in said.out, said
+
+
 def test_a_member_joins_in_the_role_that_it_was_added_with(run: Run) -> None:
     with Cluster(run, 1) as cluster:
         cluster.start()
