@@ -64,7 +64,8 @@ doctor::Picture picture_of(const Survey& survey) {
         }
     }
     picture.has_tried_all = std::ranges::all_of(best->members, [&](const KnownMember& member) {
-        return !member.voter || !member.client_address.empty() || survey.find(member.id) != nullptr;
+        const bool was_tried = !member.client_address.empty() && !survey.is_hidden(member);
+        return !member.voter || was_tried || survey.find(member.id) != nullptr;
     });
     for (const KnownMember& member : best->members) {
         if (survey.cannot_ask(member)) picture.out_of_reach.insert(member.id);
@@ -88,6 +89,7 @@ public:
         reachability();
         examination_.contact();
         unknown_addresses();
+        hidden_members();
         examination_.members();
         for (Finding& each : diagnose_wires(survey_)) examination_.add(std::move(each));
         for (Finding& each : diagnose_restarts(survey_)) examination_.add(std::move(each));
@@ -182,6 +184,19 @@ private:
         }
     }
 
+    void hidden_members() {
+        for (const auto& member : best_->members) {
+            if (!survey_.is_hidden(member)) continue;
+            add(Level::note, "not-asked", called(member),
+                "another member answers at the address that it tells: " + member.client_address,
+                "To ask it, give its own address as an --endpoint, or give it its own "
+                "--advertise.");
+            if (member.is_heard() || !member.last_contact) continue;
+            add(Level::problem, "member-unreachable", called(member),
+                called(*best_) + " does not hear from it", doctor::advice_on_unreachable(member));
+        }
+    }
+
     void clocks() {
         const Asked* earliest = nullptr;
         const Asked* latest = nullptr;
@@ -215,6 +230,7 @@ private:
                     "it tells clients that it is at " + member.client_address,
                     "Set its --advertise to an address that clients on other machines reach.");
             }
+            if (survey_.is_hidden(member)) continue;
             const auto secure = std::ranges::find_if(survey_.asked, [&](const Asked& asked) {
                 return asked.answered() && asked.url.starts_with("https://") &&
                        same_place(asked.url, member.client_address);

@@ -271,14 +271,20 @@ Endpoint as_named(Endpoint endpoint, const std::vector<Endpoint>& given) {
 std::vector<Endpoint> named_in(const Survey& survey, const std::vector<Endpoint>& given) {
     std::vector<Endpoint> named;
     const Asked* best = survey.best();
+    // It has answered at its socket already.
+    const auto would_refuse = [&survey](const KnownMember& member) {
+        return survey.is_by_socket_alone &&
+               std::ranges::any_of(survey.asked, [&](const Asked& one) {
+                   return one.given && one.status.id == member.id &&
+                          (one.status.clients.mode != "off" || one.status.access.is_on);
+               });
+    };
     for (const auto& each : survey.asked) {
         // A stranger at a member's address does not lead this tool on to its own cluster.
         if (!each.given && (best == nullptr || each.status.cluster != best->status.cluster))
             continue;
-        const bool would_refuse = survey.is_by_socket_alone &&
-                                  (each.status.clients.mode != "off" || each.status.access.is_on);
         for (const auto& member : each.members) {
-            if (would_refuse && member.id == each.status.id) continue;
+            if (would_refuse(member)) continue;
             const auto endpoint = parse_endpoint(member.client_address);
             // A server does not send this tool to the sockets of the caller's machine.
             if (!member.client_address.empty() && endpoint && !endpoint->is_socket()) {
@@ -317,13 +323,24 @@ const Asked* Survey::find(std::uint64_t member) const {
     return found == asked.end() ? nullptr : &*found;
 }
 
+bool Survey::is_hidden(const KnownMember& member) const {
+    return find(member.id) == nullptr &&
+           std::ranges::any_of(best()->members, [&](const auto& other) {
+               return !member.client_address.empty() &&
+                      other.client_address == member.client_address && find(other.id) != nullptr;
+           });
+}
+
 bool Survey::cannot_ask(const KnownMember& member) const {
-    return std::ranges::any_of(asked, [&](const Asked& each) {
-        return lacks_files_for(each) && same_place(each.url, member.client_address);
-    });
+    return is_hidden(member) || std::ranges::any_of(asked, [&](const Asked& each) {
+               return lacks_files_for(each) && same_place(each.url, member.client_address);
+           });
 }
 
 bool Survey::is_partial() const {
+    const Asked* known = best();
+    const auto is_hidden_one = [this](const KnownMember& member) { return is_hidden(member); };
+    if (known != nullptr && std::ranges::any_of(known->members, is_hidden_one)) return true;
     return std::ranges::any_of(asked, [&](const Asked& each) { return lacks_files_for(each); });
 }
 

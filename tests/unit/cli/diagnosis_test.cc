@@ -154,6 +154,21 @@ TEST(Diagnosis, CountsASilentEndpointForTheClusterThatNamesIt) {
     EXPECT_EQ(survey.best()->status.cluster, "c1");
 }
 
+TEST(Diagnosis, SaysThatItHasNotAskedMembersThatTellTheAddressOfAnother) {
+    auto survey = healthy();
+    survey.asked.resize(1);
+    Asked& alone = survey.asked[0];
+    for (auto& member : alone.members) member.client_address = alone.url;
+    EXPECT_THAT(found(survey), ElementsAre("note not-asked n2", "note not-asked n3"));
+    EXPECT_TRUE(survey.is_partial());
+
+    alone.status.leader = 0;
+    alone.members[1].last_contact = alone.members[2].last_contact = milliseconds{60'000};
+    EXPECT_THAT(found(survey), testing::Contains("problem quorum-unknown"));
+    for (const auto& finding : diagnose(survey))
+        EXPECT_THAT(finding.advice, testing::Not(HasSubstr("recover")));
+}
+
 TEST(Diagnosis, AdvisesARemovalByIdWhereTheNameIsANumber) {
     auto survey = healthy();
     lose(survey, 3);
