@@ -165,11 +165,14 @@ private:
         }
     }
 
+    // Of several that tell it, one that is known to run.
     const KnownMember* whose(const std::string& url) const {
+        const KnownMember* found = nullptr;
         for (const auto& member : best_->members) {
-            if (same_place(member.client_address, url)) return &member;
+            if (!same_place(member.client_address, url)) continue;
+            if (found == nullptr || survey_.find(member.id) != nullptr) found = &member;
         }
-        return nullptr;
+        return found;
     }
 
     void unknown_addresses() {
@@ -188,7 +191,7 @@ private:
         for (const auto& member : best_->members) {
             if (!survey_.is_hidden(member)) continue;
             add(Level::note, "not-asked", called(member),
-                "another member answers at the address that it tells: " + member.client_address,
+                "it tells the address of another member: " + member.client_address,
                 "To ask it, give its own address as an --endpoint, or give it its own "
                 "--advertise.");
             if (member.is_heard() || !member.last_contact) continue;
@@ -220,6 +223,7 @@ private:
             const auto endpoint = parse_endpoint(asked.url);
             return asked.given && endpoint && !is_loopback(*endpoint);
         });
+        bool is_shared = false;
         std::string missing;
         std::string all;
         for (const auto& member : best_->members) {
@@ -230,7 +234,9 @@ private:
                     "it tells clients that it is at " + member.client_address,
                     "Set its --advertise to an address that clients on other machines reach.");
             }
-            if (survey_.is_hidden(member)) continue;
+            // No list can be made of addresses that members share.
+            is_shared =
+                is_shared || survey_.is_hidden(member) || whose(member.client_address) != &member;
             const auto secure = std::ranges::find_if(survey_.asked, [&](const Asked& asked) {
                 return asked.answered() && asked.url.starts_with("https://") &&
                        same_place(asked.url, member.client_address);
@@ -249,7 +255,8 @@ private:
             return asked.answered() && asked.status.cluster != best_->status.cluster &&
                    whose(asked.url) != nullptr;
         });
-        if (missing.empty() || has_strangers || std::ranges::any_of(survey_.asked, is_mismatched))
+        if (missing.empty() || is_shared || has_strangers ||
+            std::ranges::any_of(survey_.asked, is_mismatched))
             return;
         add(Level::note, "endpoints-incomplete", missing,
             "not among your endpoints: when those that are fail, you have none",

@@ -324,11 +324,16 @@ const Asked* Survey::find(std::uint64_t member) const {
 }
 
 bool Survey::is_hidden(const KnownMember& member) const {
-    return find(member.id) == nullptr &&
-           std::ranges::any_of(best()->members, [&](const auto& other) {
-               return !member.client_address.empty() &&
-                      other.client_address == member.client_address && find(other.id) != nullptr;
-           });
+    if (member.client_address.empty() || find(member.id) != nullptr) return false;
+    const auto answered_there = [&](const Asked& one) {
+        return one.answered() && one.status.cluster == best()->status.cluster &&
+               same_place(one.url, member.client_address);
+    };
+    const auto answered_elsewhere = [&](const KnownMember& other) {
+        return same_place(other.client_address, member.client_address) && find(other.id) != nullptr;
+    };
+    return std::ranges::any_of(asked, answered_there) ||
+           std::ranges::any_of(best()->members, answered_elsewhere);
 }
 
 bool Survey::cannot_ask(const KnownMember& member) const {

@@ -57,7 +57,7 @@ struct Survey {
         if (one.refuses_caller) return true;
         return is_by_socket_alone && !one.given && one.mismatch != Failure::Mismatch::none;
     }
-    // Another member answers at its address, as where all tell a balancer's, or loopback.
+    // Its address is that of another member, as where all tell a balancer's, or loopback.
     bool is_hidden(const KnownMember& member) const;
     bool cannot_ask(const KnownMember& member) const;
     // Members that it cannot ask may have a leader among them.

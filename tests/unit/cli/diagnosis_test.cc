@@ -169,6 +169,25 @@ TEST(Diagnosis, SaysThatItHasNotAskedMembersThatTellTheAddressOfAnother) {
         EXPECT_THAT(finding.advice, testing::Not(HasSubstr("recover")));
 }
 
+TEST(Diagnosis, FindsASharedAddressHoweverItIsSpelled) {
+    auto survey = healthy();
+    survey.asked.resize(1);
+    auto& members = survey.asked[0].members;
+    members[0].client_address = "http://balancer:7400";
+    members[1].client_address = members[2].client_address = "https://10.0.0.1:7400";
+
+    EXPECT_THAT(found(survey), ElementsAre("note not-asked n2", "note not-asked n3"));
+}
+
+TEST(Diagnosis, BlamesNoMemberForASharedAddressThatIsDown) {
+    auto survey = healthy();
+    survey.asked = {survey.asked[1], {.url = "http://balancer:7400", .error = "no route"}};
+    for (auto& member : survey.asked[0].members) member.client_address = "http://balancer:7400";
+
+    EXPECT_THAT(found(survey), ElementsAre("warning address-unreachable n2", "note not-asked n1",
+                                           "note not-asked n3"));
+}
+
 TEST(Diagnosis, AdvisesARemovalByIdWhereTheNameIsANumber) {
     auto survey = healthy();
     lose(survey, 3);
