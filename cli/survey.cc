@@ -217,6 +217,18 @@ void ask_who_is_apart(const Endpoint& endpoint, milliseconds patience, int inter
         client, {.target = "/v1/health", .attempt_limit = patience, .patience = milliseconds{0}});
     if (!health || !health->is_object()) return;
     const auto& members = survey.best()->members;
+    // Through a balancer it may be one of the two. That one knows only whom it does not hear.
+    const std::uint64_t teller = number(*health, "member_id");
+    const auto is_heard = [&members](std::uint64_t id) {
+        const auto member = std::ranges::find(members, id, &KnownMember::id);
+        return member != members.end() && member->is_heard();
+    };
+    for (const auto& member : health->value("members", json::array())) {
+        if (!member.is_object() || teller == survey.best()->status.id) continue;
+        const std::uint64_t id = number(member, "member_id");
+        if (!flag(member, "heard", true) && is_heard(id) && is_heard(teller))
+            survey.apart.emplace(std::minmax(teller, id));
+    }
     for (const auto& finding : health->value("findings", json::array())) {
         if (!finding.is_object() || text(finding, "code") != "members-apart") continue;
         for (const KnownMember& one : members) {
@@ -326,7 +338,9 @@ const Asked* Survey::find(std::uint64_t member) const {
 bool Survey::is_hidden(const KnownMember& member) const {
     if (member.client_address.empty() || find(member.id) != nullptr) return false;
     const auto answered_there = [&](const Asked& one) {
+        const auto& members = best()->members;
         return one.answered() && one.status.cluster == best()->status.cluster &&
+               std::ranges::find(members, one.status.id, &KnownMember::id) != members.end() &&
                same_place(one.url, member.client_address);
     };
     const auto answered_elsewhere = [&](const KnownMember& other) {

@@ -124,6 +124,27 @@ FakeServer counting() {
     });
 }
 
+TEST(Top, LearnsOfMembersThatAreApartFromEitherOfThemBehindABalancer) {
+    const auto shared = std::make_shared<std::string>();
+    FakeServer balancer([shared](const FakeRequest& request) {
+        if (request.target == "/v1/health")
+            return FakeReply{.body =
+                                 R"({"member_id":2,"members":[{"member_id":3,"heard":false}]})"};
+        if (request.target == "/v1/status") {
+            return FakeReply{.body =
+                                 R"({"member_id":1,"name":"n1","role":"leader","leader_id":1})"};
+        }
+        const std::string rest =
+            R"(,"role":"voter","last_contact":"5ms","client_address":")" + *shared + "\"}";
+        return FakeReply{.body = R"({"members":[{"member_id":1)" + rest + R"(,{"member_id":2)" +
+                                 rest + R"(,{"member_id":3)" + rest + "]}"};
+    });
+    *shared = balancer.endpoint().url();
+
+    EXPECT_THAT(run({"top", "--interval", "100ms"}, {balancer.endpoint()}).out,
+                HasSubstr("3 voters, 0 may be lost"));
+}
+
 TEST(Top, PrintsOnceWithoutATerminal) {
     auto server = counting();
 
