@@ -49,6 +49,7 @@ doctor::Picture picture_of(const Survey& survey) {
                             .members = best->members,
                             .has_pending = best->has_pending,
                             .apart = survey.apart,
+                            .alive_told = survey.alive_told,
                             .is_partial = survey.is_partial()};
     for (const Asked& asked : survey.asked) {
         // A member that was asked at two addresses is looked at once.

@@ -142,6 +142,17 @@ bool is_misaddressed(const Failure& failure) {
            failure.mismatch != Failure::Mismatch::none || failure.code == "bad-file";
 }
 
+// A member shows its own last contact as 0.
+bool is_list_of_another(const json& list, std::uint64_t member) {
+    bool has_other_owner = false;
+    for (const auto& each : list.value("members", json::array())) {
+        if (!each.is_object() || member_from(each).last_contact != milliseconds{0}) continue;
+        if (number(each, "member_id") == member) return false;
+        has_other_owner = true;
+    }
+    return has_other_owner;
+}
+
 Asked ask_member(const Endpoint& endpoint, bool given, milliseconds patience, int interrupt_fd) {
     Asked asked{.url = endpoint.url(), .given = given};
     Client client({endpoint}, interrupt_fd);
@@ -163,10 +174,18 @@ Asked ask_member(const Endpoint& endpoint, bool given, milliseconds patience, in
     asked.status = status_from(*status);
     asked.status.url = asked.url;
     compare_clocks(*status, sent, received, asked);
-    const auto members =
-        call_json(client, {.target = "/v1/members",
-                           .attempt_limit = patience,
-                           .patience = asked.status.ready ? patience : milliseconds{0}});
+    const auto get_list = [&] {
+        return call_json(client, {.target = "/v1/members",
+                                  .attempt_limit = patience,
+                                  .patience = asked.status.ready ? patience : milliseconds{0}});
+    };
+    // A balancer may choose a member for each request.
+    constexpr int tries_max = 16;
+    auto members = get_list();
+    for (int tries = 1; tries < tries_max && members && members->is_object() &&
+                        is_list_of_another(*members, asked.status.id);
+         ++tries)
+        members = get_list();
     asked.lacks_state = !members && members.error().code == "not-ready";
     if (!members || !members->is_object()) {
         asked.error = members ? "its list of members cannot be read" : describe(members.error());
@@ -216,6 +235,7 @@ void ask_who_is_apart(const Endpoint& endpoint, milliseconds patience, int inter
     const auto health = call_json(
         client, {.target = "/v1/health", .attempt_limit = patience, .patience = milliseconds{0}});
     if (!health || !health->is_object()) return;
+    if (health->contains("alive")) survey.alive_told = number(*health, "alive");
     const auto& members = survey.best()->members;
     // Through a balancer it may be one of the two. That one knows only whom it does not hear.
     const std::uint64_t teller = number(*health, "member_id");

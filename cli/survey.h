@@ -50,6 +50,7 @@ struct Survey {
     Turns turns{};                    // Only the doctor asks for them.
     // Where not all could be asked: who does not hear whom, as best() has been told.
     std::set<std::pair<std::uint64_t, std::uint64_t>> apart{};
+    std::optional<std::size_t> alive_told{};  // Likewise: the voters that a member counts itself.
 
     // It may be well: whoever comes by the socket has no certificate or token for the members'
     // ports.

@@ -87,6 +87,9 @@ Margin margin_of(const Picture& picture) {
     }
     margin.quorum = margin.voters / 2 + 1;
     margin.alive = largest_group(running, picture);
+    // The one who told may be cut off itself, so it cannot deny the quorum.
+    if (picture.alive_told)
+        margin.alive = std::min(margin.alive, std::max(*picture.alive_told, margin.quorum));
     // While a leader lasts, its voters need to hear only that one.
     if (picture.best != nullptr && picture.best->leader != 0 && running.size() >= margin.quorum)
         margin.alive = std::max(margin.alive, margin.quorum);

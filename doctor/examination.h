@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -50,9 +51,10 @@ struct Picture {
     std::set<std::uint64_t> out_of_reach{};   // They may be well, but cannot be asked.
     // Two that both answer, and neither hears the other; the lower id first.
     std::set<std::pair<std::uint64_t, std::uint64_t>> apart{};
-    bool is_partial{};          // Such a one may lead.
-    bool has_tried_all{};       // Each voter was asked directly, if in vain.
-    bool knows_callers = true;  // Of every member that has told.
+    std::optional<std::size_t> alive_told{};  // By a member, which may know worse.
+    bool is_partial{};                        // Such a one may lead.
+    bool has_tried_all{};                     // Each voter was asked directly, if in vain.
+    bool knows_callers = true;                // Of every member that has told.
 
     const MemberStatus* find(std::uint64_t member) const;
 };

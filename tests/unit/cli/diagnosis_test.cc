@@ -188,6 +188,14 @@ TEST(Diagnosis, BlamesNoMemberForASharedAddressThatIsDown) {
                                            "note not-asked n3"));
 }
 
+TEST(Diagnosis, CountsNoMoreVotersThanAMemberDoesButKeepsTheQuorum) {
+    auto survey = healthy(5);
+    survey.alive_told = 4;
+    EXPECT_EQ(margin_of(survey).tolerated(), 1);
+    survey.alive_told = 1;
+    EXPECT_EQ(margin_of(survey).tolerated(), 0);
+}
+
 TEST(Diagnosis, AdvisesARemovalByIdWhereTheNameIsANumber) {
     auto survey = healthy();
     lose(survey, 3);

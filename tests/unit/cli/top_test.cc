@@ -145,6 +145,24 @@ TEST(Top, LearnsOfMembersThatAreApartFromEitherOfThemBehindABalancer) {
                 HasSubstr("3 voters, 0 may be lost"));
 }
 
+TEST(Top, TakesNoListOfAnotherMemberForThatOfTheOneThatAnswered) {
+    const auto lists = std::make_shared<std::atomic<int>>(0);
+    FakeServer balancer([lists](const FakeRequest& request) {
+        if (request.target == "/v1/status") return FakeReply{.body = R"({"member_id":1})"};
+        const bool is_own = ++*lists % 3 == 0;
+        const auto entry = [](int id, const std::string& contact) {
+            return R"({"role":"voter","member_id":)" + std::to_string(id) + R"(,"last_contact":")" +
+                   contact + "\"}";
+        };
+        return FakeReply{.body = R"({"members":[)" + entry(1, is_own ? "0s" : "9s") + ',' +
+                                 entry(2, is_own ? "9s" : "0s") + ',' +
+                                 entry(3, is_own ? "9s" : "5ms") + "]}"};
+    });
+
+    EXPECT_THAT(run({"top", "--interval", "100ms"}, {balancer.endpoint()}).out,
+                HasSubstr("3 voters, no quorum"));
+}
+
 TEST(Top, PrintsOnceWithoutATerminal) {
     auto server = counting();
 
