@@ -142,7 +142,7 @@ bool is_misaddressed(const Failure& failure) {
            failure.mismatch != Failure::Mismatch::none || failure.code == "bad-file";
 }
 
-// A member shows its own last contact as 0.
+// A member shows its own last contact as 0. So does one that it has just heard, which hides it.
 bool is_list_of_another(const json& list, std::uint64_t member) {
     bool has_other_owner = false;
     for (const auto& each : list.value("members", json::array())) {
@@ -299,6 +299,21 @@ Endpoint as_named(Endpoint endpoint, const std::vector<Endpoint>& given) {
     return endpoint;
 }
 
+// A given endpoint may be a balancer's, and the list that came from there another member's.
+void prefer_lists_from_own_addresses(std::vector<Asked>& all) {
+    for (Asked& given : all) {
+        const auto own = std::ranges::find_if(all, [&given](const Asked& one) {
+            return &one != &given && one.answered() && one.status.id == given.status.id &&
+                   one.status.cluster == given.status.cluster &&
+                   std::ranges::any_of(one.members, [&one](const KnownMember& member) {
+                       return member.id == one.status.id &&
+                              same_place(member.client_address, one.url);
+                   });
+        });
+        if (given.given && given.answered() && own != all.end()) given.members = own->members;
+    }
+}
+
 // Whom the answers so far name, and nobody has asked yet.
 std::vector<Endpoint> named_in(const Survey& survey, const std::vector<Endpoint>& given) {
     std::vector<Endpoint> named;
@@ -420,6 +435,7 @@ Survey take_survey(const std::vector<Endpoint>& endpoints, milliseconds patience
     // A member that has restarted knows only the addresses of those whom it has met since.
     for (auto named = named_in(survey, given); !named.empty(); named = named_in(survey, given))
         ask_all(named, ask_named, survey.asked);
+    prefer_lists_from_own_addresses(survey.asked);
     // A newcomer lists no members yet. Its status is worth showing beside the list of another.
     const bool has_list = survey.best() != nullptr;
     for (auto& each : survey.asked) {
