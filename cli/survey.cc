@@ -299,16 +299,26 @@ Endpoint as_named(Endpoint endpoint, const std::vector<Endpoint>& given) {
     return endpoint;
 }
 
+// The member that answered tells that address, and no other one does.
+bool is_at_own_address(const Asked& asked, const std::vector<Asked>& all) {
+    bool is_told = false;
+    for (const Asked& one : all) {
+        if (one.status.cluster != asked.status.cluster) continue;
+        for (const KnownMember& member : one.members) {
+            if (!same_place(member.client_address, asked.url)) continue;
+            if (member.id != asked.status.id) return false;
+            is_told = true;
+        }
+    }
+    return is_told;
+}
+
 // A given endpoint may be a balancer's, and the list that came from there another member's.
 void prefer_lists_from_own_addresses(std::vector<Asked>& all) {
     for (Asked& given : all) {
-        const auto own = std::ranges::find_if(all, [&given](const Asked& one) {
+        const auto own = std::ranges::find_if(all, [&](const Asked& one) {
             return &one != &given && one.answered() && one.status.id == given.status.id &&
-                   one.status.cluster == given.status.cluster &&
-                   std::ranges::any_of(one.members, [&one](const KnownMember& member) {
-                       return member.id == one.status.id &&
-                              same_place(member.client_address, one.url);
-                   });
+                   one.status.cluster == given.status.cluster && is_at_own_address(one, all);
         });
         if (given.given && given.answered() && own != all.end()) given.members = own->members;
     }

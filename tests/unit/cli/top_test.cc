@@ -183,6 +183,26 @@ TEST(Top, BelievesTheListFromAMembersOwnAddressMoreThanABalancers) {
                 HasSubstr("3 voters, no quorum"));
 }
 
+TEST(Top, TakesNoAddressThatMembersShareForTheOwnOfOne) {
+    const auto shared = std::make_shared<std::string>();
+    const auto hearing_others = [shared](const std::string& ago) {
+        return [shared, ago](const FakeRequest& request) {
+            if (request.target != "/v1/members") return FakeReply{.body = R"({"member_id":1})"};
+            const std::string rest =
+                R"(,"role":"voter","client_address":")" + *shared + R"(","last_contact":")";
+            return FakeReply{.body = R"({"members":[{"member_id":1)" + rest +
+                                     R"(0s"},{"member_id":2)" + rest + ago +
+                                     R"("},{"member_id":3)" + rest + ago + "\"}]}"};
+        };
+    };
+    FakeServer own(hearing_others("9s"));
+    FakeServer balancer(hearing_others("0s"));
+    *shared = balancer.endpoint().url();
+
+    EXPECT_THAT(run({"top", "--interval", "100ms"}, {own.endpoint()}).out,
+                HasSubstr("3 voters, not all could be asked"));
+}
+
 TEST(Top, PrintsOnceWithoutATerminal) {
     auto server = counting();
 
