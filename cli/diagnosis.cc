@@ -36,7 +36,12 @@ bool is_left_over(const Asked& asked, const Asked& best) {
            std::ranges::find(best.members, asked.status.id, &KnownMember::id) == best.members.end();
 }
 
+// The list tells it sooner. The alarm comes with the member's id, so no balancer can mix it up.
 bool misses(const Asked& asked, std::uint64_t member) {
+    const std::string of_it = "member " + std::to_string(member) + " (";
+    for (const std::string& alarm : asked.status.alarms) {
+        if (alarm.starts_with(of_it) && alarm.find(" heard from") != std::string::npos) return true;
+    }
     const auto known = std::ranges::find(asked.members, member, &KnownMember::id);
     return !asked.status.is_founding && !asked.lacks_state && known != asked.members.end() &&
            !known->is_heard();

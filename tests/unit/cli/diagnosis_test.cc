@@ -196,6 +196,15 @@ TEST(Diagnosis, CountsNoMoreVotersThanAMemberDoesButKeepsTheQuorum) {
     EXPECT_EQ(margin_of(survey).tolerated(), 0);
 }
 
+TEST(Diagnosis, BelievesAlarmsOfSilenceWhateverTheListsSay) {
+    auto survey = healthy();
+    survey.asked[1].status.alarms = {"member 3 (n3) was never heard from"};
+    survey.asked[2].status.alarms = {"member 2 (n2) was not heard from for 10 s or longer"};
+
+    EXPECT_THAT(found(survey), testing::Contains("problem members-apart n2, n3"));
+    EXPECT_EQ(margin_of(survey).tolerated(), 0);
+}
+
 TEST(Diagnosis, AdvisesARemovalByIdWhereTheNameIsANumber) {
     auto survey = healthy();
     lose(survey, 3);
