@@ -199,9 +199,10 @@ def test_each_thread_says_what_it_is_for(run: Run) -> None:
         cluster.start()
         process = cluster.members[0].process
         assert process is not None
+        threads = Path(f'/proc/{process.pid}/task')
         names = {f'gaveld-{each}' for each in ('core', 'http', 'log', 'keeper', 'state', 'reader', 'diary')}
         await_that('all are named', lambda: names <= {
-            each.read_text().strip() for each in Path(f'/proc/{process.pid}/task').glob('*/comm')})
+            each.read_text().strip() for each in threads.glob('*/comm')})
 
 
 def test_a_member_keeps_no_pages_of_the_state_that_it_has_loaded(run: Run) -> None:
