@@ -8,6 +8,7 @@
 #include "cli/restart/restart_diagnosis.h"
 #include "cli/text.h"
 #include "cli/wire_diagnosis.h"
+#include "doctor/alarms.h"
 
 namespace gavel::cli {
 
@@ -38,9 +39,8 @@ bool is_left_over(const Asked& asked, const Asked& best) {
 
 // The list tells it sooner. The alarm comes with the member's id, so no balancer can mix it up.
 bool misses(const Asked& asked, std::uint64_t member) {
-    const std::string of_it = "member " + std::to_string(member) + " (";
     for (const std::string& alarm : asked.status.alarms) {
-        if (alarm.starts_with(of_it) && alarm.find(" heard from") != std::string::npos) return true;
+        if (doctor::is_alarm_of_silence(alarm, member)) return true;
     }
     const auto known = std::ranges::find(asked.members, member, &KnownMember::id);
     return !asked.status.is_founding && !asked.lacks_state && known != asked.members.end() &&

@@ -142,8 +142,10 @@ bool is_misaddressed(const Failure& failure) {
            failure.mismatch != Failure::Mismatch::none || failure.code == "bad-file";
 }
 
-// A member shows its own last contact as 0. So does one that it has just heard, which hides it.
 bool is_list_of_another(const json& list, std::uint64_t member) {
+    if (const std::uint64_t owner = number(list, "member_id")) return owner != member;
+    // An older program does not name itself. It shows its own last contact as 0, as it does that of
+    // one whom it has just heard.
     bool has_other_owner = false;
     for (const auto& each : list.value("members", json::array())) {
         if (!each.is_object() || member_from(each).last_contact != milliseconds{0}) continue;
@@ -180,7 +182,7 @@ Asked ask_member(const Endpoint& endpoint, bool given, milliseconds patience, in
                                   .patience = asked.status.ready ? patience : milliseconds{0}});
     };
     // A balancer may choose a member for each request.
-    constexpr int tries_max = 16;
+    constexpr int tries_max = 64;
     auto members = get_list();
     for (int tries = 1; tries < tries_max && members && members->is_object() &&
                         is_list_of_another(*members, asked.status.id);
@@ -297,31 +299,6 @@ Endpoint as_named(Endpoint endpoint, const std::vector<Endpoint>& given) {
     endpoint.credentials = given.front().credentials;
     endpoint.is_hearsay = !std::ranges::all_of(given, &Endpoint::is_on_this_machine);
     return endpoint;
-}
-
-// The member that answered tells that address, and no other one does.
-bool is_at_own_address(const Asked& asked, const std::vector<Asked>& all) {
-    bool is_told = false;
-    for (const Asked& one : all) {
-        if (one.status.cluster != asked.status.cluster) continue;
-        for (const KnownMember& member : one.members) {
-            if (!same_place(member.client_address, asked.url)) continue;
-            if (member.id != asked.status.id) return false;
-            is_told = true;
-        }
-    }
-    return is_told;
-}
-
-// A given endpoint may be a balancer's, and the list that came from there another member's.
-void prefer_lists_from_own_addresses(std::vector<Asked>& all) {
-    for (Asked& given : all) {
-        const auto own = std::ranges::find_if(all, [&](const Asked& one) {
-            return &one != &given && one.answered() && one.status.id == given.status.id &&
-                   one.status.cluster == given.status.cluster && is_at_own_address(one, all);
-        });
-        if (given.given && given.answered() && own != all.end()) given.members = own->members;
-    }
 }
 
 // Whom the answers so far name, and nobody has asked yet.
@@ -445,7 +422,6 @@ Survey take_survey(const std::vector<Endpoint>& endpoints, milliseconds patience
     // A member that has restarted knows only the addresses of those whom it has met since.
     for (auto named = named_in(survey, given); !named.empty(); named = named_in(survey, given))
         ask_all(named, ask_named, survey.asked);
-    prefer_lists_from_own_addresses(survey.asked);
     // A newcomer lists no members yet. Its status is worth showing beside the list of another.
     const bool has_list = survey.best() != nullptr;
     for (auto& each : survey.asked) {

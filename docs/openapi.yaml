@@ -1468,6 +1468,7 @@ paths:
                 properties:
                   epoch: {type: integer}
                   alpha: {type: integer}
+                  member_id: {description: The member whose view this is., type: integer}
                   leader_id: {description: '0: none is known.', type: integer}
                   members:
                     type: array
@@ -3797,7 +3798,7 @@ components:
         leader_id: {description: '0: none is known.', type: integer}
         newest_epoch: {description: Pending ones included., type: integer}
         voters: {type: integer}
-        alive: {description: Voters that are heard., type: integer}
+        alive: {description: Voters that are heard and can write., type: integer}
         quorum: {type: integer}
         members: {type: array, items: {$ref: '#/components/schemas/HealthOfMember'}}
         findings: {description: The worst first., type: array, items: {$ref: '#/components/schemas/Finding'}}
@@ -3826,7 +3827,7 @@ components:
         leader_id: {description: '0: none is known.', type: integer}
         newest_epoch: {description: Pending ones included., type: integer}
         voters: {type: integer}
-        alive: {description: Voters that are heard., type: integer}
+        alive: {description: Voters that are heard and can write., type: integer}
         quorum: {type: integer}
         members: {type: array, items: {$ref: '#/components/schemas/HealthOfMember'}}
         findings: {description: The worst first., type: array, items: {$ref: '#/components/schemas/Finding'}}

@@ -7,6 +7,7 @@
 
 #include "base/invariant.h"
 #include "base/words.h"
+#include "doctor/alarms.h"
 
 namespace gavel::doctor {
 namespace {
@@ -36,6 +37,37 @@ std::size_t largest_group(std::span<const std::uint64_t> voters, const Picture& 
                     largest_group(voters.subspan(1), picture));
 }
 
+// Its own word is the latest.
+bool cannot_write(std::uint64_t member, const Picture& picture) {
+    if (const MemberStatus* own = picture.find(member))
+        return std::ranges::any_of(own->alarms, is_alarm_of_own_disk);
+    return std::ranges::any_of(picture.told, [member](const MemberStatus* other) {
+        return std::ranges::any_of(other->alarms, [member](const std::string& alarm) {
+            return is_alarm_of_disk(alarm, member);
+        });
+    });
+}
+
+// Without it, the advice would send somebody to a network that is in order.
+std::string advice_on_disks(const Margin& margin) {
+    std::string names;
+    for (const std::string& name : margin.unwritable) names += (names.empty() ? "" : ", ") + name;
+    return names.empty() ? "" : "See to the disk of " + names + " first, as the alarms say.";
+}
+
+std::string in_turn(const std::string& first, const std::string& then) {
+    return first + (first.empty() || then.empty() ? "" : " ") + then;
+}
+
+std::string advice_on_no_margin(const Margin& margin) {
+    if (margin.alive == margin.voters) return "Let another one join: gaveld --join.";
+    const bool is_one_away = margin.alive + margin.unwritable.size() < margin.voters;
+    return in_turn(advice_on_disks(margin),
+                   is_one_away ? "Start the members that are down, and mend the network. Replace "
+                                 "one that is lost: gavel member rm, then gaveld --join."
+                               : "");
+}
+
 std::string count(std::size_t number, const std::string& one) {
     return std::to_string(number) + ' ' + one + (number == 1 ? "" : "s");
 }
@@ -58,10 +90,6 @@ std::string called(const std::string& name, std::uint64_t id) {
     return name.empty() ? "member " + std::to_string(id) : name;
 }
 
-bool is_alarm_of_plain(const std::string& alarm) {
-    return alarm.starts_with("--tls is prefer") || alarm.starts_with("--peer-tls is prefer");
-}
-
 const MemberStatus* Picture::find(std::uint64_t member) const {
     const auto found = std::ranges::find(told, member, &MemberStatus::id);
     return found == told.end() ? nullptr : *found;
@@ -79,7 +107,9 @@ Margin margin_of(const Picture& picture) {
         // To answer is not enough: it may be cut off from the others.
         const bool takes_part =
             told != nullptr && (told == picture.best || (is_led && told->leader != 0));
-        if (takes_part || member.is_heard()) {
+        if ((told != nullptr || member.is_heard()) && cannot_write(member.id, picture)) {
+            margin.unwritable.push_back(name_of(member));
+        } else if (takes_part || member.is_heard()) {
             running.push_back(member.id);
         } else if (!is_led && picture.out_of_reach.contains(member.id)) {
             ++margin.unsure;
@@ -165,12 +195,17 @@ void Examination::contact() {
 
 // One who is cut off sees what one sees who is left alone.
 std::string Examination::advice_on_lost_majority() const {
-    return std::string(
-               picture_.has_tried_all
-                   ? ""
-                   : "Ask the other members first: they may have gone on without this one. ") +
-           "Start members that are down, and mend the network. If a majority is lost for good: "
-           "gaveld recover.";
+    const Margin margin = margin_of(picture_);
+    const std::string of_disks = advice_on_disks(margin);
+    if (!of_disks.empty() && margin.alive + margin.unwritable.size() == margin.voters)
+        return of_disks;
+    const std::string of_others =
+        picture_.has_tried_all
+            ? ""
+            : "Ask the other members first: they may have gone on without this one.";
+    return in_turn(in_turn(of_disks, of_others),
+                   "Start members that are down, and mend the network. If a majority is lost for "
+                   "good: gaveld recover.");
 }
 
 void Examination::leader() {
@@ -185,8 +220,8 @@ void Examination::leader() {
     }
     if (leaders == std::set<std::uint64_t>{0} && !picture_.is_partial) {
         add(Level::problem, "no-leader", "", "nobody leads: no writes, no linearizable reads",
-            "An election takes a second. If it does not end, a majority of the voters is down or "
-            "cut off. " +
+            "An election takes a second. If it does not end, a majority of the voters is down, cut "
+            "off or cannot write. " +
                 advice_on_lost_majority());
     } else if (leaders.contains(0)) {
         add(Level::problem, "no-leader-known", without, "knows of no leader",
@@ -215,7 +250,7 @@ void Examination::margin() {
         margin.alive == 1 ? " answers or is heard from, " : " answer or are heard from, ";
     const std::string state =
         count(margin.alive, "voter") + " of " + std::to_string(margin.voters) +
-        (picture_.apart.empty() ? are_there : " can act together, ") +
+        (picture_.apart.empty() && margin.unwritable.empty() ? are_there : " can act together, ") +
         std::to_string(margin.quorum) + (margin.quorum == 1 ? " is needed" : " are needed");
     if (margin.lacks_quorum()) {
         add(Level::problem, "no-quorum", "", state, advice_on_lost_majority());
@@ -231,10 +266,7 @@ void Examination::margin() {
         add(Level::problem, "no-fault-tolerated", "",
             state + (picture_.best->leader == 0 ? ": none may be lost"
                                                 : ": the loss of one more stops the cluster"),
-            margin.alive < margin.voters
-                ? "Start the members that are down, and mend the network. Replace one that is "
-                  "lost: gavel member rm, then gaveld --join."
-                : "Let another one join: gaveld --join.");
+            advice_on_no_margin(margin));
     }
     if (margin.voters > 1 && margin.voters % 2 == 0) {
         add(Level::warning, "even-voters", "",
@@ -315,13 +347,8 @@ void Examination::alarms() {
             members += (members.empty() ? "" : ", ") + name_of(*told);
         }
     }
-    for (const auto& [alarm, members] : who) {
-        const bool is_of_room = alarm.starts_with("the volume of the data directory");
-        add(Level::problem, "alarm", members, alarm,
-            is_of_room
-                ? "Delete keys (gavel rm -r FOLDER), remove other files or enlarge the volume."
-                : "Look for this alarm in docs/operating.md, and at the log.");
-    }
+    for (const auto& [alarm, members] : who)
+        add(Level::problem, "alarm", members, alarm, advice_on_alarm(alarm));
 }
 
 void Examination::anonymous() {

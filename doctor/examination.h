@@ -32,10 +32,12 @@ const char* to_string(Finding::Level level);
 // Voters, by who may be lost.
 struct Margin {
     std::size_t voters = 0;
-    std::size_t alive = 0;  // The most that run and hear each other, as far as is known.
+    std::size_t alive = 0;  // The most that run, can write and hear each other, as far as is known.
     std::size_t quorum = 0;
     // More that only answer a handshake, as one does that has lost its directory.
     std::size_t unsure = 0;
+    // Those that run and cannot write to their disks, so they vote for nothing.
+    std::vector<std::string> unwritable{};
 
     // Voters that may be lost now; less than nothing: as many are missing.
     long tolerated() const { return static_cast<long>(alive) - static_cast<long>(quorum); }
@@ -62,8 +64,6 @@ Margin margin_of(const Picture& picture);
 
 std::string called(const std::string& name, std::uint64_t id);
 std::string advice_on_unreachable(const KnownMember& member);
-// It tells of a step on the way to TLS, which `gavel doctor` explains.
-bool is_alarm_of_plain(const std::string& alarm);
 
 // The findings that need no more than a picture, so `gavel doctor` and a member word them alike.
 // Pure. Each caller puts its own findings between the steps.

@@ -15,6 +15,9 @@ export const ownOf = (health) => health.members.find((each) => each.member_id ==
 /** @param {Health} health */
 const missingOf = (health) => health.members.filter((each) => !each.heard);
 
+/** Voters that are heard may lack all the same: their disks are full, or they do not hear each other. @param {Health} health */
+const hearsMajority = (health) => health.members.filter((each) => each.heard && each.role === 'voter').length >= health.quorum;
+
 /** @param {Member} member @param {Health} health */
 export const roleOf = (member, health) => member.member_id === health.leader_id ? 'leads' : member.role === 'voter' ? 'votes' : 'learns';
 
@@ -28,7 +31,7 @@ export function summary(health) {
     const missing = missingOf(health).map((each) => each.name);
     const spare = health.alive - health.quorum;
     if (!health.leader_id) return `${noLeader} Nothing can be written here.`;
-    if (spare < 0) return 'This member hears no majority.';
+    if (spare < 0) return hearsMajority(health) ? 'Too few voters can act together.' : 'This member hears no majority.';
     if (missing.length) {
         return `${listed(missing)} ${missing.length === 1 ? 'is' : 'are'} missing. The cluster works${spare === 0 ? '; one more loss stops it' : ''}.`;
     }
@@ -62,13 +65,14 @@ function findingRow({level, code, who, what, advice}, health) {
 /** @param {Health} health @param {boolean} isEmpty Nothing is stored, so nothing can be lost. */
 export function findings(health, isEmpty) {
     const has = (/** @type {string} */ code) => health.findings.some((each) => each.code === code);
+    const isAlone = has('no-quorum') && !hearsMajority(health);
     // The heading or another finding says that already.
     const implied = [
-        ...has('no-quorum') ? ['no-quorum', 'no-leader', 'no-leader-known', 'member-unreachable', 'never-heard-from'] : [],
+        ...isAlone ? ['no-quorum', 'no-leader', 'no-leader-known', 'member-unreachable', 'never-heard-from'] : [],
         ...!health.leader_id || has('no-quorum') ? ['not-ready'] : [],
         ...missingOf(health).length ? ['no-fault-tolerated'] : [], ...isEmpty ? ['single-voter'] : []];
     const rows = health.findings.filter((each) => !implied.includes(each.code)).map((each) => findingRow(each, health));
-    if (has('no-quorum')) rows.unshift(noMajority(health));
+    if (isAlone) rows.unshift(noMajority(health));
     return rows.length > 0 && h('section', {'aria-label': 'What is wrong'}, h('ul', {class: 'findings'}, rows));
 }
 

@@ -8,6 +8,7 @@
 
 #include "api/durations.h"
 #include "api/resources/resources.h"
+#include "doctor/alarms.h"
 #include "doctor/examination.h"
 
 namespace gavel::api {
@@ -73,21 +74,16 @@ MemberStatus own_account(const Call& call, const Status& status) {
     return account;
 }
 
-bool is_alarm_of_silence(const std::string& alarm, std::uint64_t id, const std::string& name) {
-    return alarm.starts_with("member " + std::to_string(id) + " (" + name + ") was ") &&
-           alarm.find("heard from") != std::string::npos;
-}
-
 // That a member is missing is found once, and not again in the alarms of all others.
 void drop_alarms_of_silence(MemberStatus& account, const KnownMember& missing) {
     std::erase_if(account.alarms, [&](const std::string& alarm) {
-        return is_alarm_of_silence(alarm, missing.id, missing.name);
+        return doctor::is_alarm_of_silence(alarm, missing.id);
     });
 }
 
 bool misses(const MemberStatus& one, const MemberStatus& other) {
     return std::ranges::any_of(one.alarms, [&](const std::string& alarm) {
-        return is_alarm_of_silence(alarm, other.id, other.name);
+        return doctor::is_alarm_of_silence(alarm, other.id);
     });
 }
 

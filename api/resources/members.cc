@@ -88,6 +88,7 @@ void write_pending(JsonWriter& json, const std::vector<Epoch>& epochs) {
 Response members(const Status& status) {
     JsonWriter json;
     json.open('{').number("epoch", status.epoch).number("alpha", status.alpha);
+    json.number("member_id", status.member_id);
     json.number("leader_id", status.leader_id).key("members").open('[');
     for (const auto& member : status.members) write_member_view(json, member, status);
     json.close(']');

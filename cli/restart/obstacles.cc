@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "doctor/alarms.h"
+
 namespace gavel::cli {
 namespace {
 
@@ -16,7 +18,10 @@ std::string trouble_of(const KnownMember& voter, const MemberStatus& view, std::
         return "has another state";
     }
     if (!voter.is_heard() || !voter.is_connected) return "is not heard from";
-    if (is_alarm("member " + number + " cannot write")) return "cannot write to its disk";
+    const auto is_of_its_disk = [&voter](const std::string& alarm) {
+        return doctor::is_alarm_of_disk(alarm, voter.id);
+    };
+    if (std::ranges::any_of(view.alarms, is_of_its_disk)) return "cannot write to its disk";
     // One that drains answers everything, and is certain to stop.
     if (!voter.is_ready) return "is not ready";
     if (!voter.lag || *voter.lag > KnownMember::lag_limit) return "has not caught up";

@@ -86,6 +86,8 @@ def test_one_full_volume_stops_only_its_member_until_there_is_room(run: Run) -> 
         await_that('it sends watchers on', lambda: full.ask('GET', '/v1/watch?key=w&wait=5s').status == 503)
         assert watcher.read().startswith(b'event: bookmark'), 'the stream has ended'
         await_that('the others know', lambda: other.has_alarm('cannot write to its disk'))
+        await_that('it counts no more', lambda: other.ask('GET', '/v1/health').json()['alive'] == 2)
+        assert full.ask('GET', '/v1/health').json()['alive'] == 2
         assert other.ask('DELETE', f'/v1/members/{other.status()["member_id"]}').status == 409
         elections, full_id = full.metric('gavel_elections_total'), full.status()['member_id']
         assert other.ask('POST', '/v1/leader?force=true', b'{"member_id":%d}' % full_id).status > 500

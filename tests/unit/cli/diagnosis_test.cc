@@ -205,6 +205,32 @@ TEST(Diagnosis, BelievesAlarmsOfSilenceWhateverTheListsSay) {
     EXPECT_EQ(margin_of(survey).tolerated(), 0);
 }
 
+TEST(Diagnosis, CountsNoVoterThatCannotWrite) {
+    for (const char* alarm :
+         {"the volume of the data directory is full: this member waits for room",
+          "a file of the data directory was removed: this member takes no more writes"}) {
+        auto survey = healthy();
+        survey.asked[2].status.alarms = {alarm};
+
+        EXPECT_EQ(margin_of(survey).tolerated(), 0);
+        EXPECT_EQ(diagnose(survey).front().code, "no-fault-tolerated");
+        EXPECT_EQ(diagnose(survey).front().advice,
+                  "See to the disk of n3 first, as the alarms say.");
+
+        lose(survey, 2);
+        EXPECT_EQ(diagnose(survey).front().code, "no-quorum");
+    }
+}
+
+TEST(Diagnosis, BelievesOthersAboutADiskOnlyWhereItsMemberHasNotTold) {
+    auto survey = healthy();
+    survey.asked[0].status.alarms = {"member 3 cannot write to its disk"};
+    EXPECT_EQ(margin_of(survey).tolerated(), 1);
+
+    survey.asked.pop_back();
+    EXPECT_EQ(margin_of(survey).tolerated(), 0);
+}
+
 TEST(Diagnosis, AdvisesARemovalByIdWhereTheNameIsANumber) {
     auto survey = healthy();
     lose(survey, 3);

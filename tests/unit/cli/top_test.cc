@@ -163,21 +163,17 @@ TEST(Top, TakesNoListOfAnotherMemberForThatOfTheOneThatAnswered) {
                 HasSubstr("3 voters, no quorum"));
 }
 
-TEST(Top, BelievesTheListFromAMembersOwnAddressMoreThanABalancers) {
-    const auto own_url = std::make_shared<std::string>();
-    const auto hearing_others = [own_url](const std::string& ago) {
-        return [own_url, ago](const FakeRequest& request) {
-            if (request.target == "/v1/status") return FakeReply{.body = R"({"member_id":1})"};
-            const std::string rest = R"(,"role":"voter","last_contact":")";
-            return FakeReply{.body = R"({"members":[{"member_id":1)" + rest +
-                                     R"(0s","client_address":")" + *own_url +
-                                     R"("},{"member_id":2)" + rest + ago + R"("},{"member_id":3)" +
-                                     rest + ago + "\"}]}"};
-        };
-    };
-    FakeServer own(hearing_others("9s"));
-    FakeServer balancer(hearing_others("0s"));
-    *own_url = own.endpoint().url();
+TEST(Top, KnowsTheListOfAnotherMemberThatHasJustHeardTheOneThatAnswered) {
+    const auto lists = std::make_shared<std::atomic<int>>(0);
+    FakeServer balancer([lists](const FakeRequest& request) {
+        if (request.target == "/v1/status") return FakeReply{.body = R"({"member_id":1})"};
+        const bool is_own = ++*lists % 3 == 0;
+        const std::string rest = R"(,"role":"voter","last_contact":")";
+        const std::string ago = is_own ? "9s" : "0s";
+        return FakeReply{.body = R"({"member_id":)" + std::to_string(is_own ? 1 : 2) +
+                                 R"(,"members":[{"member_id":1)" + rest + R"(0s"},{"member_id":2)" +
+                                 rest + ago + R"("},{"member_id":3)" + rest + ago + "\"}]}"};
+    });
 
     EXPECT_THAT(run({"top", "--interval", "100ms"}, {balancer.endpoint()}).out,
                 HasSubstr("3 voters, no quorum"));

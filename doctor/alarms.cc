@@ -1,0 +1,39 @@
+#include "doctor/alarms.h"
+
+namespace gavel::doctor {
+namespace {
+
+bool is_of_full_volume(const std::string& alarm) {
+    return alarm.starts_with("the volume of the data directory is full");
+}
+
+}  // namespace
+
+bool is_alarm_of_silence(const std::string& alarm, std::uint64_t of_member) {
+    return alarm.starts_with("member " + std::to_string(of_member) + " (") &&
+           alarm.find(" heard from") != std::string::npos;
+}
+
+bool is_alarm_of_own_disk(const std::string& alarm) {
+    return is_of_full_volume(alarm) ||
+           alarm.starts_with("a file of the data directory was removed");
+}
+
+bool is_alarm_of_disk(const std::string& alarm, std::uint64_t of_member) {
+    return alarm.starts_with("member " + std::to_string(of_member) + " cannot write");
+}
+
+bool is_alarm_of_plain(const std::string& alarm) {
+    return alarm.starts_with("--tls is prefer") || alarm.starts_with("--peer-tls is prefer");
+}
+
+std::string advice_on_alarm(const std::string& alarm) {
+    // A member that cannot write does not execute a delete either.
+    if (is_of_full_volume(alarm))
+        return "Remove other files or enlarge the volume. Then delete keys (gavel rm -r FOLDER).";
+    if (alarm.starts_with("the volume of the data directory"))
+        return "Delete keys (gavel rm -r FOLDER), remove other files or enlarge the volume.";
+    return "Look for this alarm in docs/operating.md, and at the log.";
+}
+
+}  // namespace gavel::doctor
