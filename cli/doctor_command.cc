@@ -31,7 +31,10 @@ std::string summary(const Survey& survey) {
         if (member.id == best.status.leader) leader = member.name + " leads";
     }
     const auto members = best.members.size();
-    return std::to_string(members) + (members == 1 ? " member, " : " members, ") + leader + ", " +
+    const std::string head =
+        std::to_string(members) + (members == 1 ? " member, " : " members, ") + leader + ", ";
+    if (margin.lacks_quorum()) return head + "no quorum";
+    return head +
            (margin.unsure > 0 ? "it is not known how many"
                               : std::to_string(std::max(margin.tolerated(), 0L))) +
            " of " + std::to_string(margin.voters) + (margin.voters == 1 ? " voter" : " voters") +

@@ -7,6 +7,10 @@ bool is_of_full_volume(const std::string& alarm) {
     return alarm.starts_with("the volume of the data directory is full");
 }
 
+bool is_of_removed_file(const std::string& alarm) {
+    return alarm.starts_with("a file of the data directory was removed");
+}
+
 }  // namespace
 
 bool is_alarm_of_silence(const std::string& alarm, std::uint64_t of_member) {
@@ -15,8 +19,8 @@ bool is_alarm_of_silence(const std::string& alarm, std::uint64_t of_member) {
 }
 
 bool is_alarm_of_own_disk(const std::string& alarm) {
-    return is_of_full_volume(alarm) ||
-           alarm.starts_with("a file of the data directory was removed");
+    return is_of_full_volume(alarm) || is_of_removed_file(alarm) ||
+           alarm.starts_with("the disk has not finished a write");
 }
 
 bool is_alarm_of_disk(const std::string& alarm, std::uint64_t of_member) {
@@ -33,6 +37,10 @@ std::string advice_on_alarm(const std::string& alarm) {
         return "Remove other files or enlarge the volume. Then delete keys (gavel rm -r FOLDER).";
     if (alarm.starts_with("the volume of the data directory"))
         return "Delete keys (gavel rm -r FOLDER), remove other files or enlarge the volume.";
+    if (is_of_removed_file(alarm)) {
+        return "Do not stop it yet: it may have the last copy. If no other member is whole, run "
+               "gavel backup --stale at its endpoint. Then replace it.";
+    }
     return "Look for this alarm in docs/operating.md, and at the log.";
 }
 

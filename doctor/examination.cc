@@ -116,6 +116,7 @@ Margin margin_of(const Picture& picture) {
         }
     }
     margin.quorum = margin.voters / 2 + 1;
+    margin.running = running.size() + margin.unwritable.size();
     margin.alive = largest_group(running, picture);
     // The one who told may be cut off itself, so it cannot deny the quorum.
     if (picture.alive_told)
@@ -197,8 +198,8 @@ void Examination::contact() {
 std::string Examination::advice_on_lost_majority() const {
     const Margin margin = margin_of(picture_);
     const std::string of_disks = advice_on_disks(margin);
-    if (!of_disks.empty() && margin.alive + margin.unwritable.size() == margin.voters)
-        return of_disks;
+    if (!of_disks.empty() && margin.running == margin.voters)
+        return in_turn(of_disks, picture_.apart.empty() ? "" : "Then mend the network.");
     const std::string of_others =
         picture_.has_tried_all
             ? ""

@@ -34,6 +34,7 @@ struct Margin {
     std::size_t voters = 0;
     std::size_t alive = 0;  // The most that run, can write and hear each other, as far as is known.
     std::size_t quorum = 0;
+    std::size_t running = 0;  // Whether or not they are of use.
     // More that only answer a handshake, as one does that has lost its directory.
     std::size_t unsure = 0;
     // Those that run and cannot write to their disks, so they vote for nothing.

@@ -114,6 +114,7 @@ void Disk::start_log() {
         return;
     }
     log_busy_ = true;
+    log_began_at_ = std::chrono::steady_clock::now();
     ++handed_;
     auto batch = std::make_shared<Batch>(std::exchange(collecting_, {}));
     log_writer_.start([this, batch] {

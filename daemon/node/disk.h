@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <deque>
 #include <functional>
@@ -41,6 +42,11 @@ public:
     // taken, as it must be; the caller sees to it that less comes.
     bool is_overloaded() const { return waiting_bytes_ > waiting_bytes_max; }
     static constexpr std::size_t waiting_bytes_max = 64U << 20;
+    // A batch of the log has been under way for so long that nobody should count on this member.
+    bool stalls() const {
+        return log_busy_ && std::chrono::steady_clock::now() - log_began_at_ >= stall_time;
+    }
+    static constexpr std::chrono::seconds stall_time{10};
     // The log lacks room for much more, and some of it can go once it is in the durable state.
     bool log_is_nearly_full() const { return log_.is_nearly_full(waiting_bytes_); }
 
@@ -134,6 +140,7 @@ private:
     Batch collecting_;
     std::size_t waiting_bytes_ = 0;  // Of what collects and what is being synced.
     bool log_busy_ = false;
+    std::chrono::steady_clock::time_point log_began_at_{};
     std::stop_source stopping_;
     bool keeping_ = false;
     std::stop_source cutting_;    // Of the keeping under way, for work that should not wait for it.

@@ -133,6 +133,8 @@ private:
     void watch_volume();
     std::uint64_t growth_to_commit() const;  // Of the state's file, in bytes, about.
     bool cannot_write() const { return volume_ >= VolumeIs::full; }
+    // It votes for nothing. With a disk that only stalls it still serves what the others choose.
+    bool stands_still() const { return cannot_write() || disk_.stalls(); }
     bool is_left_behind() const;
     bool lacks_room() const;
     bool room_is_tight() const;

@@ -103,7 +103,7 @@ void Node::Impl::tell_room() {
     // What is on its way comes and goes with each commit; the alarm should not.
     if (to_be.is_filling()) filling_until_ = Clock::now() + std::chrono::seconds(3);
     using enum core::VolumeState;
-    core_->on_volume(cannot_write() ? unwritable : to_be.is_short() ? short_of_room : roomy);
+    core_->on_volume(stands_still() ? unwritable : to_be.is_short() ? short_of_room : roomy);
     // The rest of the map is for pages that a commit writes anew before those they replace are
     // free, and for a snapshot beside the state that it takes the place of.
     const bool map_is_full = to_be.state_bytes >= state_bytes_allowed();
@@ -127,8 +127,10 @@ void Node::Impl::add_room_to(api::Status& status) const {
     core::add_alarm_of_use(status.alarms, "the room of the state on this member's disk",
                            status.state_bytes, state_bytes_allowed());
     if (volume_ != VolumeIs::roomy) status.alarms.emplace_back(words_for(volume_));
+    if (disk_.stalls() && !cannot_write())
+        status.alarms.emplace_back("the disk has not finished a write for 10 s or longer");
     for (auto& view : status.members) {
-        if (view.member.id == identity_.member) view.stands_still = cannot_write();
+        if (view.member.id == identity_.member) view.stands_still = stands_still();
     }
     if (cannot_write() && !leaving_) {
         status.ready = false;

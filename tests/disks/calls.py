@@ -182,3 +182,24 @@ def test_a_slow_stop_asks_the_service_manager_for_time(run: Run) -> None:
         await_that('it asks for time', lambda: b'EXTEND_TIMEOUT_USEC' in manager.recv(1000))
         member.seam.disarm()
         assert member.wait() == 0
+
+
+def test_nobody_counts_on_a_voter_whose_disk_stalls(run: Run) -> None:
+    with Cluster(run, seam=True) as cluster:
+        cluster.start()
+        cluster.write('before')
+        leader = cluster.leader()
+        stalled = next(member for member in cluster.members if member is not leader)
+
+        def counted(voters: int) -> bool:
+            return all(each.ask('GET', '/v1/health').json()['alive'] == voters for each in cluster.members)
+
+        await_that('all count three', lambda: counted(3))
+        stalled.seam.arm(1, 'stall', 'sync:root%data%log%journal')
+        cluster.write('meanwhile', through=leader)
+
+        await_that('all count two', lambda: counted(2))
+        assert stalled.has_alarm('has not finished a write')
+        assert leader.ask('DELETE', f'/v1/members/{leader.status()["member_id"]}').status == 409
+        stalled.seam.disarm()
+        await_that('all count three again', lambda: counted(3))
