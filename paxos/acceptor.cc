@@ -29,10 +29,11 @@ Acceptor::Acceptor(std::uint64_t boot, Limits limits, const Durable& restored, S
     for (auto it = restored.log.upper_bound(executed); it != restored.log.end(); ++it) {
         const auto& [slot, entry] = *it;
         const bool chosen = entry.chosen || slot <= restored.chosen_prefix;
-        if (chosen) chosen_[slot] = entry.proposal.value;
-        if (entry.proposal.ballot) accepted_[slot] = entry.proposal;
+        if (chosen) chosen_.emplace_hint(chosen_.end(), slot, entry.proposal.value);
+        if (!entry.proposal.ballot) continue;
+        accepted_.emplace_hint(accepted_.end(), slot, entry.proposal);
+        accepted_bytes_ += entry.proposal.value.command.size();
     }
-    for (const auto& [slot, proposal] : accepted_) accepted_bytes_ += proposal.value.command.size();
     faulty_.insert(restored.faulty.upper_bound(executed), restored.faulty.end());
     check_invariants();
 }

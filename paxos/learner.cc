@@ -11,7 +11,7 @@ Learner::Learner(Limits limits, const Durable& restored, Slot executed)
     : limits_(limits), prefix_(executed), heard_of_(restored.chosen_prefix) {
     for (auto it = restored.log.upper_bound(executed); it != restored.log.end(); ++it) {
         if (it->first <= restored.chosen_prefix || it->second.chosen) {
-            above_[it->first] = it->second.proposal.value;
+            above_.emplace_hint(above_.end(), it->first, it->second.proposal.value);
         }
     }
 }

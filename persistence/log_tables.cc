@@ -79,6 +79,8 @@ LogTables::LogTables(lmdb::Environment environment, Handles tables, const Identi
       mark_table_(tables.marks(owner)),
       written_(found) {
     const Transaction transaction(environment_, Transaction::Kind::read);
+    if (const auto item = lmdb::Cursor(transaction, tables_.meta).first())
+        mapped_ = MappedPages(item->key.data());
     if (const auto item = lmdb::Cursor(transaction, tables_.log).last()) last_ = slot_of(item->key);
 }
 
@@ -230,6 +232,7 @@ Slot LogTables::cut_some(Slot through, std::uint64_t bytes, std::uint64_t freed_
     mark_table_.put_cut(transaction, reached);
     transaction.commit();
     written_.cut = reached;
+    mapped_.release();  // Cuts read every page of the log in turn.
     return reached;
 }
 
@@ -272,6 +275,7 @@ Result<paxos::Durable, StorageError> LogTables::read_above(Slot applied) const {
     if (const Slot hole = hole_below(transaction, applied, marks->cut); hole > Slot{}) {
         log.faulty.insert(hole);
     }
+    mapped_.release();
     return log;
 }
 

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "persistence/lmdb.h"
+#include "persistence/mapped_pages.h"
 #include "persistence/marks.h"
 #include "persistence/record_table.h"
 #include "persistence/storage_error.h"
@@ -110,6 +111,7 @@ private:
     MarkTable mark_table_;
     Marks written_;
     paxos::Slot last_{};  // The largest slot in the table.
+    MappedPages mapped_;
 
     struct Notes {
         std::mutex mutex{};  // Taken within a transaction, if there is one.

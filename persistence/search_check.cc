@@ -13,22 +13,31 @@ std::uintptr_t page_of(const lmdb::Cursor::Item& item) {
 
 }  // namespace
 
+bool SearchCheck::is_found(const lmdb::Cursor::Item& item) const {
+    const auto found = transaction_.find(table_, item.key);
+    return found && found->data() == item.value.data();
+}
+
 // Where keys rise, a search that finds both ends of a page finds all between them.
-bool is_searchable(const lmdb::Transaction& transaction, MDB_dbi table) {
-    const auto is_found = [&](const lmdb::Cursor::Item& item) {
-        const auto found = transaction.find(table, item.key);
-        return found && found->data() == item.value.data();
-    };
-    lmdb::Cursor cursor(transaction, table);
-    std::uint64_t records = 0;
-    for (auto item = cursor.first(); item; ++records) {
-        const auto next = cursor.next();
-        if (next && !transaction.is_before(table, item->key, next->key)) return false;
-        const bool turns_page = next && page_of(*item) != page_of(*next);
-        if (turns_page && !(is_found(*item) && is_found(*next))) return false;
-        item = next;
+void SearchCheck::show(const lmdb::Cursor::Item& item) {
+    if (is_sound_ && records_ > 0) {
+        is_sound_ = transaction_.is_before(table_, last_.key, item.key) &&
+                    (page_of(last_) == page_of(item) || (is_found(last_) && is_found(item)));
     }
-    return records == transaction.entries_of(table);
+    last_ = item;
+    ++records_;
+}
+
+bool SearchCheck::has_passed() const {
+    return is_sound_ && records_ == transaction_.entries_of(table_);
+}
+
+bool is_searchable(const lmdb::Transaction& transaction, MDB_dbi table) {
+    SearchCheck check(transaction, table);
+    lmdb::Cursor cursor(transaction, table);
+    for (auto item = cursor.first(); item && check.may_pass(); item = cursor.next())
+        check.show(*item);
+    return check.has_passed();
 }
 
 std::optional<lmdb::Cursor::Item> seek_surely(lmdb::Cursor& cursor, std::string_view key) {

@@ -13,6 +13,7 @@
 #include "persistence/owner.h"
 #include "persistence/record.h"
 #include "persistence/record_table.h"
+#include "persistence/row_relay.h"
 #include "persistence/search_check.h"
 #include "proto/codec.h"
 
@@ -133,7 +134,7 @@ struct StateStore::Impl {
     void write_table(Transaction& transaction, std::span<const Row> changed);
     Result<std::optional<Globals>, StorageError> read_globals(const Transaction& transaction) const;
     std::optional<StorageError> read_rows(const Transaction& transaction, Table table,
-                                          const std::function<void(Row)>& row) const;
+                                          bool has_views, RowRelay& relay) const;
 
     lmdb::Environment environment;
     const std::uint64_t map_bytes = environment.map_bytes();
@@ -341,22 +342,27 @@ void StateStore::Impl::write_table(Transaction& transaction, std::span<const Row
     }
 }
 
-Result<std::optional<Globals>, StorageError> StateStore::load(
-    const std::function<void(Row)>& row) const {
+Result<std::optional<Globals>, StorageError> StateStore::load(const std::function<void(Row)>& row,
+                                                              const TakeKey& key) const {
     try {
         const Transaction transaction(impl_->environment, Transaction::Kind::read);
         if (has_stray_key(transaction, impl_->meta)) throw DiskError{"find a row", MDB_CORRUPTED};
         auto globals = impl_->read_globals(transaction);
         if (!globals || !*globals) return globals;
-        for (const auto& each : std::span(row_tables).first(impl_->tables.count)) {
-            if (const auto error = impl_->read_rows(transaction, each.table, row)) return *error;
-        }
-        // Or later commits would put rows beside those that they are to replace.
-        const auto is_sound = [&](MDB_dbi table) { return is_searchable(transaction, table); };
-        if (!std::ranges::all_of(impl_->tables.present(), is_sound) ||
-            !is_sound(impl_->tables.pieces)) {
+        std::optional<StorageError> error;
+        const auto read = [&](RowRelay& relay) {
+            for (const auto& each : std::span(row_tables).first(impl_->tables.count)) {
+                const bool has_views = each.table == Table::keys && key != nullptr;
+                if (!error) error = impl_->read_rows(transaction, each.table, has_views, relay);
+            }
+        };
+        RowRelay::run(read, [&](RowRelay::Item& item) {
+            if (auto* whole = std::get_if<Row>(&item)) return row(std::move(*whole));
+            key(std::get<statemachine::KeyView>(item));
+        });
+        if (error) return *error;
+        if (!is_searchable(transaction, impl_->tables.pieces))
             throw DiskError{"find a row", MDB_CORRUPTED};
-        }
         return globals;
     } catch (const DiskError& error) {
         return StorageError{explain(state_environment, error)};
@@ -379,14 +385,23 @@ Result<std::optional<Globals>, StorageError> StateStore::Impl::read_globals(
 }
 
 std::optional<StorageError> StateStore::Impl::read_rows(const Transaction& transaction, Table table,
-                                                        const std::function<void(Row)>& row) const {
+                                                        bool has_views, RowRelay& relay) const {
     const std::size_t index = index_of(table);
+    SearchCheck search(transaction, tables.rows[index]);
     lmdb::Cursor cursor(transaction, tables.rows[index]);
     std::uint64_t position = 0;
     std::string room;
     for (auto item = cursor.first(); item; item = cursor.next()) {
         ++position;
         const auto payload = rows[index]->open(transaction, *item, room);
+        // The next row that stands in pieces takes the room.
+        const bool stays = payload && payload->data() != room.data();
+        const auto view = stays && has_views ? proto::view_key_row(*payload) : std::nullopt;
+        if (view && view->key == item->key) {
+            relay.add(*view);
+            search.show(*item);
+            continue;
+        }
         auto value = payload ? proto::decode_row(table, *payload)
                              : Result<RowValue>(make_error_code(boost::system::errc::bad_message));
         if (!value) {
@@ -394,8 +409,11 @@ std::optional<StorageError> StateStore::Impl::read_rows(const Transaction& trans
                                 row_tables[index].name +
                                 "' is damaged: remove this member and let it join anew, empty"};
         }
-        row({{table, std::string(item->key)}, std::move(*value)});
+        relay.add(Row{{table, std::string(item->key)}, std::move(*value)});
+        search.show(*item);
     }
+    // Or later commits would put rows beside those that they are to replace.
+    if (!search.has_passed()) throw DiskError{"find a row", MDB_CORRUPTED};
     return std::nullopt;
 }
 

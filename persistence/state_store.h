@@ -11,6 +11,7 @@
 #include "persistence/log_store.h"
 #include "persistence/storage_error.h"
 #include "proto/peer_message.h"
+#include "statemachine/key_view.h"
 #include "statemachine/state.h"
 
 namespace gavel::persistence {
@@ -78,8 +79,10 @@ public:
 
     // Calls `row` for each row, in key order; gives the globals, or none for a fresh store. Every
     // record is verified; an error names the first that is corrupt.
+    // Where `key` is given, it may get a key in place of `row`; the view ends with the call.
+    using TakeKey = std::function<void(const statemachine::KeyView&)>;
     Result<std::optional<statemachine::Globals>, StorageError> load(
-        const std::function<void(statemachine::Row)>& row) const;
+        const std::function<void(statemachine::Row)>& row, const TakeKey& key = {}) const;
 
     // Takes the pages that load() has read of a large state out of this process's memory.
     void release_pages();

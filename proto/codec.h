@@ -9,6 +9,7 @@
 #include "paxos/records.h"
 #include "proto/peer_message.h"
 #include "statemachine/commands.h"
+#include "statemachine/key_view.h"
 #include "statemachine/limits.h"
 #include "statemachine/state.h"
 
@@ -46,6 +47,8 @@ Result<paxos::LogEntry> decode_log_entry(std::string_view bytes);
 // The value of a row that is present.
 std::string encode(const statemachine::RowValue& value);
 Result<statemachine::RowValue> decode_row(statemachine::Table table, std::string_view bytes);
+// The row of a key without a copy. None: only decode_row() can tell what these bytes are.
+std::optional<statemachine::KeyView> view_key_row(std::string_view bytes);
 std::string encode(const statemachine::Globals& globals);
 Result<statemachine::Globals> decode_globals(std::string_view bytes);
 

@@ -1,9 +1,13 @@
 #pragma once
 
 #include <array>
+#include <boost/endian/conversion.hpp>
 #include <cstddef>
 #include <cstdint>
+#include <cstring>
 #include <string_view>
+
+#include "base/hash.h"
 
 namespace gavel::statemachine {
 
@@ -12,15 +16,24 @@ namespace gavel::statemachine {
 // value is never copied.
 class Digest {
 public:
-    Digest& number(std::uint64_t value);
+    [[gnu::always_inline]] Digest& number(std::uint64_t value) {
+        boost::endian::native_to_little_inplace(value);
+        std::memcpy(room_for(sizeof value), &value, sizeof value);
+        return *this;
+    }
     Digest& text(std::string_view text);
 
-    std::uint64_t value() const;
+    std::uint64_t value() const { return hash64({buffer_.data(), used_}, folded_); }
 
 private:
-    char* room_for(std::size_t bytes);
+    [[gnu::always_inline]] char* room_for(std::size_t bytes) {
+        if (used_ + bytes > buffer_.size()) fold();
+        used_ += bytes;
+        return buffer_.data() + used_ - bytes;
+    }
+    void fold();
 
-    std::array<char, 256> buffer_{};
+    std::array<char, 256> buffer_;  // Only what is used is ever read.
     std::size_t used_{};
     std::uint64_t folded_{};  // Of the buffers filled before this one.
 };

@@ -1,9 +1,11 @@
 #include "statemachine/keys.h"
 
 #include <algorithm>
+#include <iterator>
 #include <optional>
 
 #include "base/invariant.h"
+#include "statemachine/row_hash.h"
 
 namespace gavel::statemachine {
 
@@ -54,31 +56,31 @@ Ptr<KeyValue> successor(const Step& step, const Ptr<KeyValue>& old, const PutOpe
 }
 
 Outcome Keys::put(Step& step, const PutKey& command) {
-    const auto at = place_of(command.key);
-    const bool exists = at != keys_.end();
+    KeptKey* at = place_of(command.key);
+    const bool exists = at != nullptr;
     if (command.session != 0 && !sessions_.contains(command.session)) {
         return SessionNotFound{command.session};
     }
-    const Revision present = exists ? at->value->modified : 0;
+    const Revision present = exists ? at->modified() : 0;
     if (!holds(command.precondition, present)) return PreconditionFailed{present};
 
-    const KeyChange change{exists ? at->value : nullptr,
-                           successor(step, exists ? at->value : nullptr,
-                                     {command.key, command.value, command.content_type,
-                                      command.session, command.schema})};
+    KeyChange change{.before = exists ? at->copy() : nullptr};
+    change.after = successor(
+        step, change.before,
+        {command.key, command.value, command.content_type, command.session, command.schema});
     if (const auto refused = refusal(step, {&change, 1})) return *refused;
     this->change(step, at, change);
     return KeyPut{.version = change.after->version, .created = !exists};
 }
 
 Outcome Keys::remove(Step& step, const DeleteKey& command) {
-    const auto at = place_of(command.key);
-    const bool exists = at != keys_.end();
-    const Revision present = exists ? at->value->modified : 0;
+    KeptKey* at = place_of(command.key);
+    const bool exists = at != nullptr;
+    const Revision present = exists ? at->modified() : 0;
     if (!holds(command.precondition, present)) return PreconditionFailed{present};
     if (!exists) return KeyNotFound{};
 
-    change(step, at, {at->value, nullptr});
+    change(step, at, {at->copy(), nullptr});
     return KeyDeleted{};
 }
 
@@ -87,11 +89,7 @@ Outcome Keys::remove_prefix(Step& step, const DeletePrefix& command) {
     if (auto itself = find(command.key)) doomed.insert(doomed.begin(), std::move(itself));
     if (doomed.empty()) return KeyNotFound{};
     if (doomed.size() > limits_.deleted_at_once) return TooMuch{TooMuch::What::keys_deleted};
-    auto at = keys_.end();
-    for (const auto& value : doomed) {
-        if (at == keys_.end() || at->value != value) at = place_of(value->key);
-        change(step, at++, {value, nullptr});
-    }
+    for (const auto& value : doomed) change(step, search(value->key), {value, nullptr});
     return PrefixDeleted{doomed.size()};
 }
 
@@ -120,12 +118,12 @@ std::size_t Keys::end_session(Step& step, SessionId session, std::size_t most) {
     const auto of = ephemeral_.find(session);
     if (of == ephemeral_.end()) return 0;
     // Copied: what is done below takes the set apart.
-    std::vector<const Entry*> entries;
-    for (const Entry* entry : of->second) {
+    std::vector<const KeptKey*> entries;
+    for (const KeptKey* entry : of->second) {
         if (entries.size() == most) break;
         entries.push_back(entry);
     }
-    for (const Entry* entry : entries) change(step, {entry->value, nullptr});
+    for (const KeptKey* entry : entries) change(step, {entry->copy(), nullptr});
     return entries.size();
 }
 
@@ -165,26 +163,23 @@ void Keys::change(Step& step, const KeyChange& change) {
     this->change(step, place_of(change.key()), change);
 }
 
-void Keys::change(Step& step, Table::const_iterator at, const KeyChange& change) {
+void Keys::change(Step& step, KeptKey* at, const KeyChange& change) {
     const auto& before = change.before;
     const auto after = versions_.note(step, before, change.after);
+    // Not kept with each key: its past has just been hashed, so the value is in the cache.
+    const std::uint64_t replaced = before ? row_hash(view_of(*before)) : 0;
     if (before) leave(*at);
     if (!after) {
         step.events.emplace_back(KeyDeletedEvent{before->key, before->version});
-        step.rows.erase(key_row(before->key), at->hash);
+        step.rows.erase(key_row(before->key), replaced);
         index_.erase(before->key);
-        keys_.erase(at);
+        keys_.erase(std::string_view(before->key));
         return count(change);
     }
     step.events.emplace_back(KeyPutEvent{after});
-    const std::uint64_t hash = step.rows.put(key_row(after->key), after, before ? at->hash : 0);
-    if (before) {
-        at->value = after;
-        at->hash = hash;
-    } else {
-        at = keys_.insert(Entry{after, hash}).first;
-        index_.insert(at);
-    }
+    step.rows.put(key_row(after->key), after, replaced);
+    if (!before) at = keys_.insert(KeptKey::named(after->key)).first->get();
+    at->set(view_of(*after), after->value, labels_);
     join(*at);
     count(change);
 }
@@ -207,44 +202,55 @@ void Keys::count(const KeyChange& change) {
 
 void Keys::walk(std::string_view from, const Tally::Visit& visit) const {
     for (auto at = keys_.lower_bound(from); at != keys_.end(); ++at) {
-        if (!visit(at->name(), static_cast<std::uint64_t>(signed_footprint(at->value)))) return;
+        if (!visit((*at)->name(), (*at)->bytes())) return;
     }
 }
 
-void Keys::join(const Entry& entry) {
-    if (entry.value->session != 0) ephemeral_[entry.value->session].insert(&entry);
+void Keys::join(const KeptKey& key) {
+    if (key.session() != 0) ephemeral_[key.session()].insert(&key);
 }
 
-void Keys::leave(const Entry& entry) {
-    if (entry.value->session == 0) return;
-    const auto of = ephemeral_.find(entry.value->session);
-    of->second.erase(&entry);
+void Keys::leave(const KeptKey& key) {
+    if (key.session() == 0) return;
+    const auto of = ephemeral_.find(key.session());
+    of->second.erase(&key);
     if (of->second.empty()) ephemeral_.erase(of);
 }
 
-void Keys::load(Ptr<KeyValue> value, std::uint64_t hash) {
-    const std::string_view name = value->key;
-    const auto bytes = static_cast<std::uint64_t>(signed_footprint(value));
+void Keys::load(const KeyView& key, Bytes value) {
+    KeptKey::Owned made = KeptKey::named(key.key);
+    made->set(key, std::move(value), labels_);
     const std::size_t before = keys_.size();
-    join(*keys_.insert(keys_.end(), Entry{std::move(value), hash}));
-    if (keys_.size() > before) tally_.add(name, bytes);
+    const auto at = keys_.insert(keys_.end(), std::move(made));
+    if (keys_.size() == before) return;
+    join(**at);
+    if (std::next(at) == keys_.end()) {
+        tally_.append(key.key, (*at)->bytes());
+    } else {
+        tally_.add(key.key, (*at)->bytes());
+    }
 }
 
 bool Keys::finish_load() {
-    index_.reserve(keys_.size());
-    for (auto at = keys_.begin(); at != keys_.end(); ++at) index_.insert(at);
     return std::ranges::all_of(ephemeral_,
                                [this](const auto& of) { return sessions_.may_own(of.first); });
 }
 
-Keys::Table::const_iterator Keys::place_of(std::string_view key) const {
-    const auto* found = index_.find(key);
-    return found != nullptr ? *found : keys_.end();
+KeptKey* Keys::place_of(std::string_view key) const {
+    if (const auto* known = index_.find(key)) return *known;
+    KeptKey* found = search(key);
+    if (found != nullptr) index_.insert(found);
+    return found;
+}
+
+KeptKey* Keys::search(std::string_view key) const {
+    const auto at = keys_.find(key);
+    return at != keys_.end() ? at->get() : nullptr;
 }
 
 Ptr<KeyValue> Keys::find(std::string_view key) const {
-    const auto at = place_of(key);
-    return at == keys_.end() ? nullptr : at->value;
+    const KeptKey* at = place_of(key);
+    return at != nullptr ? at->copy() : nullptr;
 }
 
 std::size_t Keys::count_of(SessionId session) const {
@@ -256,7 +262,7 @@ std::vector<std::string_view> Keys::names_of(SessionId session) const {
     std::vector<std::string_view> names;
     const auto of = ephemeral_.find(session);
     if (of == ephemeral_.end()) return names;
-    for (const Entry* entry : of->second) names.push_back(entry->name());
+    for (const KeptKey* entry : of->second) names.push_back(entry->name());
     return names;
 }
 
@@ -266,26 +272,29 @@ std::vector<Ptr<KeyValue>> Keys::list(std::string_view prefix, std::string_view 
     const bool from_prefix = after.empty() || after < prefix;
     auto at = from_prefix ? keys_.lower_bound(prefix) : keys_.upper_bound(after);
     for (; at != keys_.end() && found.size() < limit; ++at) {
-        if (!at->name().starts_with(prefix)) break;
-        found.push_back(at->value);
+        if (!(*at)->name().starts_with(prefix)) break;
+        found.push_back((*at)->copy());
     }
     return found;
 }
 
 void Keys::append_rows(std::vector<Row>& rows) const {
-    for (const Entry& entry : keys_) rows.push_back({key_row(entry.value->key), entry.value});
+    for (const KeptKey::Owned& key : keys_) rows.push_back({key_row(key->name()), key->copy()});
 }
 
 void Keys::check_invariants() const {
     Use use;
     std::size_t ephemeral = 0;
-    for (const Entry& entry : keys_) {
+    std::size_t indexed = 0;
+    for (const KeptKey::Owned& key : keys_) {
         ++use.keys;
-        use.bytes += static_cast<std::uint64_t>(signed_footprint(entry.value));
-        if (entry.value->session != 0) ++ephemeral;
-        invariant(find(entry.name()) == entry.value, "a key is found by its name");
+        use.bytes += key->bytes();
+        if (key->session() != 0) ++ephemeral;
+        const auto* known = index_.find(key->name());
+        invariant(known == nullptr || *known == key.get(), "a key is found by its name");
+        if (known != nullptr) ++indexed;
     }
-    invariant(index_.size() == keys_.size(), "nothing else is found");
+    invariant(index_.size() == indexed, "nothing else is found");
     invariant(use == tally_.all(), "the keys and their bytes are counted");
     tally_.check_invariants();
     invariant(keys_.size() <= limits_.keys, "there are no more keys than allowed");
@@ -294,8 +303,8 @@ void Keys::check_invariants() const {
         invariant(sessions_.may_own(session), "an ephemeral key does not outlive its session");
         invariant(entries.size() <= limits_.keys_per_session,
                   "a session has no more keys than allowed");
-        for (const Entry* entry : entries) {
-            invariant(entry->value->session == session, "a key ends with its own session");
+        for (const KeptKey* entry : entries) {
+            invariant(entry->session() == session, "a key ends with its own session");
         }
     }
     invariant(ephemeral == 0, "each ephemeral key is known by its session");

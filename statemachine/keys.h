@@ -1,5 +1,7 @@
 #pragma once
 
+#include <absl/container/btree_set.h>
+
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -9,6 +11,7 @@
 #include <vector>
 
 #include "statemachine/commands.h"
+#include "statemachine/kept_key.h"
 #include "statemachine/limits.h"
 #include "statemachine/name_index.h"
 #include "statemachine/quotas.h"
@@ -64,10 +67,12 @@ public:
     // Makes a change that was not refused.
     void change(Step& step, const KeyChange& change);
 
-    void load(Ptr<KeyValue> value, std::uint64_t hash);
+    // `value` has the bytes of `key.value`.
+    void load(const KeyView& key, Bytes value);
     // False: a key is of a session that is not there.
     [[nodiscard]] bool finish_load();
 
+    // These two make copies, which share only the texts.
     Ptr<KeyValue> find(std::string_view key) const;
     std::vector<Ptr<KeyValue>> list(std::string_view prefix, std::string_view after,
                                     std::size_t limit) const;
@@ -81,44 +86,39 @@ public:
     void check_invariants() const;
 
 private:
-    // A set and not a map, because the name is in the value already: with millions of keys a
-    // second copy of it is felt. A put replaces the value by one of the same name, so the order
-    // stays.
-    struct Entry {
-        mutable Ptr<KeyValue> value{};
-        mutable std::uint64_t hash{};
-        std::string_view name() const { return value->key; }
+    struct NameOf {
+        std::string_view operator()(std::string_view name) const { return name; }
+        std::string_view operator()(const KeptKey* key) const { return key->name(); }
+        std::string_view operator()(const KeptKey::Owned& key) const { return key->name(); }
     };
     struct ByName {
         using is_transparent = void;
-        bool operator()(const Entry& a, const Entry& b) const { return a.name() < b.name(); }
-        bool operator()(const Entry& a, std::string_view b) const { return a.name() < b; }
-        bool operator()(std::string_view a, const Entry& b) const { return a < b.name(); }
-        bool operator()(const Entry* a, const Entry* b) const { return a->name() < b->name(); }
-    };
-    using Table = std::set<Entry, ByName>;
-    struct NameAt {
-        std::string_view operator()(Table::const_iterator at) const { return at->name(); }
+        bool operator()(const auto& one, const auto& other) const {
+            return NameOf{}(one) < NameOf{}(other);
+        }
     };
 
-    Table::const_iterator place_of(std::string_view key) const;  // The end: there is no such key.
+    KeptKey* place_of(std::string_view key) const;  // Null: there is no such key.
+    KeptKey* search(std::string_view key) const;    // The same, without the index.
     // `at` is its place_of().
-    void change(Step& step, Table::const_iterator at, const KeyChange& change);
+    void change(Step& step, KeptKey* at, const KeyChange& change);
     void count(const KeyChange& change);
     void walk(std::string_view from, const Tally::Visit& visit) const;
-    void join(const Entry& entry);
-    void leave(const Entry& entry);
+    void join(const KeptKey& key);
+    void leave(const KeptKey& key);
 
     const Limits& limits_;
     const Sessions& sessions_;
     Versions& versions_;
     Quotas& quotas_;
     const Schemas& schemas_;
-    Table keys_;
-    NameIndex<Table::const_iterator, NameAt> index_;  // Of all keys, once they are loaded.
+    LatestLabels labels_;
+    absl::btree_set<KeptKey::Owned, ByName> keys_;
+    // Of the keys that were looked up. The others cost neither memory nor time at a start.
+    mutable NameIndex<KeptKey*, NameOf> index_;
     // Of names and values together.
     Tally tally_{[this](std::string_view from, const Tally::Visit& visit) { walk(from, visit); }};
-    std::map<SessionId, std::set<const Entry*, ByName>> ephemeral_;
+    std::map<SessionId, std::set<const KeptKey*, ByName>> ephemeral_;
 };
 
 }  // namespace gavel::statemachine

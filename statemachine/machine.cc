@@ -114,6 +114,11 @@ public:
                    std::move(row.value));
     }
 
+    void load(const KeyView& key) {
+        rows_.load(key);
+        keys_.load(key, Bytes(key.value));
+    }
+
     bool finish_load(const Globals& globals) {
         globals_ = globals;
         history_.set_floor(globals.history_floor);
@@ -443,7 +448,9 @@ private:
     void place(Ptr<Lock> value, std::uint64_t hash) { locks_.load(std::move(value), hash); }
     void place(Ptr<Waiter> value, std::uint64_t) { locks_.load(std::move(value)); }
     void place(Ptr<Holder> value, std::uint64_t hash) { locks_.load(std::move(value), hash); }
-    void place(Ptr<KeyValue> value, std::uint64_t hash) { keys_.load(std::move(value), hash); }
+    void place(const Ptr<KeyValue>& value, std::uint64_t) {
+        keys_.load(view_of(*value), value->value);
+    }
     void place(Ptr<Change> value, std::uint64_t hash) { history_.load(std::move(value), hash); }
     void place(Ptr<RequestRecord> value, std::uint64_t hash) {
         requests_.load(std::move(value), hash);
@@ -472,6 +479,7 @@ Applied Machine::apply(Revision slot, const Entry& entry) { return impl_->apply(
 void Machine::apply_noop(Revision slot) { impl_->advance(slot); }
 
 void Machine::load(Row row) { impl_->load(std::move(row)); }
+void Machine::load_key(const KeyView& key) { impl_->load(key); }
 bool Machine::finish_load(const Globals& globals) { return impl_->finish_load(globals); }
 
 const Globals& Machine::globals() const { return impl_->globals_; }
@@ -609,8 +617,8 @@ std::vector<Ptr<KeyValue>> Machine::keys(std::string_view prefix, std::string_vi
     return impl_->keys_.list(prefix, after, limit);
 }
 std::size_t Machine::name_count(std::string_view prefix, std::size_t most) const {
-    return std::min(most, keys(prefix, {}, most).size() +
-                              impl_->versions_.list_deleted(prefix, {}, most).size());
+    return std::min(most,
+                    key_count(prefix) + impl_->versions_.list_deleted(prefix, {}, most).size());
 }
 bool Machine::has_executed(const RequestId& request) const {
     return impl_->requests_.find(request) != nullptr;

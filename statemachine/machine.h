@@ -12,6 +12,7 @@
 
 #include "base/result.h"
 #include "statemachine/commands.h"
+#include "statemachine/key_view.h"
 #include "statemachine/limits.h"
 #include "statemachine/outcomes.h"
 #include "statemachine/past.h"
@@ -57,6 +58,7 @@ public:
     // False from finish_load: the rows' hash differs from what the globals say, or no commands can
     // have left such epochs.
     void load(Row row);
+    void load_key(const KeyView& key);  // The same as its row, and quicker.
     [[nodiscard]] bool finish_load(const Globals& globals);
 
     const Globals& globals() const;

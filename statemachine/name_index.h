@@ -47,11 +47,6 @@ public:
         size_ -= shards_[sought.shard()].erase(sought);
     }
 
-    void reserve(std::size_t names) {
-        if (names < shards_.size()) return;
-        for (Shard& shard : shards_) shard.reserve(names / shards_.size());
-    }
-
     std::size_t size() const { return size_; }
 
 private:

@@ -1,5 +1,7 @@
 #include "statemachine/row_hash.h"
 
+#include <boost/mp11/algorithm.hpp>
+
 #include "base/complete.h"
 #include "statemachine/digest.h"
 
@@ -93,9 +95,10 @@ struct Fields {
         add_if_set(digest, 14, waiter.member);
     }
 
-    void add(const KeyValue& value) {
-        static_assert(fields_of<KeyValue> == 13);
-        digest.text(value.key).text(value.value.view()).text(value.content_type);
+    void add(const KeyValue& value) { add(view_of(value)); }
+    void add(const KeyView& value) {
+        static_assert(fields_of<KeyView> == 13);
+        digest.text(value.key).text(value.value).text(value.content_type);
         digest.text(value.author).number(value.created).number(value.modified);
         digest.number(value.version).number(unsigned_of(value.modified_at));
         digest.number(value.session);
@@ -386,6 +389,14 @@ std::uint64_t row_hash(const RowKey& key, const RowValue& value) {
     Digest digest;
     digest.number(ordinal(key.table)).text(key.key);
     Fields{digest}.add(value);
+    return digest.value();
+}
+
+std::uint64_t row_hash(const KeyView& key) {
+    Digest digest;
+    digest.number(ordinal(Table::keys)).text(key.key);
+    digest.number(boost::mp11::mp_find<RowValue, Ptr<KeyValue>>::value);
+    Fields{digest}.add(key);
     return digest.value();
 }
 

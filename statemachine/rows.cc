@@ -134,6 +134,8 @@ std::uint64_t Rows::load(const RowKey& key, const RowValue& value) {
     return hash;
 }
 
+void Rows::load(const KeyView& key) { hash_ += row_hash(key); }
+
 std::vector<Row> Rows::take_changed() {
     std::vector<Row> taken;
     taken.reserve(changed_.size());

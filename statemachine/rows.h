@@ -4,6 +4,7 @@
 #include <string_view>
 #include <vector>
 
+#include "statemachine/key_view.h"
 #include "statemachine/state.h"
 
 namespace gavel::statemachine {
@@ -39,6 +40,7 @@ public:
 
     // A row that is there already: enters the sum only. Returns its hash.
     std::uint64_t load(const RowKey& key, const RowValue& value);
+    void load(const KeyView& key);
 
     // What changed since the last take: each row once, with its final value, ordered by key.
     std::vector<Row> take_changed();

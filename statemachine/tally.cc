@@ -40,6 +40,14 @@ void Tally::add(std::string_view name, std::uint64_t bytes) {
     if (block->second.keys > 2 * block_keys) split(block);
 }
 
+void Tally::append(std::string_view name, std::uint64_t bytes) {
+    auto last = std::prev(blocks_.end());
+    if (name < last->first) return add(name, bytes);  // Its block has lost its names.
+    if (last->second.keys >= block_keys) last = blocks_.emplace_hint(blocks_.end(), name, Use{});
+    add_to(last->second, {1, bytes});
+    add_to(all_, {1, bytes});
+}
+
 void Tally::replace(std::string_view name, std::uint64_t before, std::uint64_t after) {
     if (after == before) return;
     block_of(name)->second.bytes += after - before;

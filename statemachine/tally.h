@@ -31,6 +31,8 @@ public:
 
     // The table has the name already.
     void add(std::string_view name, std::uint64_t bytes);
+    // The same for a name that is greater than all others, without a walk.
+    void append(std::string_view name, std::uint64_t bytes);
     void replace(std::string_view name, std::uint64_t before, std::uint64_t after);
     void remove(std::string_view name, std::uint64_t bytes);
 

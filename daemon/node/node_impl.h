@@ -41,7 +41,7 @@ namespace gavel::daemon {
 class Node::Impl {
 public:
     Impl(Options options, persistence::LogStore log, persistence::StateStore state,
-         statemachine::Machine machine, paxos::Durable durable);
+         statemachine::Machine machine, paxos::Durable durable, std::set<paxos::Slot> undecodable);
 
     Result<std::uint16_t, ConfigError> listen() { return peers_->listen(options_.peer_listen); }
     void note_first_state() { note_access(*machine_); }

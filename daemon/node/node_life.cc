@@ -2,6 +2,7 @@
 
 #include <boost/asio/post.hpp>
 #include <cstdlib>
+#include <future>
 
 #include "base/thread_name.h"
 #include "core/roster.h"
@@ -13,6 +14,31 @@
 #include "persistence/failure.h"
 
 namespace gavel::daemon {
+namespace {
+
+// What the log holds beyond the state.
+struct Tail {
+    Result<paxos::Durable, persistence::StorageError> durable;
+    Slots undecodable{};
+};
+
+Tail read_tail(persistence::LogStore& log, std::uint64_t applied, std::uint64_t replaced) {
+    Tail tail{log.recover({applied}, {replaced})};
+    if (tail.durable) tail.undecodable = undecodable_in(*tail.durable);
+    return tail;
+}
+
+// While the state is loaded. Not where that would cut the log: the state may yet be refused.
+std::future<Tail> read_log_ahead(persistence::LogStore& log, const persistence::StateStore& state) {
+    const auto stored = state.snapshot();
+    if (!stored || *stored == nullptr || state.replaced() >= log.oldest().number) return {};
+    return std::async(std::launch::async, [&log, applied = (*stored)->globals().applied] {
+        name_thread("gaveld-load");
+        return read_tail(log, applied, 0);
+    });
+}
+
+}  // namespace
 
 // ---- Beginning ----------------------------------------------------------------------------------
 
@@ -21,7 +47,10 @@ Result<std::unique_ptr<Node>, persistence::StorageError> Node::open(Options opti
                                                                     persistence::StateStore state) {
     statemachine::Machine machine(options.state_limits, log.identity().alpha,
                                   options.initial_members);
-    const auto globals = state.load([&](statemachine::Row row) { machine.load(std::move(row)); });
+    auto ahead = read_log_ahead(log, state);
+    const auto globals =
+        state.load([&](statemachine::Row row) { machine.load(std::move(row)); },
+                   [&](const statemachine::KeyView& key) { machine.load_key(key); });
     if (!globals) return globals.error();
     if (*globals && !machine.finish_load(**globals)) {
         return persistence::StorageError{.what =
@@ -29,6 +58,7 @@ Result<std::unique_ptr<Node>, persistence::StorageError> Node::open(Options opti
                                              "(its hash or its epochs are wrong)",
                                          .is_final = true};
     }
+    if (ahead.valid()) ahead.wait();
     // A state is written only behind the entries that led to it.
     if (machine.applied() > std::max(log.last().number, state.replaced())) {
         return persistence::StorageError{
@@ -38,12 +68,14 @@ Result<std::unique_ptr<Node>, persistence::StorageError> Node::open(Options opti
             .is_final = true};
     }
     state.release_pages();
-    auto durable = log.recover({machine.applied()}, {state.replaced()});
+    auto [durable, undecodable] =
+        ahead.valid() ? ahead.get() : read_tail(log, machine.applied(), state.replaced());
     if (!durable) return durable.error();
     if (const auto tell = std::exchange(options.on_recovered, {})) tell();
 
-    auto impl = std::make_unique<Impl>(std::move(options), std::move(log), std::move(state),
-                                       std::move(machine), std::move(*durable));
+    auto impl =
+        std::make_unique<Impl>(std::move(options), std::move(log), std::move(state),
+                               std::move(machine), std::move(*durable), std::move(undecodable));
     impl->note_first_state();
     auto port = impl->listen();
     if (!port) return persistence::StorageError{port.error().what};
@@ -52,7 +84,7 @@ Result<std::unique_ptr<Node>, persistence::StorageError> Node::open(Options opti
 }
 
 Node::Impl::Impl(Options options, persistence::LogStore log, persistence::StateStore state,
-                 statemachine::Machine machine, paxos::Durable durable)
+                 statemachine::Machine machine, paxos::Durable durable, Slots undecodable)
     : options_(std::move(options)),
       boot_(log.boot()),
       identity_(log.identity()),
@@ -88,6 +120,7 @@ Node::Impl::Impl(Options options, persistence::LogStore log, persistence::StateS
                   full_until_ = Clock::now() + std::chrono::seconds(could_remember_ ? 0 : 5);
               }),
       timer_(io_) {
+    undecodable_ = std::move(undecodable);
     disk_.released = [this](std::vector<core::Outgoing> messages) { release(std::move(messages)); };
     options_.client_address =
         without_wildcard(options_.client_address, book_.own(), options_.host_name);
@@ -191,7 +224,6 @@ void Node::Impl::make_core() {
     disk_.allow_waiting(true);  // Not before: a founder writes on this thread.
     note_schemas(*machine_);
     note_access(*machine_);
-    undecodable_ = undecodable_in(durable_);
     core_.emplace(std::move(config), std::move(*machine_), durable_, monotonic_now(), wall_now());
     machine_.reset();
     durable_ = {};
@@ -254,6 +286,7 @@ void Node::Impl::begin_anew(Disk::Fresh fresh) {
     if (!fresh.durable) end(fresh.durable.error().what);
     boot_ = fresh.boot;
     durable_ = std::move(*fresh.durable);
+    undecodable_ = undecodable_in(durable_);
     log::info("installed a snapshot", {{"slot", machine_->applied()}, {"boot", boot_}});
 
     peers_->begin_anew(hello(), addresses());

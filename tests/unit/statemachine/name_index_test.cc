@@ -31,7 +31,6 @@ TEST(NameIndex, FindsWhatASetWouldWhileItGrowsAndShrinks) {
             index.erase(**found);
             expected.erase(name);
         }
-        if (step == 5'000) index.reserve(20'000);
         ASSERT_EQ(index.size(), expected.size());
     }
 }

@@ -19,6 +19,10 @@ public:
         tally_.replace(name, at->second, bytes);
         at->second = bytes;
     }
+    void append(const std::string& name, std::uint64_t bytes) {
+        table_.emplace(name, bytes);
+        tally_.append(name, bytes);
+    }
     void erase(const std::string& name) {
         const auto at = table_.find(name);
         if (at == table_.end()) return;
@@ -59,6 +63,16 @@ TEST(Tally, CountsWhatHasAPrefix) {
     EXPECT_EQ(counted.tally().with_prefix("app"), (Use{3, 14}));
     EXPECT_EQ(counted.tally().with_prefix("b"), (Use{}));
     EXPECT_EQ(counted.tally().with_prefix(""), (Use{5, 31}));
+}
+
+TEST(Tally, CountsNamesInOrderWithoutAWalk) {
+    Counted counted;
+    for (int number = 10'000; number < 15'000; ++number) counted.append(std::to_string(number), 2);
+
+    EXPECT_EQ(counted.visited(), 0U);
+    counted.tally().check_invariants();
+    for (const char* prefix : {"", "10", "11", "1102", "14", "15"})
+        EXPECT_EQ(counted.tally().with_prefix(prefix), counted.recount(prefix)) << prefix;
 }
 
 TEST(Tally, KnowsPrefixesThatNoTextFollows) {

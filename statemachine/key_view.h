@@ -1,0 +1,46 @@
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "base/complete.h"
+#include "statemachine/state.h"
+
+namespace gavel::statemachine {
+
+// A KeyValue whose texts lie elsewhere. A start reads millions, and makes no KeyValue of them.
+struct KeyView {
+    std::string_view key{};
+    std::string_view value{};
+    std::string_view content_type{};
+    std::string_view author{};
+    Revision created{};
+    Revision modified{};
+    std::uint64_t version{};
+    TimeMs modified_at{};
+    SessionId session{};
+    std::string_view reason{};
+    Revision deleted_before{};
+    Revision schema{};
+    std::string_view identity{};
+    bool operator==(const KeyView&) const = default;
+};
+
+inline KeyView view_of(const KeyValue& value) {
+    static_assert(fields_of<KeyValue> == 13 && fields_of<KeyView> == 13);
+    return {.key = value.key,
+            .value = value.value,
+            .content_type = value.content_type,
+            .author = value.author,
+            .created = value.created,
+            .modified = value.modified,
+            .version = value.version,
+            .modified_at = value.modified_at,
+            .session = value.session,
+            .reason = value.reason,
+            .deleted_before = value.deleted_before,
+            .schema = value.schema,
+            .identity = value.identity};
+}
+
+}  // namespace gavel::statemachine

@@ -1,0 +1,80 @@
+#include "statemachine/kept_key.h"
+
+#include <gtest/gtest.h>
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "statemachine/limits.h"
+
+namespace gavel::statemachine {
+namespace {
+
+KeyValue key_with_every_field() {
+    return {.key = std::string(name_bytes_max, 'k'),
+            .value = "value",
+            .content_type = "text/plain",
+            .author = "deploy",
+            .created = 1,
+            .modified = 2,
+            .version = 3,
+            .modified_at = 4,
+            .session = 5,
+            .reason = "release",
+            .deleted_before = 6,
+            .schema = 7,
+            .identity = "app"};
+}
+
+KeptKey::Owned kept(const KeyValue& value, LatestLabels& labels) {
+    auto key = KeptKey::named(value.key);
+    key->set(view_of(value), value.value, labels);
+    return key;
+}
+
+TEST(KeptKey, GivesBackEveryFieldAndSharesTheValue) {
+    LatestLabels labels;
+    const KeyValue value = key_with_every_field();
+
+    const auto key = kept(value, labels);
+
+    EXPECT_EQ(*key->copy(), value);
+    EXPECT_EQ(key->copy()->value.view().data(), value.value.view().data());
+    EXPECT_EQ(key->bytes(), name_bytes_max + 5);
+}
+
+TEST(KeptKey, HasANameOfAnySize) {
+    for (std::string name; name.size() <= name_bytes_max; name += static_cast<char>(name.size()))
+        ASSERT_EQ(KeptKey::named(name)->name(), name);
+}
+
+// The changed labels have the same place among the latest ones.
+TEST(KeptKey, AChangeOfOneLabelReachesNoOtherKeyAndNoEarlierCopy) {
+    const std::vector<std::function<void(KeyValue&)>> changes{
+        [](KeyValue& key) { key.content_type = "TEXT/plain"; },
+        [](KeyValue& key) { key.author = "Deploy"; },
+        [](KeyValue& key) { key.reason = "Release"; },
+        [](KeyValue& key) { key.identity = "App"; },
+        [](KeyValue& key) { key.session += 64; },
+        [](KeyValue& key) { key.deleted_before += 64; },
+        [](KeyValue& key) { key.schema += 64; }};
+    for (const auto& change : changes) {
+        LatestLabels labels;
+        const KeyValue before = key_with_every_field();
+        const auto one = kept(before, labels);
+        const auto other = kept(before, labels);
+        const Ptr<KeyValue> earlier = one->copy();
+        KeyValue after = before;
+        change(after);
+
+        one->set(view_of(after), after.value, labels);
+
+        EXPECT_EQ(*one->copy(), after);
+        EXPECT_EQ(*other->copy(), before);
+        EXPECT_EQ(*earlier, before);
+    }
+}
+
+}  // namespace
+}  // namespace gavel::statemachine
