@@ -47,6 +47,7 @@ class Cluster:
     """Three members of one system. A subclass says how a member starts and who leads."""
 
     name = ''
+    scenarios = None  # All.
 
     def __init__(self, folder):
         self.folder = os.path.join(folder, self.name)
@@ -59,6 +60,9 @@ class Cluster:
     def backend(self):
         """As gavel-bench calls the system."""
         return self.name
+
+    def takes(self, scenario):
+        return self.scenarios is None or scenario in self.scenarios
 
     def member_folder(self, i):
         return os.path.join(self.folder, f'n{i + 1}')
@@ -85,7 +89,7 @@ class Cluster:
                 if process.poll() is not None:
                     sys.exit(f'{self.name}: member {i + 1} ended with {process.returncode}: '
                              + self.last_words(i))
-            time.sleep(0.05)
+            time.sleep(0.01)
         sys.exit(f'{self.name}: not {what} after {START_MAX_S} s: ' + self.last_words(0))
 
     def last_words(self, i):
@@ -156,6 +160,32 @@ class Gavel(Cluster):
 class Older(Gavel):
     name = 'older'
     backend = 'gavel'
+
+
+class Bound(Cluster):
+    """What this machine can do for a row: bench/bound/member.h says what that program leaves out."""
+
+    name = 'bound'
+    backend = 'gavel'
+    scenarios = ('put', 'get', 'lock', 'handoff')
+
+    def __init__(self, folder, binaries):
+        super().__init__(folder)
+        self.program = os.path.join(binaries, 'gavel-bound')
+
+    @staticmethod
+    def missing(binaries):
+        path = os.path.join(binaries, 'gavel-bound')
+        return None if os.access(path, os.X_OK) else f'no {path}'
+
+    def command(self, i):
+        return [self.program, str(i), str(self.ports[i]), str(self.peer_ports[0]), 'journal']
+
+    def answers(self, i):
+        return bool(ask(f'http://127.0.0.1:{self.ports[i]}/'))
+
+    def leader(self):
+        return 0
 
 
 class Etcd(Cluster):

@@ -62,11 +62,16 @@ function(gavel_sources target)
   target_sources(${target} PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/${target}.cc)
 endfunction()
 
-# gavel_room(NAME LINKS...): a static library of every source in this folder and below. The globs
-# are re-checked by the build, so a new file needs no change here.
+# gavel_room(NAME LINKS...): a static library of every source in this folder and below, but for
+# folders with a CMakeLists.txt. The build re-checks the sources, so a new file needs no change here.
 function(gavel_room name)
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cc)
   list(FILTER sources EXCLUDE REGEX "(/main|_test)\\.cc$")
+  file(GLOB others RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} */CMakeLists.txt)
+  foreach(other ${others})
+    cmake_path(GET other PARENT_PATH folder)
+    list(FILTER sources EXCLUDE REGEX "/${folder}/[^/]+$")
+  endforeach()
   add_library(gavel-${name} STATIC)
   gavel_sources(gavel-${name} ${sources})
   gavel_precompile(gavel-${name})

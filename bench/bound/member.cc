@@ -1,0 +1,201 @@
+#include "bench/bound/member.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <charconv>
+#include <cstring>
+#include <utility>
+
+namespace gavel::bound {
+namespace {
+
+constexpr std::size_t journal_bytes = 8U << 20U;
+constexpr std::size_t block_bytes = 4'096;
+
+template <class Head>
+void append(std::string& to, const Head& head) {
+    to.append(reinterpret_cast<const char*>(&head), sizeof head);  // NOLINT
+}
+
+template <class Head>
+Head take(std::string_view& from) {
+    Head head;
+    std::memcpy(&head, from.data(), sizeof head);
+    from.remove_prefix(sizeof head);
+    return head;
+}
+
+void respond(Wires::Id client, std::string_view body) {
+    static std::string answer;
+    answer = "HTTP/1.1 200 OK\r\nContent-Length: ";
+    Wires::send(client, answer.append(std::to_string(body.size())).append("\r\n\r\n").append(body));
+}
+
+std::size_t body_bytes_of(std::string_view head) {
+    constexpr std::string_view field = "Content-Length: ";
+    const std::size_t at = head.find(field);
+    std::size_t bytes = 0;
+    if (at != std::string_view::npos)
+        std::from_chars(head.data() + at + field.size(), head.data() + head.size(), bytes);
+    return bytes;
+}
+
+}  // namespace
+
+Member::Member(const Options& options)
+    : number_(options.number), journal_(::open(options.journal.c_str(), O_RDWR | O_CREAT, 0600)) {
+    // Small writes keep the file's pages in the system's cache small, and later syncs cheap.
+    const std::string block(block_bytes, '\0');
+    for (std::size_t at = 0; at < journal_bytes; at += block_bytes)
+        must(::write(journal_, block.data(), block.size()) > 0, "write the journal");
+    must(::fsync(journal_) == 0, "sync the journal");
+    const auto on_peer = [this](Wires::Id from, auto bytes) { return on_frame(from, bytes); };
+    if (number_ == 0) {
+        wires_.listen(options.leaders_port, on_peer);
+        while (peers_.size() < 2) wires_.read_some();
+    } else {
+        peers_.push_back(wires_.dial(options.leaders_port, on_peer));
+        tell(0, {});
+    }
+    wires_.listen(options.port,
+                  [this](Wires::Id from, auto bytes) { return on_request(from, bytes); });
+}
+
+void Member::run() {
+    for (;;) {
+        wires_.read_some();
+        number_ == 0 ? lead() : follow();
+    }
+}
+
+std::size_t Member::on_request(Wires::Id client, std::string_view bytes) {
+    const std::size_t head_end = bytes.find("\r\n\r\n");
+    if (head_end == std::string_view::npos) return 0;
+    const std::size_t body_bytes = body_bytes_of(bytes.substr(0, head_end));
+    if (bytes.size() < head_end + 4 + body_bytes) return 0;
+    const std::string_view target = bytes.substr(bytes.find(' ') + 1);
+    const std::string_view name = target.substr(0, target.find_first_of("? "));
+    const bool puts = bytes.starts_with("PUT");
+    if (name.starts_with("/v1/locks/")) {
+        collect(puts ? Kind::lock : Kind::unlock, client, name, {});
+    } else if (!name.starts_with("/v1/config/")) {
+        respond(client, R"({"id":"s)" + std::to_string(++sessions_) + "\"}");
+    } else if (puts) {
+        collect(Kind::put, client, name, bytes.substr(head_end + 4, body_bytes));
+    } else {
+        coming_reads_.push_back({client, std::string(name)});
+    }
+    return head_end + 4 + body_bytes;
+}
+
+void Member::collect(Kind kind, Wires::Id client, std::string_view name, std::string_view value) {
+    append(collected_, Command{.kind = kind,
+                               .asker = {number_, client},
+                               .name_bytes = static_cast<std::uint32_t>(name.size()),
+                               .value_bytes = static_cast<std::uint32_t>(value.size())});
+    collected_.append(name).append(value);
+}
+
+std::size_t Member::on_frame(Wires::Id from, std::string_view bytes) {
+    if (bytes.size() < sizeof(Frame)) return 0;
+    const auto frame = take<Frame>(bytes);
+    if (bytes.size() < frame.bytes) return 0;
+    const std::string_view commands = bytes.substr(0, frame.bytes);
+    // The leader has synced its batch before it reads on, so one follower makes the majority.
+    chosen_ = std::max(chosen_, frame.batch);
+    if (number_ == 0) {
+        if (std::ranges::find(peers_, from) == peers_.end()) peers_.push_back(from);
+        confirmed_ = std::max(confirmed_, frame.round);
+        others_wait_ = others_wait_ || !commands.empty();
+        collected_ += commands;
+    } else {
+        round_ = frame.round;
+        unsynced_ += commands;
+        if (!commands.empty()) {
+            unexecuted_.emplace_back(commands);
+            ++batches_;
+        }
+    }
+    return sizeof(Frame) + frame.bytes;
+}
+
+void Member::lead() {
+    // The next round and batch are on their way while the last ones are answered.
+    std::vector<Read> confirmed;
+    if (confirmed_ == round_) confirmed.swap(reads_in_round_);
+    const bool asks = confirmed_ == round_ && !coming_reads_.empty();
+    if (asks) {
+        reads_in_round_.swap(coming_reads_);
+        ++round_;
+    }
+    std::string batch = std::exchange(collected_, {});
+    if (asks || !batch.empty() || (others_wait_ && told_ < chosen_)) {
+        tell(chosen_, batch);
+        told_ = chosen_;
+    }
+    execute_chosen();
+    for (const Read& read : confirmed) respond(read.client, keys_[read.key]);
+    if (batch.empty()) return;
+    sync(batch);
+    unexecuted_.push_back(std::move(batch));
+}
+
+void Member::follow() {
+    if (!collected_.empty()) tell(told_, std::exchange(collected_, {}));
+    execute_chosen();
+    if (!unsynced_.empty()) sync(std::exchange(unsynced_, {}));
+    if (told_ == batches_ && confirmed_ == round_) return;
+    told_ = batches_;
+    confirmed_ = round_;
+    tell(told_, {});
+}
+
+void Member::tell(std::uint64_t batch, std::string_view commands) {
+    std::string frame;
+    append(frame, Frame{commands.size(), batch, round_});
+    frame += commands;
+    for (const Wires::Id peer : peers_) Wires::send(peer, frame);
+}
+
+void Member::sync(std::string_view commands) {
+    if (journal_at_ + commands.size() > journal_bytes) journal_at_ = 0;
+    const auto at = static_cast<off_t>(journal_at_);
+    must(::pwrite(journal_, commands.data(), commands.size(), at) > 0 && ::fdatasync(journal_) == 0,
+         "write the journal");
+    journal_at_ += (commands.size() + block_bytes - 1) / block_bytes * block_bytes;
+}
+
+void Member::execute_chosen() {
+    for (; executed_ < chosen_; ++executed_, unexecuted_.pop_front()) {
+        for (std::string_view rest = unexecuted_.front(); !rest.empty();) {
+            const auto command = take<Command>(rest);
+            execute(command, std::string(rest.substr(0, command.name_bytes)),
+                    rest.substr(command.name_bytes, command.value_bytes));
+            rest.remove_prefix(command.name_bytes + command.value_bytes);
+        }
+    }
+}
+
+void Member::execute(const Command& command, const std::string& name, std::string_view value) {
+    if (command.kind == Kind::put) {
+        keys_[name] = value;
+        return grant(command.asker);
+    }
+    std::deque<Asker>& queue = locks_[name];
+    if (command.kind == Kind::lock) {
+        queue.push_back(command.asker);
+        if (queue.size() == 1) grant(command.asker);
+        return;
+    }
+    if (!queue.empty()) queue.pop_front();
+    if (!queue.empty()) grant(queue.front());
+    grant(command.asker);
+}
+
+void Member::grant(const Asker& asker) const {
+    if (asker.member == number_) respond(asker.client, R"({"revision":1})");
+}
+
+}  // namespace gavel::bound

@@ -1,0 +1,105 @@
+#include "bench/bound/wire.h"
+
+#include <arpa/inet.h>
+#include <netinet/tcp.h>
+#include <sys/epoll.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <array>
+#include <cerrno>
+#include <cstdio>
+#include <cstdlib>
+#include <span>
+#include <utility>
+
+namespace gavel::bound {
+namespace {
+
+int at_port(decltype(&::connect) call, int socket, std::uint16_t port) {
+    const sockaddr_in address{.sin_family = AF_INET,
+                              .sin_port = htons(port),
+                              .sin_addr = {htonl(INADDR_LOOPBACK)},
+                              .sin_zero = {}};
+    return call(socket, reinterpret_cast<const sockaddr*>(&address), sizeof address);  // NOLINT
+}
+
+void switch_on(int socket, int level, int option) {
+    const int on = 1;
+    must(::setsockopt(socket, level, option, &on, sizeof on) == 0, "setsockopt");
+}
+
+}  // namespace
+
+void must(bool has_worked, const char* what) {
+    if (has_worked) return;
+    std::perror(what);
+    std::_Exit(1);
+}
+
+Wires::Wires() : poller_(::epoll_create1(0)) { must(poller_ >= 0, "epoll_create1"); }
+
+void Wires::listen(std::uint16_t port, Reader reader) {
+    const int socket = ::socket(AF_INET, SOCK_STREAM, 0);
+    switch_on(socket, SOL_SOCKET, SO_REUSEADDR);
+    must(at_port(::bind, socket, port) == 0 && ::listen(socket, SOMAXCONN) == 0, "listen");
+    add(socket, {.reader = std::move(reader), .listens = true});
+}
+
+Wires::Id Wires::dial(std::uint16_t port, Reader reader) {
+    for (;;) {
+        const int socket = ::socket(AF_INET, SOCK_STREAM, 0);
+        if (at_port(::connect, socket, port) == 0) {
+            add(socket, {.reader = std::move(reader)});
+            return socket;
+        }
+        ::close(socket);
+        ::usleep(10'000);
+    }
+}
+
+void Wires::add(Id socket, Wire wire) {
+    switch_on(socket, IPPROTO_TCP, TCP_NODELAY);
+    epoll_event wanted{.events = EPOLLIN, .data = {.fd = socket}};
+    must(::epoll_ctl(poller_, EPOLL_CTL_ADD, socket, &wanted) == 0, "epoll_ctl");
+    wires_[socket] = std::move(wire);
+}
+
+void Wires::send(Id to, std::string_view bytes) {
+    while (!bytes.empty()) {
+        const ssize_t sent = ::send(to, bytes.data(), bytes.size(), MSG_NOSIGNAL);
+        if (sent < 0) return;  // The read will tell.
+        bytes.remove_prefix(static_cast<std::size_t>(sent));
+    }
+}
+
+void Wires::read_some() {
+    std::array<epoll_event, 256> events;  // NOLINT
+    const int count = ::epoll_wait(poller_, events.data(), static_cast<int>(events.size()), -1);
+    must(count >= 0 || errno == EINTR, "epoll_wait");
+    if (count < 0) return;
+    for (const epoll_event& event : std::span(events).first(static_cast<std::size_t>(count))) {
+        Wire& wire = wires_.at(event.data.fd);
+        if (wire.listens) {
+            add(::accept(event.data.fd, nullptr, nullptr), {.reader = wire.reader});
+        } else {
+            read(event.data.fd, wire);
+        }
+    }
+}
+
+void Wires::read(Id socket, Wire& wire) {
+    static std::array<char, 1U << 18U> buffer;
+    const ssize_t count = ::recv(socket, buffer.data(), buffer.size(), 0);
+    if (count <= 0) {
+        ::close(socket);
+        wires_.erase(socket);
+        return;
+    }
+    wire.unread.append(buffer.data(), static_cast<std::size_t>(count));
+    std::string_view rest = wire.unread;
+    while (const std::size_t done = wire.reader(socket, rest)) rest.remove_prefix(done);
+    wire.unread.erase(0, wire.unread.size() - rest.size());
+}
+
+}  // namespace gavel::bound
