@@ -203,3 +203,17 @@ def test_nobody_counts_on_a_voter_whose_disk_stalls(run: Run) -> None:
         assert leader.ask('DELETE', f'/v1/members/{leader.status()["member_id"]}').status == 409
         stalled.seam.disarm()
         await_that('all count three again', lambda: counted(3))
+
+
+def test_a_large_commit_goes_in_slices_and_one_that_fails_ends_the_member(run: Run) -> None:
+    with Cluster(run, 1, seam=True) as cluster:
+        member, = cluster.members
+        cluster.start()
+        member.seam.arm(3, 'eio', 'slice:root%data%state')
+
+        for number in range(12):
+            cluster.put(f'k{number}', MIB)
+
+        assert member.wait() == 70
+        assert 'Input/output error' in member.log()
+        outlive(cluster, member, 'eio')

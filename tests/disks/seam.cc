@@ -165,6 +165,11 @@ int rename(const char* from, const char* to) noexcept {
     return ::renameat(AT_FDCWD, from, AT_FDCWD, to);
 }
 
+int sync_file_range(int file, off64_t at, off64_t bytes, unsigned flags) {
+    return fails("slice:", file)
+               ? -1
+               : static_cast<int>(::syscall(SYS_sync_file_range, file, at, bytes, flags));
+}
 int ftruncate(int file, off_t bytes) noexcept {
     return fails("truncate:", file) ? -1 : static_cast<int>(::syscall(SYS_ftruncate, file, bytes));
 }

@@ -121,6 +121,33 @@ TEST_F(State, IsAtAnyMomentThatOfOneSlot) {
     EXPECT_GT(seen.size(), 1U);
 }
 
+TEST_F(State, GivesKeysAsViewsButForThoseInPieces) {
+    auto state = store();
+    std::vector<Row> rows;
+    for (int number = 10'000; number < 15'000; ++number) {
+        const std::size_t bytes = number % 100 < 2 ? 9'000 : 10;
+        rows.push_back(key_row(std::to_string(number),
+                               std::string(bytes, static_cast<char>('a' + number % 26))));
+    }
+    state.commit(rows, {.applied = 1});
+    std::size_t next = 0;
+    std::size_t views = 0;
+    const auto expect_next = [&](const KeyView& key) {
+        EXPECT_EQ(key, view_of(*std::get<Ptr<KeyValue>>(rows.at(next++).value)));
+    };
+
+    const auto globals = state.load(
+        [&](const Row& row) { expect_next(view_of(*std::get<Ptr<KeyValue>>(row.value))); },
+        [&](const KeyView& key) {
+            expect_next(key);
+            ++views;
+        });
+
+    EXPECT_TRUE(globals.has_value());
+    EXPECT_EQ(next, 5'000U);
+    EXPECT_EQ(views, 4'900U);
+}
+
 TEST_F(State, MovesItsAppliedSlotWithoutAnyRow) {
     StateStore state = store();
     state.commit({}, {.applied = 4});
