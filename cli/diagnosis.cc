@@ -39,6 +39,7 @@ bool is_left_over(const Asked& asked, const Asked& best) {
 
 // The list tells it sooner. The alarm comes with the member's id, so no balancer can mix it up.
 bool misses(const Asked& asked, std::uint64_t member) {
+    if (std::ranges::any_of(asked.status.alarms, doctor::is_alarm_of_installing)) return false;
     for (const std::string& alarm : asked.status.alarms) {
         if (doctor::is_alarm_of_silence(alarm, member)) return true;
     }

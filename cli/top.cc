@@ -69,10 +69,10 @@ Table table_of(const TopView& view) {
             continue;
         }
         table.add({std::to_string(row.id), row.name, row.role, std::to_string(status.applied),
-                   std::to_string(row.lag), rate(row.rates, &Rates::commits),
-                   rate(row.rates, &Rates::proposals), rate(row.rates, &Rates::reads),
-                   std::to_string(status.watches), std::to_string(status.waiting),
-                   share(status.log_bytes, status.log_bytes_max),
+                   row.status.applied == 0 ? "-" : std::to_string(row.lag),
+                   rate(row.rates, &Rates::commits), rate(row.rates, &Rates::proposals),
+                   rate(row.rates, &Rates::reads), std::to_string(status.watches),
+                   std::to_string(status.waiting), share(status.log_bytes, status.log_bytes_max),
                    share(status.state_bytes, status.state_bytes_max)});
     }
     return table;

@@ -27,6 +27,8 @@ bool is_alarm_of_disk(const std::string& alarm, std::uint64_t of_member) {
     return alarm.starts_with("member " + std::to_string(of_member) + " cannot write");
 }
 
+bool is_alarm_of_installing(const std::string& alarm) { return alarm == "installing a snapshot"; }
+
 bool is_alarm_of_plain(const std::string& alarm) {
     return alarm.starts_with("--tls is prefer") || alarm.starts_with("--peer-tls is prefer");
 }

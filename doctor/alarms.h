@@ -12,6 +12,8 @@ bool is_alarm_of_silence(const std::string& alarm, std::uint64_t of_member);
 // The member that tells it cannot write to its disk.
 bool is_alarm_of_own_disk(const std::string& alarm);
 bool is_alarm_of_disk(const std::string& alarm, std::uint64_t of_member);
+// The member that tells it talks to nobody meanwhile.
+bool is_alarm_of_installing(const std::string& alarm);
 // It tells of a step on the way to TLS, which `gavel doctor` explains.
 bool is_alarm_of_plain(const std::string& alarm);
 

@@ -33,6 +33,7 @@ std::string_view advice(int code) {
         case ENOMEM:
             return "Make memory available, then start again";
         case MDB_CORRUPTED:
+        case MDB_CURSOR_FULL:  // A page leads back to itself.
         case MDB_PAGE_NOTFOUND:
             return "Its file is damaged: remove this member and let it join anew, "
                    "empty";

@@ -379,6 +379,7 @@ api::Status Node::Impl::status() const {
         status.version = options_.version;
         status.boot = boot_;
         status.not_ready_reason = leaving_ ? "shutting down" : why_beginning();
+        if (installing_) status.alarms.emplace_back("installing a snapshot");
         status.is_founding = !installing_ && !leaving_ && identity_.contacts.empty();
         status.epochs = machine_->globals().epochs;
         status.format_level = globals().level;

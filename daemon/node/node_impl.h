@@ -134,7 +134,8 @@ private:
     std::uint64_t growth_to_commit() const;  // Of the state's file, in bytes, about.
     bool cannot_write() const { return volume_ >= VolumeIs::full; }
     // It votes for nothing. With a disk that only stalls it still serves what the others choose.
-    bool stands_still() const { return cannot_write() || disk_.stalls(); }
+    bool stands_still() const { return cannot_write() || stalls(); }
+    bool stalls() const;
     bool is_left_behind() const;
     bool lacks_room() const;
     bool room_is_tight() const;
@@ -255,6 +256,7 @@ private:
     Clock::time_point looked_at_{};
     std::uint64_t growth_committing_ = 0;  // What growth_to_commit() gave for the last commit.
     Clock::time_point filling_until_{};
+    std::optional<Clock::time_point> lacks_room_since_{};
     Clock::time_point tend_at_{};
     Clock::time_point call_at_{};
     Clock::time_point mark_at_{};

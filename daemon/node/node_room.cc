@@ -91,6 +91,12 @@ bool Node::Impl::lacks_room() const {
     return core_->machine().applied() > durable || disk_.log().oldest().number <= durable;
 }
 
+// While it waits for a commit of the state it takes no values, so the log has nothing to write.
+bool Node::Impl::stalls() const {
+    return disk_.stalls() ||
+           (lacks_room_since_ && Clock::now() - *lacks_room_since_ >= Disk::stall_time);
+}
+
 bool Node::Impl::room_is_tight() const {
     return volume_ != VolumeIs::roomy || disk_.state_bytes() > state_bytes_allowed() / 2 ||
            options_.log_retain < StateRhythm::commands_max;
@@ -118,7 +124,13 @@ void Node::Impl::tell_room() {
     const bool spares = (map_is_full || volumes_are_full) && !is_only_history;
     if (std::exchange(spares_room_, spares) != spares) core_->report_soon();
     core_->spare_room(spares);
-    core_->hold_back(lacks_room());
+    const bool is_held_back = lacks_room();
+    core_->hold_back(is_held_back);
+    if (!is_held_back || cannot_write()) {
+        lacks_room_since_.reset();
+    } else if (!lacks_room_since_) {
+        lacks_room_since_ = Clock::now();
+    }
     core_->bound_open_bytes(disk_.room().for_open_values());
 }
 
@@ -127,7 +139,7 @@ void Node::Impl::add_room_to(api::Status& status) const {
     core::add_alarm_of_use(status.alarms, "the room of the state on this member's disk",
                            status.state_bytes, state_bytes_allowed());
     if (volume_ != VolumeIs::roomy) status.alarms.emplace_back(words_for(volume_));
-    if (disk_.stalls() && !cannot_write())
+    if (stalls() && !cannot_write())
         status.alarms.emplace_back("the disk has not finished a write for 10 s or longer");
     for (auto& view : status.members) {
         if (view.member.id == identity_.member) view.stands_still = stands_still();

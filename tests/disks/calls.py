@@ -184,8 +184,8 @@ def test_a_slow_stop_asks_the_service_manager_for_time(run: Run) -> None:
         assert member.wait() == 0
 
 
-def test_nobody_counts_on_a_voter_whose_disk_stalls(run: Run) -> None:
-    with Cluster(run, seam=True) as cluster:
+def expect_a_stall_to_count(run: Run, call: str, values: int) -> None:
+    with Cluster(run, options=['--state-map-size=128MiB'], seam=True) as cluster:
         cluster.start()
         cluster.write('before')
         leader = cluster.leader()
@@ -195,14 +195,23 @@ def test_nobody_counts_on_a_voter_whose_disk_stalls(run: Run) -> None:
             return all(each.ask('GET', '/v1/health').json()['alive'] == voters for each in cluster.members)
 
         await_that('all count three', lambda: counted(3))
-        stalled.seam.arm(1, 'stall', 'sync:root%data%log%journal')
-        cluster.write('meanwhile', through=leader)
+        stalled.seam.arm(1, 'stall-alone', call)
+        for _ in range(values):
+            cluster.write('meanwhile', MIB // 4, leader)
 
         await_that('all count two', lambda: counted(2))
         assert stalled.has_alarm('has not finished a write')
         assert leader.ask('DELETE', f'/v1/members/{leader.status()["member_id"]}').status == 409
         stalled.seam.disarm()
         await_that('all count three again', lambda: counted(3))
+
+
+def test_nobody_counts_on_a_voter_whose_log_stalls(run: Run) -> None:
+    expect_a_stall_to_count(run, 'sync:root%data%log%journal', 1)
+
+
+def test_nobody_counts_on_a_voter_that_waits_for_its_state_to_be_written(run: Run) -> None:
+    expect_a_stall_to_count(run, 'sync:root%data%state', 80)
 
 
 def test_a_large_commit_goes_in_slices_and_one_that_fails_ends_the_member(run: Run) -> None:

@@ -65,8 +65,10 @@ std::string fate_of(const std::string& call) {
     if (left > 1) return "";
     std::ofstream(kept("fired")) << call;
     if (how == "kill") ::kill(::getpid(), SIGKILL);
-    if (how != "stall") return how;
+    if (how != "stall" && how != "stall-alone") return how;
+    if (how == "stall-alone") one_at_a_time.unlock();
     while (fs::exists(kept("fault"))) ::usleep(10'000);
+    if (how == "stall-alone") one_at_a_time.lock();
     return "";
 }
 

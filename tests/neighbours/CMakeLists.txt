@@ -13,3 +13,10 @@ add_test(NAME neighbours-crowds COMMAND ${CMAKE_SOURCE_DIR}/bench/neighbours lar
   --bin $<TARGET_FILE_DIR:gaveld> --dir ${CMAKE_CURRENT_BINARY_DIR} ${for_large_values})
 set_tests_properties(neighbours-crowds PROPERTIES TIMEOUT 120 LABELS cluster
   PASS_REGULAR_EXPRESSION "refused 0, .* heavy {\"20" FAIL_REGULAR_EXPRESSION "Traceback")
+
+# The minimal members serve each of their rows without an error.
+add_test(NAME neighbours-bound COMMAND ${CMAKE_SOURCE_DIR}/bench/compare --systems bound --keys 1000
+  --scenarios put,get,lock,handoff --duration 200ms --bin $<TARGET_FILE_DIR:gavel-bound>
+  --dir ${CMAKE_CURRENT_BINARY_DIR})
+set_tests_properties(neighbours-bound PROPERTIES TIMEOUT 120 LABELS cluster
+  PASS_REGULAR_EXPRESSION "handoff 16 +/s +[0-9]" FAIL_REGULAR_EXPRESSION "Traceback|note:")

@@ -232,6 +232,17 @@ TEST(Diagnosis, BelievesOthersAboutADiskOnlyWhereItsMemberHasNotTold) {
     EXPECT_EQ(margin_of(survey).tolerated(), 0);
 }
 
+TEST(Diagnosis, BlamesNoNetworkForAMemberThatInstallsASnapshot) {
+    auto survey = healthy();
+    survey.asked[0].members[2].last_contact = milliseconds{20'000};
+    survey.asked[2].members[0].last_contact.reset();
+    ASSERT_THAT(found(survey), testing::Contains("problem members-apart n1, n3"));
+
+    survey.asked[2].status.alarms = {"installing a snapshot"};
+
+    EXPECT_THAT(found(survey), testing::Not(testing::Contains("problem members-apart n1, n3")));
+}
+
 TEST(Diagnosis, AdvisesARemovalByIdWhereTheNameIsANumber) {
     auto survey = healthy();
     lose(survey, 3);
