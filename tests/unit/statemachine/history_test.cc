@@ -52,7 +52,10 @@ TEST(History, SharesItsValuesWithTheState) {
 
     const auto change = driver.machine().history(0, 1).at(0);
 
-    EXPECT_EQ(std::get<KeyPutEvent>(change->events.at(0).body).value, driver.machine().key("a"));
+    const KeyValue& told = *std::get<KeyPutEvent>(change->events.at(0).body).value;
+    const auto present = driver.machine().key("a");
+    EXPECT_EQ(told, *present);
+    EXPECT_TRUE(told.value.view().begin() == present->value.view().begin());
 }
 
 TEST(History, ForgetsTheOldestWhenThereAreTooMany) {

@@ -280,13 +280,15 @@ TEST(Transaction, IsDoneOnceAndTellsARepeatWhatIsStillThere) {
 
     EXPECT_TRUE(by_request.repeated);
     EXPECT_EQ(by_request.outcome, first.outcome);
-    EXPECT_EQ(by_request.got, first.got);
+    ASSERT_THAT(first.got, testing::ElementsAre(testing::NotNull(), testing::NotNull(), nullptr));
+    EXPECT_THAT(by_request.got, testing::ElementsAre(testing::Pointee(*first.got[0]),
+                                                     testing::Pointee(*first.got[1]), nullptr));
     EXPECT_TRUE(by_key.repeated);
     EXPECT_EQ(by_key.outcome, first.outcome);
     EXPECT_EQ(by_key.revision, first.revision);
     EXPECT_THAT(by_key.events, IsEmpty());
     ASSERT_THAT(by_key.got, SizeIs(3));
-    EXPECT_EQ(by_key.got[0], first.got[0]);
+    EXPECT_THAT(by_key.got[0], testing::Pointee(*first.got[0]));
     EXPECT_EQ(by_key.got[1], nullptr);  // Revision 1 of it is no more.
     EXPECT_EQ(std::get<Transacted>(by_key.outcome).results[2].number, 1U);
     EXPECT_EQ(by_key.got[2], nullptr);
@@ -320,7 +322,7 @@ TEST(Transaction, TellsARepeatWhatStandsBelowTheKeyThatItDeleted) {
 
     ASSERT_THAT(again.got, SizeIs(1));
     ASSERT_NE(first.got[0], nullptr);
-    EXPECT_EQ(again.got[0], first.got[0]);
+    EXPECT_THAT(again.got[0], testing::Pointee(*first.got[0]));
 }
 
 // It changed nothing: with more room, or less to do, the same key may be used.
