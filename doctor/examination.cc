@@ -48,21 +48,36 @@ bool cannot_write(std::uint64_t member, const Picture& picture) {
     });
 }
 
-// Without it, the advice would send somebody to a network that is in order.
-std::string advice_on_disks(const Margin& margin) {
-    std::string names;
-    for (const std::string& name : margin.unwritable) names += (names.empty() ? "" : ", ") + name;
-    return names.empty() ? "" : "See to the disk of " + names + " first, as the alarms say.";
+// By the limit of `gavel member can-stop`, and of changes of members.
+bool is_behind(const KnownMember& member, const MemberStatus* told) {
+    return member.lag.value_or(0) > KnownMember::lag_limit ||
+           (told != nullptr && std::ranges::any_of(told->alarms, is_alarm_of_catching_up));
 }
 
 std::string in_turn(const std::string& first, const std::string& then) {
     return first + (first.empty() || then.empty() ? "" : " ") + then;
 }
 
+std::string with_commas(const std::vector<std::string>& names) {
+    std::string text;
+    for (const std::string& name : names) text += (text.empty() ? "" : ", ") + name;
+    return text;
+}
+
+// Empty: all that run can vote. Other advice would send somebody to a network that is in order.
+std::string advice_on_those_that_run(const Margin& margin) {
+    const std::string unwritable = with_commas(margin.unwritable);
+    const std::string behind = with_commas(margin.behind);
+    return in_turn(
+        unwritable.empty() ? "" : "See to the disk of " + unwritable + " first, as the alarms say.",
+        behind.empty() ? "" : "Let " + behind + " catch up, and stop no member meanwhile.");
+}
+
 std::string advice_on_no_margin(const Margin& margin) {
     if (margin.alive == margin.voters) return "Let another one join: gaveld --join.";
-    const bool is_one_away = margin.alive + margin.unwritable.size() < margin.voters;
-    return in_turn(advice_on_disks(margin),
+    const bool is_one_away =
+        margin.alive + margin.unwritable.size() + margin.behind.size() < margin.voters;
+    return in_turn(advice_on_those_that_run(margin),
                    is_one_away ? "Start the members that are down, and mend the network. Replace "
                                  "one that is lost: gavel member rm, then gaveld --join."
                                : "");
@@ -107,8 +122,11 @@ Margin margin_of(const Picture& picture) {
         // To answer is not enough: it may be cut off from the others.
         const bool takes_part =
             told != nullptr && (told == picture.best || (is_led && told->leader != 0));
-        if ((told != nullptr || member.is_heard()) && cannot_write(member.id, picture)) {
+        const bool runs = told != nullptr || member.is_heard();
+        if (runs && cannot_write(member.id, picture)) {
             margin.unwritable.push_back(name_of(member));
+        } else if (runs && is_behind(member, told)) {
+            margin.behind.push_back(name_of(member));
         } else if (takes_part || member.is_heard()) {
             running.push_back(member.id);
         } else if (!is_led && picture.out_of_reach.contains(member.id)) {
@@ -116,7 +134,7 @@ Margin margin_of(const Picture& picture) {
         }
     }
     margin.quorum = margin.voters / 2 + 1;
-    margin.running = running.size() + margin.unwritable.size();
+    margin.running = running.size() + margin.unwritable.size() + margin.behind.size();
     margin.alive = largest_group(running, picture);
     // The one who told may be cut off itself, so it cannot deny the quorum.
     if (picture.alive_told)
@@ -197,14 +215,17 @@ void Examination::contact() {
 // One who is cut off sees what one sees who is left alone.
 std::string Examination::advice_on_lost_majority() const {
     const Margin margin = margin_of(picture_);
-    const std::string of_disks = advice_on_disks(margin);
-    if (!of_disks.empty() && margin.running == margin.voters)
-        return in_turn(of_disks, picture_.apart.empty() ? "" : "Then mend the network.");
+    const std::string of_running = advice_on_those_that_run(margin);
+    if (!of_running.empty() && margin.running == margin.voters)
+        return in_turn(of_running, picture_.apart.empty() ? "" : "Then mend the network.");
+    // A majority that runs needs no recovery.
+    if (!of_running.empty() && margin.running >= margin.quorum)
+        return in_turn(of_running, "Start members that are down, and mend the network.");
     const std::string of_others =
         picture_.has_tried_all
             ? ""
             : "Ask the other members first: they may have gone on without this one.";
-    return in_turn(in_turn(of_disks, of_others),
+    return in_turn(in_turn(of_running, of_others),
                    "Start members that are down, and mend the network. If a majority is lost for "
                    "good: gaveld recover.");
 }
@@ -251,7 +272,9 @@ void Examination::margin() {
         margin.alive == 1 ? " answers or is heard from, " : " answer or are heard from, ";
     const std::string state =
         count(margin.alive, "voter") + " of " + std::to_string(margin.voters) +
-        (picture_.apart.empty() && margin.unwritable.empty() ? are_there : " can act together, ") +
+        (picture_.apart.empty() && margin.unwritable.empty() && margin.behind.empty()
+             ? are_there
+             : " can act together, ") +
         std::to_string(margin.quorum) + (margin.quorum == 1 ? " is needed" : " are needed");
     if (margin.lacks_quorum()) {
         add(Level::problem, "no-quorum", "", state, advice_on_lost_majority());

@@ -32,13 +32,15 @@ const char* to_string(Finding::Level level);
 // Voters, by who may be lost.
 struct Margin {
     std::size_t voters = 0;
-    std::size_t alive = 0;  // The most that run, can write and hear each other, as far as is known.
+    std::size_t alive = 0;  // The most that can vote now and hear each other, as far as is known.
     std::size_t quorum = 0;
     std::size_t running = 0;  // Whether or not they are of use.
     // More that only answer a handshake, as one does that has lost its directory.
     std::size_t unsure = 0;
     // Those that run and cannot write to their disks, so they vote for nothing.
     std::vector<std::string> unwritable{};
+    // Those that run and have yet to catch up. Until then a write that needs their vote waits.
+    std::vector<std::string> behind{};
 
     // Voters that may be lost now; less than nothing: as many are missing.
     long tolerated() const { return static_cast<long>(alive) - static_cast<long>(quorum); }

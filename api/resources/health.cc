@@ -24,6 +24,14 @@ bool will_vote(const Status& status, statemachine::MemberNumber id) {
     return member != members.end() && member->wants_vote;
 }
 
+// What the others told is older than its own slot, so a member that keeps up has none.
+std::uint64_t own_lag(const Status& status) {
+    std::uint64_t furthest = status.applied;
+    for (const MemberView& view : status.members)
+        furthest = std::max<std::uint64_t>(furthest, view.applied.value_or(0));
+    return furthest - status.applied;
+}
+
 KnownMember as_known(const MemberView& view, const Status& status) {
     const bool is_own = view.member.id == status.member_id;
     return {.id = view.member.id,
@@ -31,7 +39,7 @@ KnownMember as_known(const MemberView& view, const Status& status) {
             .voter = view.member.role == statemachine::Role::voter,
             .wants_vote = will_vote(status, view.member.id),
             .client_address = view.client_address,
-            .lag = view.lag,
+            .lag = is_own ? own_lag(status) : view.lag,
             .last_contact = is_own ? std::chrono::milliseconds(0) : view.last_contact,
             .is_connected = view.is_connected};
 }

@@ -182,5 +182,16 @@ TEST(Health, HasTheAlarmsOfOthersAndNamesAMissingMemberOnce) {
     EXPECT_EQ(health.at("alive"), 2);
 }
 
+TEST(Health, DoesNotCountItsOwnMemberWhileThatIsFarBehind) {
+    using namespace std::chrono_literals;
+    Desk desk({}, {}, {testing::a_member(1), testing::a_member(2), testing::a_member(3)});
+    desk.gateway.views[2] = desk.gateway.views[3] = {.applied = 100, .last_contact = 100ms};
+    EXPECT_EQ(desk.get("/v1/health")->json().at("alive"), 3);
+
+    desk.gateway.views[2].applied = 10'000;
+
+    EXPECT_EQ(desk.get("/v1/health")->json().at("alive"), 2);
+}
+
 }  // namespace
 }  // namespace gavel::api

@@ -223,6 +223,25 @@ TEST(Diagnosis, CountsNoVoterThatCannotWrite) {
     }
 }
 
+TEST(Diagnosis, CountsNoVoterThatHasYetToCatchUp) {
+    auto lags = healthy();
+    lags.asked[0].members[2].lag = KnownMember::lag_limit;
+    EXPECT_EQ(margin_of(lags).tolerated(), 1);
+    lags.asked[0].members[2].lag = KnownMember::lag_limit + 1;
+    auto fetches = healthy();
+    fetches.asked[2].status.alarms = {"fetching a snapshot from member 1"};
+
+    for (auto survey : {lags, fetches}) {
+        EXPECT_EQ(margin_of(survey).tolerated(), 0);
+        EXPECT_EQ(diagnose(survey).front().advice,
+                  "Let n3 catch up, and stop no member meanwhile.");
+
+        lose(survey, 2);
+        EXPECT_EQ(diagnose(survey).front().code, "no-quorum");
+        EXPECT_THAT(diagnose(survey).front().advice, testing::Not(HasSubstr("recover")));
+    }
+}
+
 TEST(Diagnosis, BelievesOthersAboutADiskOnlyWhereItsMemberHasNotTold) {
     auto survey = healthy();
     survey.asked[0].status.alarms = {"member 3 cannot write to its disk"};
@@ -350,7 +369,8 @@ TEST(Diagnosis, SeesEvenVotersVersionsAndLag) {
     survey.asked[1].status.version = "0.2.0";
     survey.asked[0].members[2].lag = 5'000;
     survey.asked[0].members[1].lag = 4'096;
-    EXPECT_THAT(found(survey), ElementsAre("warning lagging n3", "warning versions-differ"));
+    EXPECT_THAT(found(survey), ElementsAre("problem no-fault-tolerated", "warning lagging n3",
+                                           "warning versions-differ"));
 }
 
 TEST(Diagnosis, TellsTheNextStepOfAnUpgrade) {
