@@ -26,7 +26,7 @@ struct KeyView {
     bool operator==(const KeyView&) const = default;
 };
 
-inline KeyView view_of(const KeyValue& value) {
+inline KeyView key_view_of(const KeyValue& value) {
     static_assert(fields_of<KeyValue> == 13 && fields_of<KeyView> == 13);
     return {.key = value.key,
             .value = value.value,

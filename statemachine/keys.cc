@@ -167,7 +167,7 @@ void Keys::change(Step& step, KeptKey* at, const KeyChange& change) {
     const auto& before = change.before;
     const auto after = versions_.note(step, before, change.after);
     // Not kept with each key: its past has just been hashed, so the value is in the cache.
-    const std::uint64_t replaced = before ? row_hash(view_of(*before)) : 0;
+    const std::uint64_t replaced = before ? row_hash(key_view_of(*before)) : 0;
     if (before) leave(*at);
     if (!after) {
         step.events.emplace_back(KeyDeletedEvent{before->key, before->version});
@@ -179,7 +179,7 @@ void Keys::change(Step& step, KeptKey* at, const KeyChange& change) {
     step.events.emplace_back(KeyPutEvent{after});
     step.rows.put(key_row(after->key), after, replaced);
     if (!before) at = keys_.insert(KeptKey::named(after->key)).first->get();
-    at->set(view_of(*after), after->value, labels_);
+    at->set(key_view_of(*after), after->value, labels_);
     join(*at);
     count(change);
 }

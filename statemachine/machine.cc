@@ -449,7 +449,7 @@ private:
     void place(Ptr<Waiter> value, std::uint64_t) { locks_.load(std::move(value)); }
     void place(Ptr<Holder> value, std::uint64_t hash) { locks_.load(std::move(value), hash); }
     void place(const Ptr<KeyValue>& value, std::uint64_t) {
-        keys_.load(view_of(*value), value->value);
+        keys_.load(key_view_of(*value), value->value);
     }
     void place(Ptr<Change> value, std::uint64_t hash) { history_.load(std::move(value), hash); }
     void place(Ptr<RequestRecord> value, std::uint64_t hash) {

@@ -95,7 +95,10 @@ struct Fields {
         add_if_set(digest, 14, waiter.member);
     }
 
-    void add(const KeyValue& value) { add(view_of(value)); }
+    void add(const KeyValue& value) {
+        static_assert(fields_of<KeyValue> == 13);
+        add(key_view_of(value));
+    }
     void add(const KeyView& value) {
         static_assert(fields_of<KeyView> == 13);
         digest.text(value.key).text(value.value).text(value.content_type);

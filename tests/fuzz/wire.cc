@@ -143,7 +143,7 @@ void read_row(std::string_view input) {
     if (const auto view = proto::view_key_row(input.substr(1))) {
         const auto row = proto::decode_row(statemachine::Table::keys, input.substr(1));
         using Key = statemachine::Ptr<statemachine::KeyValue>;
-        demand(row && view_of(*std::get<Key>(*row)) == *view, "a key reads alike in both ways");
+        demand(row && key_view_of(*std::get<Key>(*row)) == *view, "a key reads alike in both ways");
     }
     const auto table = static_cast<statemachine::Table>(input.front());
     decode_twice(input.substr(1), [table](auto bytes) { return proto::decode_row(table, bytes); });

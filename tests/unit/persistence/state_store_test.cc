@@ -133,11 +133,11 @@ TEST_F(State, GivesKeysAsViewsButForThoseInPieces) {
     std::size_t next = 0;
     std::size_t views = 0;
     const auto expect_next = [&](const KeyView& key) {
-        EXPECT_EQ(key, view_of(*std::get<Ptr<KeyValue>>(rows.at(next++).value)));
+        EXPECT_EQ(key, key_view_of(*std::get<Ptr<KeyValue>>(rows.at(next++).value)));
     };
 
     const auto globals = state.load(
-        [&](const Row& row) { expect_next(view_of(*std::get<Ptr<KeyValue>>(row.value))); },
+        [&](const Row& row) { expect_next(key_view_of(*std::get<Ptr<KeyValue>>(row.value))); },
         [&](const KeyView& key) {
             expect_next(key);
             ++views;

@@ -48,7 +48,7 @@ TEST(KeyViewCodec, ReadsEveryKeyThatIsWrittenWithTheHashOfItsRow) {
 
         const auto view = view_key_row(bytes).value_or(statemachine::KeyView{});
 
-        ASSERT_EQ(view, view_of(*key)) << i;
+        ASSERT_EQ(view, key_view_of(*key)) << i;
         ASSERT_EQ(row_hash(view), row_hash(statemachine::key_row(key->key), key)) << i;
     }
 }
@@ -65,7 +65,7 @@ TEST(KeyViewCodec, TakesNothingThatProtobufReadsOtherwise) {
         ++taken;
         const auto row = decode_row(statemachine::Table::keys, bytes);
         ASSERT_TRUE(row.has_value()) << i;
-        ASSERT_EQ(*view, view_of(*std::get<SharedKey>(*row))) << i;
+        ASSERT_EQ(*view, key_view_of(*std::get<SharedKey>(*row))) << i;
     }
     EXPECT_GT(taken, 1'000);
     EXPECT_LT(taken, 99'000);

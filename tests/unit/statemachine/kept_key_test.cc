@@ -29,7 +29,7 @@ KeyValue key_with_every_field() {
 
 KeptKey::Owned kept(const KeyValue& value, LatestLabels& labels) {
     auto key = KeptKey::named(value.key);
-    key->set(view_of(value), value.value, labels);
+    key->set(key_view_of(value), value.value, labels);
     return key;
 }
 
@@ -68,7 +68,7 @@ TEST(KeptKey, AChangeOfOneLabelReachesNoOtherKeyAndNoEarlierCopy) {
         KeyValue after = before;
         change(after);
 
-        one->set(view_of(after), after.value, labels);
+        one->set(key_view_of(after), after.value, labels);
 
         EXPECT_EQ(*one->copy(), after);
         EXPECT_EQ(*other->copy(), before);
