@@ -4,8 +4,8 @@ find_package(Protobuf 3.21 REQUIRED)
 find_package(nlohmann_json 3.11 REQUIRED)
 find_package(CLI11 2.1 REQUIRED)
 find_package(OpenSSL 3 REQUIRED)
-# Only the headers of its B-tree, so the programs need none of its libraries.
-find_path(ABSEIL_HEADERS absl/container/btree_set.h REQUIRED)
+# For its B-tree. Only a build with sanitizers calls into its libraries.
+find_package(absl REQUIRED)
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(LMDB REQUIRED IMPORTED_TARGET lmdb)
 pkg_check_modules(XXHASH REQUIRED IMPORTED_TARGET libxxhash)

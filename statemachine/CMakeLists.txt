@@ -1,2 +1,1 @@
-gavel_room(statemachine gavel-base)
-target_include_directories(gavel-statemachine SYSTEM PUBLIC ${ABSEIL_HEADERS})
+gavel_room(statemachine gavel-base absl::btree)
