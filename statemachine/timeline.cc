@@ -13,6 +13,9 @@ namespace {
 // Of names, by one list. Many of them may be of keys that were not there then.
 constexpr std::size_t looked_at_max = 10'000;
 
+// Each name is a copy of its key. So few of them stay in the cache, and use the same memory again.
+constexpr std::size_t planned_at_once = 128;
+
 // What an event takes in the history beside its texts: a roll back is one change of it.
 constexpr std::uint64_t restored_overhead_bytes = 128;
 
@@ -105,38 +108,50 @@ RollBackPlan Timeline::plan(const RollBack& command, Revision applied, FormatLev
         return refuse(refusal(Reason::too_many_keys));
     }
 
-    const auto looked_at = command.is_prefix
-                               ? names(command.target, {}, limits_.rolled_back_looked_at + 1)
-                               : std::vector<Name>{name(command.target)};
-    if (looked_at.size() > limits_.rolled_back_looked_at) {
-        return refuse(refusal(Reason::too_many_keys));
-    }
+    std::optional<RollBackRefused> refused;
     if (command.is_prefix &&
         std::min(command.to, command.if_as_at.value_or(command.to)) < versions_.floor()) {
-        return refuse(refusal(Reason::compacted, {}, versions_.floor()));
+        refused = refusal(Reason::compacted, {}, versions_.floor());
     }
+    std::size_t looked_at = 0;
     std::uint64_t bytes = 0;
-    for (const Name& one : looked_at) {
-        if (auto changed = command.if_as_at ? change_since(one, *command.if_as_at) : std::nullopt)
-            return refuse(*std::move(changed));
-        if (is_ephemeral(one.present) && !level_1::needs_the_past_of_ephemeral_keys(level))
-            continue;
-        const KeyAt then = versions_.at(one.present, one.past, command.to);
-        if (!then.known) {
-            return refuse(
-                refusal(Reason::compacted, one.key, versions_.known_from(one.present, one.past)));
-        }
-        if (is_same(one.present, then.value)) continue;
-        // They live and end with their sessions.
-        if (is_ephemeral(one.present) || is_ephemeral(then.value)) continue;
-        plan.changes.push_back({one.present, then.value});
-        bytes += restored_footprint(plan.changes.back(), command);
-        if (plan.changes.size() > limits_.rolled_back_keys) {
+    std::string after;
+    for (bool more = true; more;) {
+        const auto piece = command.is_prefix ? names(command.target, after, planned_at_once)
+                                             : std::vector<Name>{name(command.target)};
+        // This refusal goes before those of single keys, so the walk goes on behind them.
+        looked_at += piece.size();
+        if (looked_at > limits_.rolled_back_looked_at)
             return refuse(refusal(Reason::too_many_keys));
+        for (const Name& one : piece) {
+            if (!refused) refused = plan_for(one, command, level, plan, bytes);
         }
-        if (bytes > limits_.rolled_back_bytes) return refuse(refusal(Reason::too_large));
+        more = piece.size() == planned_at_once;
+        if (more) after = piece.back().key;
     }
+    if (refused) return refuse(*std::move(refused));
     return plan;
+}
+
+std::optional<RollBackRefused> Timeline::plan_for(const Name& one, const RollBack& command,
+                                                  FormatLevel level, RollBackPlan& plan,
+                                                  std::uint64_t& bytes) const {
+    using Reason = RollBackRefused::Reason;
+    if (auto changed = command.if_as_at ? change_since(one, *command.if_as_at) : std::nullopt)
+        return changed;
+    if (is_ephemeral(one.present) && !level_1::needs_the_past_of_ephemeral_keys(level))
+        return std::nullopt;
+    const KeyAt then = versions_.at(one.present, one.past, command.to);
+    if (!then.known)
+        return refusal(Reason::compacted, one.key, versions_.known_from(one.present, one.past));
+    if (is_same(one.present, then.value)) return std::nullopt;
+    // They live and end with their sessions.
+    if (is_ephemeral(one.present) || is_ephemeral(then.value)) return std::nullopt;
+    plan.changes.push_back({one.present, then.value});
+    bytes += restored_footprint(plan.changes.back(), command);
+    if (plan.changes.size() > limits_.rolled_back_keys) return refusal(Reason::too_many_keys);
+    if (bytes > limits_.rolled_back_bytes) return refusal(Reason::too_large);
+    return std::nullopt;
 }
 
 std::optional<RollBackRefused> Timeline::change_since(const Name& one, Revision revision) const {

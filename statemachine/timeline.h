@@ -38,6 +38,10 @@ private:
     std::vector<Name> names(std::string_view prefix, std::string_view after,
                             std::size_t limit) const;
     Name name(std::string_view key) const;
+    // Adds what the command does to that key, if anything, to the plan and its bytes.
+    std::optional<RollBackRefused> plan_for(const Name& one, const RollBack& command,
+                                            FormatLevel level, RollBackPlan& plan,
+                                            std::uint64_t& bytes) const;
     std::optional<RollBackRefused> change_since(const Name& one, Revision revision) const;
 
     const Limits& limits_;

@@ -145,6 +145,33 @@ TEST(RollBack, IsBoundedAndThenChangesNothing) {
               Outcome{RollBackRefused{RollBackReason::too_large}});
 }
 
+// It looks at 128 names at a time.
+TEST(RollBack, MeetsEachOfManyKeysOnceAndRefusesTooManyBeforeAnythingElse) {
+    for (const std::size_t count : {127U, 128U, 129U, 256U, 300U}) {
+        Driver driver({.rolled_back_looked_at = count});
+        std::vector<std::string> keys;
+        for (std::size_t number = 0; number < count; ++number)
+            driver.put(keys.emplace_back("a/" + std::to_string(1'000 + number)), "then");
+        const Revision then = driver.machine().applied();
+        for (std::size_t number = 0; number < count; ++number) {
+            if (number % 3 != 0) driver.run(DeleteKey{.key = keys[number]});
+            if (number % 3 != 1) driver.put(keys[number], "now");
+        }
+        RollBack all{.target = "a/", .is_prefix = true, .to = then};
+
+        std::vector<std::string> planned;
+        for (const auto& change : driver.machine().plan(all).changes)
+            planned.push_back(change.past->key);
+        EXPECT_EQ(planned, keys);
+
+        all.if_as_at = then;
+        EXPECT_EQ(driver.outcome(all),
+                  (Outcome{RollBackRefused{RollBackReason::changed, keys[0]}}));
+        driver.put("a/one more", "now");
+        EXPECT_EQ(driver.outcome(all), Outcome{RollBackRefused{RollBackReason::too_many_keys}});
+    }
+}
+
 TEST(RollBack, KeepsToTheLimitsOfTheStore) {
     Driver driver({.keys = 2, .key_bytes = 20});
     driver.put("a", "1");
