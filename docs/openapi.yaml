@@ -3798,7 +3798,7 @@ components:
         leader_id: {description: '0: none is known.', type: integer}
         newest_epoch: {description: Pending ones included., type: integer}
         voters: {type: integer}
-        alive: {description: Voters that are heard and can write and have caught up., type: integer}
+        alive: {description: 'Voters that are heard, can write and have caught up.', type: integer}
         quorum: {type: integer}
         members: {type: array, items: {$ref: '#/components/schemas/HealthOfMember'}}
         findings: {description: The worst first., type: array, items: {$ref: '#/components/schemas/Finding'}}
@@ -3827,7 +3827,7 @@ components:
         leader_id: {description: '0: none is known.', type: integer}
         newest_epoch: {description: Pending ones included., type: integer}
         voters: {type: integer}
-        alive: {description: Voters that are heard and can write and have caught up., type: integer}
+        alive: {description: 'Voters that are heard, can write and have caught up.', type: integer}
         quorum: {type: integer}
         members: {type: array, items: {$ref: '#/components/schemas/HealthOfMember'}}
         findings: {description: The worst first., type: array, items: {$ref: '#/components/schemas/Finding'}}

@@ -5,8 +5,8 @@
 
 namespace gavel::doctor {
 
-// Members tell their alarms as text, those of released programs too. So what one means is read from
-// its words, and only here.
+// Members tell their alarms as text, those of released programs too. So the meaning of an alarm is
+// read from its words.
 
 bool is_alarm_of_silence(const std::string& alarm, std::uint64_t of_member);
 // The member that tells it cannot write to its disk.

@@ -13,7 +13,7 @@ namespace {
 // Of names, by one list. Many of them may be of keys that were not there then.
 constexpr std::size_t looked_at_max = 10'000;
 
-// Each name is a copy of its key. So few of them stay in the cache, and use the same memory again.
+// Each name holds a copy of its key. Small pieces stay in the cache, and reuse the same memory.
 constexpr std::size_t planned_at_once = 128;
 
 // What an event takes in the history beside its texts: a roll back is one change of it.

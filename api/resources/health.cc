@@ -24,7 +24,7 @@ bool will_vote(const Status& status, statemachine::MemberNumber id) {
     return member != members.end() && member->wants_vote;
 }
 
-// What the others told is older than its own slot, so a member that keeps up has none.
+// The others' reports are older than this member's slot, so a member that keeps up has no lag.
 std::uint64_t own_lag(const Status& status) {
     std::uint64_t furthest = status.applied;
     for (const MemberView& view : status.members)

@@ -7,9 +7,8 @@
 //   PATH.dirty    offset and length of each write since
 //   PATH.named    there once a sync of its folder has made its name durable
 // and it reads:
-//   fault         "N HOW TEXT": the Nth call that has TEXT in "call:PATH" fails; then it is
-//   `fired`.
-//                 With `stall` all calls wait while the file is there, with `stall-alone` only it
+//   fault         "N HOW TEXT": the Nth call with TEXT in "call:PATH" fails; then it is `fired`.
+//                 `stall` holds all calls while the file is there, and `stall-alone` only that one
 //   full          while it is there, no write finds room
 // It takes a removal for durable at once, and a truncation for never.
 

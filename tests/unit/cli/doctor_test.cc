@@ -99,6 +99,19 @@ TEST(Doctor, SaysWhatIsWrongAndWhatToDoAboutIt) {
     EXPECT_EQ(run({"doctor", "-o", "value"}, all).out, "no-fault-tolerated\nmember-unreachable\n");
 }
 
+TEST(Doctor, GivesNoMarginWithoutAQuorum) {
+    auto one = FakeServer([](const FakeRequest& request) {
+        if (request.target == "/v1/status")
+            return FakeReply{.body =
+                                 R"({"member_id":1,"name":"n1","role":"leader","leader_id":1})"};
+        return FakeReply{.body = R"({"members":[{"member_id":1,"name":"n1","role":"voter"},
+            {"member_id":2,"role":"voter"},{"member_id":3,"role":"voter"}]})"};
+    });
+
+    EXPECT_THAT(run({"doctor"}, {one.endpoint()}).out,
+                HasSubstr("\nnot healthy: 3 members, n1 leads, no quorum\n"));
+}
+
 TEST(Doctor, IsContentWithAHealthyCluster) {
     auto three = member(3, {});
     auto two = member(2, {});

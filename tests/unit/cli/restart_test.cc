@@ -59,6 +59,14 @@ TEST(ObstaclesToStop, NameEachVoterThatIsNotWell) {
                     "n5 has another state", "n1 is not ready", "the members are changing"));
 }
 
+TEST(ObstaclesToStop, NameTheDiskOfTheMemberThatWasAskedUnlessThatOneStops) {
+    Asked view = compared_view();
+    view.status.alarms = {"the disk has not finished a write for 10 s or longer"};
+
+    EXPECT_THAT(obstacles_to_stop(view, 2, 100), ElementsAre("n1 cannot write to its disk"));
+    EXPECT_THAT(obstacles_to_stop(view, 1, 100), IsEmpty());
+}
+
 TEST(ObstaclesToStayAway, IncludeTheLackOfAMajorityWithoutTheMember) {
     const auto lack = ElementsAre("there is no majority without n1");
 
