@@ -22,6 +22,9 @@ class WatchHub;
 class Metrics;
 class Ledger;
 class SecondLook;
+namespace consul {
+class Agent;
+}
 
 using Task = std::function<void()>;
 
@@ -58,6 +61,7 @@ struct Services {
     Budget& answers;
     Ledger& ledger;
     SecondLook& second_look;
+    consul::Agent& agent;
 };
 
 // One request on its way to its answer. Kept alive by whoever owes the answer; touched on its HTTP
@@ -107,7 +111,8 @@ public:
     bool has_unnamed_events{};  // Of a watch: the data of each event names its kind.
     Pass pass{};
     bool is_of_a_stranger{};  // A probe that lacks the TLS or the certificate that others need.
-    std::size_t route{};      // Index in routes(), or routes().size() for none.
+    bool speaks_consul{};     // By the listener that it came to.
+    std::size_t route{};      // For route_at(); routes().size() for none.
 };
 using CallPtr = std::shared_ptr<Call>;
 

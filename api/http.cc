@@ -78,6 +78,8 @@ std::string_view reason_phrase(unsigned status) {
             return "Accepted";
         case 204:
             return "No Content";
+        case 301:
+            return "Moved Permanently";
         case 304:
             return "Not Modified";
         case 400:
@@ -114,6 +116,8 @@ std::string_view reason_phrase(unsigned status) {
             return "Too Many Requests";
         case 431:
             return "Request Header Fields Too Large";
+        case 500:
+            return "Internal Server Error";
         case 501:
             return "Unknown Method";
         case 503:

@@ -30,6 +30,7 @@ struct Request {
     std::string body{};
     bool http_1_0{};
     bool keep_alive{true};
+    std::string other_method{};  // As sent, of Method::other.
 
     // Null: absent. `name` in lower case.
     const std::string* header(std::string_view name) const;

@@ -13,9 +13,9 @@ namespace gavel::api {
 namespace {
 
 // Every status Gavel answers with; 0 stands for any other.
-constexpr std::array<unsigned, 29> known_statuses{200, 201, 202, 204, 304, 400, 401, 403, 404, 405,
-                                                  408, 409, 410, 412, 413, 414, 415, 417, 421, 422,
-                                                  429, 431, 501, 503, 504, 505, 507, 100, 0};
+constexpr std::array<unsigned, 31> known_statuses{
+    200, 201, 202, 204, 301, 304, 400, 401, 403, 404, 405, 408, 409, 410, 412, 413,
+    414, 415, 417, 421, 422, 429, 431, 500, 501, 503, 504, 505, 507, 100, 0};
 
 std::size_t position_of(unsigned status) {
     const auto at = std::find(known_statuses.begin(), known_statuses.end() - 1, status);
@@ -115,9 +115,10 @@ void write_member(Samples& samples, const Status& status) {
 }
 
 std::string labels_of(std::size_t route) {
-    if (route >= routes().size()) return R"(method="",route="none")";
-    return "method=\"" + std::string(to_string(routes()[route].method)) + "\",route=\"" +
-           routes()[route].template_text() + '"';
+    const Route* found = route_at(route);
+    if (found == nullptr) return R"(method="",route="none")";
+    return "method=\"" + std::string(to_string(found->method)) + "\",route=\"" +
+           (route > routes().size() ? "consul:" : "") + found->template_text() + '"';
 }
 
 void write_answers(Samples& samples, const Metrics& metrics) {

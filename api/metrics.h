@@ -38,7 +38,7 @@ class Metrics {
 public:
     explicit Metrics(std::size_t routes);
 
-    // `route` as in Call::route: one past the last is for requests that found none.
+    // `route` as in Call::route: one number is for requests that found none.
     void count(std::size_t route, unsigned status, std::chrono::nanoseconds took,
                bool asked_to_wait);
 
@@ -68,7 +68,7 @@ public:
     std::atomic<std::uint64_t> backup_ended_at{};
 
 private:
-    static constexpr std::size_t statuses = 29;
+    static constexpr std::size_t statuses = 31;
 
     std::vector<std::array<std::atomic<std::uint64_t>, statuses>> answers_;
     Histogram durations_{};

@@ -25,6 +25,14 @@ struct AccessRecord {
     std::string_view traceparent{};  // Empty: none given.
 };
 
+// Of the listener that speaks Consul's API (docs/consul.md).
+struct ConsulOptions {
+    std::string datacenter = "dc1";
+    std::chrono::seconds session_ttl_min{10};
+    // Patroni gives one try a third of its ten seconds.
+    static constexpr std::chrono::milliseconds request_timeout_max{3'000};
+};
+
 // Every bound of the HTTP side, with its default. docs/http-api.md has the table.
 struct ServerOptions {
     unsigned threads = 1;
@@ -76,6 +84,7 @@ struct ServerOptions {
 
     TlsOptions tls{};
     AccessOptions access{};
+    ConsulOptions consul{};
 
     // Called on an HTTP thread for each answer; it must not block. Empty: no log.
     std::function<void(const AccessRecord&)> access_log{};

@@ -6,6 +6,8 @@
 
 #include "api/access/gate.h"
 #include "api/conditions.h"
+#include "api/consul/handlers.h"
+#include "api/consul/routes.h"
 #include "api/names.h"
 #include "api/resources/resources.h"
 #include "api/server/door.h"
@@ -457,10 +459,23 @@ std::string Route::template_text() const {
 
 std::span<const Route> routes() { return table; }
 
+const Route* route_at(std::size_t number) {
+    if (number < table.size()) return &table.at(number);
+    if (number == table.size() || number > count_of_all_routes()) return nullptr;
+    return &consul::routes()[number - table.size() - 1];
+}
+
+std::size_t count_of_all_routes() { return table.size() + consul::routes().size(); }
+
+bool renews(const Route& route) {
+    return route.handle == keep_session_alive || route.handle == consul::renew_session;
+}
+
 void dispatch(const CallPtr& call) {
     const auto method = call->request.method == Method::head ? Method::get : call->request.method;
     const auto path = call->request.path();
     call->route = table.size();
+    if (call->speaks_consul) return consul::dispatch(call);
     for (std::size_t i = 0; i < table.size(); ++i) {
         if (table[i].method != method) continue;
         const auto captured = match(table[i], path);

@@ -34,6 +34,12 @@ struct Route {
 // The whole table. HEAD is answered like GET, without the body, and OPTIONS from the table.
 std::span<const Route> routes();
 
+// Of either API, by Call::route. Null: the request found none.
+const Route* route_at(std::size_t number);
+std::size_t count_of_all_routes();
+// It keeps a session alive, which is no write.
+bool renews(const Route& route);
+
 // Finds the route, checks what every route demands, and lets its resource answer.
 void dispatch(const CallPtr& call);
 

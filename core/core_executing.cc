@@ -156,7 +156,9 @@ void Core::time_what_began(const statemachine::Entry& entry, const statemachine:
         return session == nullptr ? 0 : static_cast<std::uint64_t>(session->ttl);
     };
     if (const auto* opened = std::get_if<SessionOpened>(&applied.outcome)) {
-        if (const auto ttl = ttl_of(opened->session)) leases_.renew(opened->session, ttl, now_);
+        const auto session = machine_.session(opened->session);
+        if (session != nullptr && (session->ttl != 0 || session->consul))
+            leases_.begin(*session, now_);
     }
     if (const auto* granted = std::get_if<LockGranted>(&applied.outcome)) {
         if (const auto ttl = ttl_of(granted->session)) leases_.renew(granted->session, ttl, now_);

@@ -193,6 +193,13 @@ void Core::run_leader_timers() {
     propose_rise();
     age_tokens();
     leases_.on_tick(now_);
+    leases_.end_those_of([this](statemachine::MemberNumber member) {
+        constexpr std::uint64_t dead_after_ms = 5'000;  // As in Consul.
+        const auto contact = contact_.find({member});
+        const paxos::Tick heard = contact != contact_.end() ? contact->second : paxos::Tick{};
+        return member != config_.self.number &&
+               now_ - std::max(heard, start_executed_at_) > dead_after_ms;
+    });
     // A timer gives its command out once: only what finds room is taken now.
     LeaseBook::Pace pace = config_.limits.pace;
     pace.commands = std::min(pace.commands, room_for_own());

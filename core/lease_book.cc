@@ -13,6 +13,7 @@ using statemachine::SessionId;
 
 void LeaseBook::clear() {
     leases_.clear();
+    with_members_.clear();
     renewals_.clear();
     alarms_.clear();
     unfinished_.clear();
@@ -23,9 +24,7 @@ void LeaseBook::clear() {
 
 void LeaseBook::start(const statemachine::Machine& machine, Tick now) {
     clear();
-    for (const auto& [id, session] : machine.sessions()) {
-        renew(id, static_cast<std::uint64_t>(session->ttl), now);
-    }
+    for (const auto& [id, session] : machine.sessions()) begin(*session, now);
     for (const auto& [id, session] : machine.ending_sessions()) unfinished_.insert(id);
     for (const auto& waiter : machine.waiters()) {
         add_wait(*waiter, now);
@@ -40,9 +39,34 @@ void LeaseBook::start(const statemachine::Machine& machine, Tick now) {
     }
 }
 
+void LeaseBook::begin(const statemachine::Session& session, Tick now) {
+    if (session.has_ttl()) {
+        renew(session.id, static_cast<std::uint64_t>(session.ttl), now);
+        return;
+    }
+    const statemachine::MemberNumber member = session.consul->member;
+    leases_[session.id] = {.has_no_ttl = true, .member = member};
+    if (member != 0) with_members_.emplace(member, session.id);
+}
+
+void LeaseBook::end_those_of(const std::function<bool(statemachine::MemberNumber)>& is_silent) {
+    for (auto first = with_members_.begin(); first != with_members_.end();) {
+        const auto end = with_members_.upper_bound({first->first, ~SessionId{0}});
+        if (is_silent(first->first)) {
+            for (auto one = first; one != end; ++one) {
+                leases_.at(one->second).expiring = true;
+                unfinished_.insert(one->second);
+            }
+            with_members_.erase(first, end);
+        }
+        first = end;
+    }
+}
+
 bool LeaseBook::renew(SessionId session, std::uint64_t ttl_ms, Tick now) {
     const auto [lease, added] = leases_.try_emplace(session);
     if (lease->second.expiring) return false;
+    if (lease->second.has_no_ttl) return true;
     lease->second.deadline = std::max(lease->second.deadline, now + ttl_ms);
     renewals_.push_back({session, ttl_ms});
     if (added) set_alarm(session, lease->second);
@@ -66,6 +90,7 @@ void LeaseBook::on_ended(SessionId session, const statemachine::Machine& machine
     }
     if (!ended || lease == leases_.end()) return;
     alarms_.erase({lease->second.alarm, session});
+    with_members_.erase({lease->second.member, session});
     leases_.erase(lease);
 }
 
@@ -178,7 +203,7 @@ void LeaseBook::on_tick(Tick now) {
 
 std::optional<statemachine::DurationMs> LeaseBook::expires_in(SessionId session, Tick now) const {
     const auto lease = leases_.find(session);
-    if (lease == leases_.end()) return std::nullopt;
+    if (lease == leases_.end() || lease->second.has_no_ttl) return std::nullopt;
     // Over and not expiring yet: its turn has not come.
     if (lease->second.expiring || lease->second.deadline <= now) return 0;
     return static_cast<statemachine::DurationMs>(lease->second.deadline - now);

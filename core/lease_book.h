@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -37,6 +38,10 @@ public:
     void start(const statemachine::Machine& machine, paxos::Tick now);
     void clear();
 
+    // The session has its full time. One without a TTL has no end, or that of its member.
+    void begin(const statemachine::Session& session, paxos::Tick now);
+    // The sessions lapse that have nothing but such a member to tell that their clients live.
+    void end_those_of(const std::function<bool(statemachine::MemberNumber)>& is_silent);
     // A session was opened, or a keep-alive was confirmed. False: its expiry is proposed already.
     bool renew(statemachine::SessionId session, std::uint64_t ttl_ms, paxos::Tick now);
     // A session was opened by an acquire that waits. Its client does not know it and cannot keep it
@@ -73,6 +78,8 @@ private:
         paxos::Tick alarm{};                  // When its alarm goes off.
         std::uint64_t ttl_once_granted_ms{};  // Of one that is held; else 0.
         bool expiring{};
+        bool has_no_ttl{};
+        statemachine::MemberNumber member{};  // That it ends with; 0: none.
     };
     struct Renewal {
         statemachine::SessionId session{};
@@ -90,6 +97,7 @@ private:
     std::vector<statemachine::SessionId> lapsed(paxos::Tick now, const Pace& pace);
 
     std::map<statemachine::SessionId, Lease> leases_;
+    std::set<std::pair<statemachine::MemberNumber, statemachine::SessionId>> with_members_;
     std::vector<Renewal> renewals_;  // Since the last tick.
     // A session has one alarm, and none once its expiry is proposed; when it goes off early,
     // because of renewals, it is set anew.

@@ -72,6 +72,10 @@ struct Scales {
     std::uint64_t operator()(const DeleteOperation& one) const {
         return one.recursive ? below(one.key) : 0;
     }
+    std::uint64_t operator()(const ConsulTransact& all) const { return sum(all.operations, *this); }
+    std::uint64_t operator()(const ConsulOperation& one) const {
+        return name_weight / 4 + one.value.size() + (one.names_a_tree() ? tree(one.key) : 0);
+    }
     std::uint64_t operator()(const ChangeAccess&) const { return copy_of_book(); }
     std::uint64_t operator()(const NoteTokenUses&) const { return copy_of_book(); }
     // A get is light, too: its value is shared, not copied.
@@ -98,8 +102,10 @@ struct Scales {
                 book.certificates.size());
     }
 
-    std::uint64_t below(const std::string& key) const {
-        return sum(state.keys(key + '/', {}, names_counted),
+    std::uint64_t below(const std::string& key) const { return tree(key + '/'); }
+
+    std::uint64_t tree(const std::string& prefix) const {
+        return sum(state.keys(prefix, {}, names_counted),
                    [](const auto& one) { return name_weight + size_of(one); });
     }
 

@@ -250,6 +250,10 @@ Result<void, ConfigError> check_together(const Options& options) {
     if (options.listen == options.peer_listen) {
         return ConfigError{"--listen and --peer-listen are the same: " + to_string(options.listen)};
     }
+    if (options.consul_listen == options.listen || options.consul_listen == options.peer_listen) {
+        return ConfigError{"--consul-listen needs a port of its own: " +
+                           to_string(*options.consul_listen) + " is that of another listener"};
+    }
     if (!options.access.first_token_file.empty() && !options.access.is_required) {
         return ConfigError{"--first-token-file: only with --require-access"};
     }

@@ -41,6 +41,7 @@ struct Options {
     std::filesystem::path data_dir{};
     Address listen{"127.0.0.1", 7400};
     Address peer_listen{"127.0.0.1", 7500};
+    std::optional<Address> consul_listen{};
     std::string socket{};  // An absolute path. Empty: none.
     bool is_socket_given = false;
     std::string advertise{};

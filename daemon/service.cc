@@ -110,6 +110,7 @@ void make_room_for_connections(api::ServerOptions& http) {
 
 void allow_own_names(Options& options) {
     options.http.hosts.push_back(options.listen.host);
+    if (options.consul_listen) options.http.hosts.push_back(options.consul_listen->host);
     const auto advertised = parse_client_url(options.advertise);
     if (advertised) options.http.hosts.push_back(advertised->address.host);
 }
@@ -332,8 +333,10 @@ int run_service(Options options, const ReadOptionsAgain& read_again) {
 
     const auto for_clients = addresses_to_bind(options.listen);
     const auto for_peers = addresses_to_bind(options.peer_listen);
-    if (for_clients.empty() || for_peers.empty()) return 0;
-    if (const auto free = can_listen({for_clients, for_peers}); !free) {
+    std::vector listeners{for_clients, for_peers};
+    if (options.consul_listen) listeners.push_back(addresses_to_bind(*options.consul_listen));
+    if (std::ranges::any_of(listeners, &std::vector<Address>::empty)) return 0;
+    if (const auto free = can_listen(listeners); !free) {
         return refuse(free.error().what);
     }
     if (options.is_socket_given && !options.socket.empty()) {
@@ -346,6 +349,10 @@ int run_service(Options options, const ReadOptionsAgain& read_again) {
     auto server = std::make_unique<api::Server>(**node, options.http);
     const auto port = server->listen(for_clients);
     if (!port) return refuse(port.error().what);
+    if (options.consul_listen) {
+        const auto other = server->listen_as_consul(listeners.back());
+        if (!other) return refuse(other.error().what);
+    }
     const auto socket =
         options.socket.empty() ? Result<void, ConfigError>() : server->listen_at(options.socket);
     if (!socket && options.is_socket_given) return refuse(socket.error().what);
@@ -368,6 +375,10 @@ int run_service(Options options, const ReadOptionsAgain& read_again) {
     warn_of_a_small_map("--state-map-size", options.state_map_bytes, state_map_bytes_advised);
     warn_of_listener("--listen", options.listen, for_clients);
     warn_of_listener("--peer-listen", options.peer_listen, for_peers);
+    if (options.consul_listen) {
+        log::info("serving Consul's API", {{"listen", to_string(*options.consul_listen)}});
+        warn_of_listener("--consul-listen", *options.consul_listen, listeners.back());
+    }
     notify::ready();
 
     const End end = wait_for_the_end(given, **node, read_again, **wires, **audit);

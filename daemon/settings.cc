@@ -9,6 +9,7 @@
 #include "api/names.h"
 #include "api/server/door.h"
 #include "daemon/bootstrap.h"
+#include "daemon/consul_settings.h"
 #include "daemon/peers/frame.h"
 #include "net/local_socket.h"
 #include "statemachine/limits.h"
@@ -514,7 +515,7 @@ const std::vector<Setting>& settings() {
     static const std::vector<Setting> all = [] {
         std::vector<Setting> table;
         for (auto* part : {&identity_settings, &network_settings, &tls_settings, &access_settings,
-                           &running_settings, &http_settings}) {
+                           &running_settings, &http_settings, &consul_settings}) {
             for (auto& setting : part()) table.push_back(std::move(setting));
         }
         return table;

@@ -3023,7 +3023,7 @@ components:
     SessionId: {type: string, pattern: '^s[1-9][0-9]{0,15}$'}
     Name:
       type: string
-      description: 1 to 400 bytes of UTF-8; segments separated by '/', none of them empty, '.' or '..'; no control characters.
+      description: 1 to 400 bytes of UTF-8; segments separated by '/', none of them empty, '.' or '..'; no control characters. A key that Consul's API has made may have such segments.
       minLength: 1
       maxLength: 400
     Metadata:
@@ -3056,6 +3056,9 @@ components:
         metadata: {$ref: '#/components/schemas/Metadata'}
         identity: {description: 'Its owner, unless that is anonymous or was removed.', type: string}
         ends_with_locks: {type: boolean, const: true}
+        consul_id:
+          description: Its id in Consul's API, which has opened it. Its `ttl` is then twice the one given, or `0s` for none.
+          type: string
         asked_to_let_go: {$ref: '#/components/schemas/AskedToLetGo'}
         created_at: {type: string, format: date-time}
         expires_in: {$ref: '#/components/schemas/ExpiresIn'}
@@ -3064,7 +3067,7 @@ components:
         held_count: {type: integer}
         waiting: {description: 'For which locks, in lists the first 16.', type: array, items: {$ref: '#/components/schemas/Name'}}
         waiting_count: {type: integer}
-        keys: {description: How many ephemeral keys end with it., type: integer}
+        keys: {description: How many ephemeral or held keys it has., type: integer}
         revision:
           description: As of which it was read; a list has it once.
           allOf: [{$ref: '#/components/schemas/Revision'}]
@@ -3260,8 +3263,19 @@ components:
         identity: {$ref: '#/components/schemas/ByIdentity'}
         reason: {type: string}
         modified_at: {type: string, format: date-time}
+        consul: {$ref: '#/components/schemas/ConsulMarks'}
         size: {description: 'Of the value, in bytes; in lists.', type: integer}
         session: {description: Of an ephemeral key., allOf: [{$ref: '#/components/schemas/SessionId'}]}
+    ConsulMarks:
+      description: What Consul's API keeps with the key. Absent where that is nothing.
+      type: object
+      required: [flags, lock_index]
+      properties:
+        flags: {description: A number of 64 bits in decimal., type: string}
+        lock_index: {type: integer}
+        session:
+          description: That holds the key.
+          allOf: [{$ref: '#/components/schemas/SessionId'}]
     KeyHistory:
       type: object
       required: [key, revision, oldest_revision, changes]
@@ -3507,6 +3521,7 @@ components:
                   identity: {$ref: '#/components/schemas/ByIdentity'}
                   reason: {type: string}
                   modified_at: {type: string, format: date-time}
+                  consul: {$ref: '#/components/schemas/ConsulMarks'}
                   session: {$ref: '#/components/schemas/SessionId'}
     RulePrefix:
       description: What a name can begin with. No segment before a slash is empty, `.` or `..`.

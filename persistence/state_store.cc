@@ -39,16 +39,25 @@ constexpr std::string_view replaced_key = "replaced";
 struct RowTable {
     Table table{};
     const char* name{};
+    statemachine::FormatLevel level = statemachine::first_level;
 };
-constexpr std::array row_tables{
-    RowTable{Table::sessions, "sessions"},       RowTable{Table::locks, "locks"},
-    RowTable{Table::waiters, "waiters"},         RowTable{Table::keys, "keys"},
-    RowTable{Table::history, "history"},         RowTable{Table::requests, "requests"},
-    RowTable{Table::idempotency, "idempotency"}, RowTable{Table::versions, "versions"},
-    RowTable{Table::schemas, "schemas"},         RowTable{Table::quotas, "quotas"},
-    RowTable{Table::holders, "holders"},         RowTable{Table::access, "access"}};
-// The last one is made with its first row: an older program would ignore it and leave it stale.
-constexpr std::size_t first_row_tables = row_tables.size() - 1;
+constexpr std::array row_tables{RowTable{Table::sessions, "sessions"},
+                                RowTable{Table::locks, "locks"},
+                                RowTable{Table::waiters, "waiters"},
+                                RowTable{Table::keys, "keys"},
+                                RowTable{Table::history, "history"},
+                                RowTable{Table::requests, "requests"},
+                                RowTable{Table::idempotency, "idempotency"},
+                                RowTable{Table::versions, "versions"},
+                                RowTable{Table::schemas, "schemas"},
+                                RowTable{Table::quotas, "quotas"},
+                                RowTable{Table::holders, "holders"},
+                                RowTable{Table::access, "access", statemachine::access_level},
+                                RowTable{Table::delays, "delays", statemachine::consul_level}};
+// A later level's table is made with its first row, or with that of a table behind it: an older
+// program would ignore it and leave it stale.
+constexpr auto first_row_tables = static_cast<std::size_t>(
+    std::ranges::count(row_tables, statemachine::first_level, &RowTable::level));
 // Whoever reads a state piece by piece goes on behind the last row that he has.
 static_assert(std::ranges::is_sorted(row_tables, {}, &RowTable::table));
 
@@ -84,7 +93,8 @@ bool has_stray_key(const Transaction& transaction, const RecordTable& meta) {
 Tables open_tables(Transaction& transaction, unsigned flags) {
     Tables tables{.meta = transaction.own_table("meta", flags),
                   .pieces = RecordTable::open_pieces(transaction, flags)};
-    if (transaction.has_table(row_tables.back().name)) tables.count = row_tables.size();
+    while (tables.count < row_tables.size() && transaction.has_table(row_tables[tables.count].name))
+        ++tables.count;
     for (std::size_t i = 0; i < tables.count; ++i) {
         tables.rows[i] = transaction.own_table(row_tables[i].name, flags);
     }
@@ -307,15 +317,18 @@ void StateStore::Impl::free_memory() {
 // By a commit of its own, so that readers on other threads find either both handle and table, or
 // neither.
 void StateStore::Impl::make_table_for(std::span<const Row> changed) {
-    const auto is_of_it = [](const Row& row) { return row.key.table == row_tables.back().table; };
-    if (tables.count == row_tables.size() || std::ranges::none_of(changed, is_of_it)) return;
-    const std::lock_guard guard(reopening);
-    Transaction transaction(environment, Transaction::Kind::write);
-    const MDB_dbi made = transaction.own_table(row_tables.back().name, MDB_CREATE);
-    raise_level(transaction, tables.meta, statemachine::access_level);
-    transaction.commit();
-    tables.rows.back() = made;
-    make_record_table(tables.count++);
+    Table last{};
+    for (const Row& row : changed) last = std::max(last, row.key.table);
+    while (row_tables[tables.count - 1].table < last) {
+        const RowTable& next = row_tables.at(tables.count);
+        const std::lock_guard guard(reopening);
+        Transaction transaction(environment, Transaction::Kind::write);
+        const MDB_dbi made = transaction.own_table(next.name, MDB_CREATE);
+        raise_level(transaction, tables.meta, next.level);
+        transaction.commit();
+        tables.rows[tables.count] = made;
+        make_record_table(tables.count++);
+    }
 }
 
 void StateStore::Impl::write(Transaction& transaction, std::span<const Row> changed) {

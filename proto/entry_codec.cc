@@ -7,6 +7,7 @@
 #include "proto/access_codec.h"
 #include "proto/bounds_codec.h"
 #include "proto/codec.h"
+#include "proto/consul_codec.h"
 #include "proto/entry.pb.h"
 #include "proto/levels.h"
 #include "proto/lock_details_codec.h"
@@ -24,13 +25,14 @@ void put(const LeaderStart& from, schema::Entry& to) {
 }
 
 void put(const OpenSession& from, schema::Entry& to) {
-    static_assert(fields_of<OpenSession> == 5);
+    static_assert(fields_of<OpenSession> == 6);
     auto& command = *to.mutable_open_session();
     command.set_name(from.name);
     command.set_ttl_ms(from.ttl);
     command.set_lock_delay_ms(from.lock_delay);
     command.set_metadata(from.metadata);
     command.set_ends_with_locks(from.ends_with_locks);
+    if (from.consul) put_consul(*from.consul, *command.mutable_consul());
 }
 
 void put(const EndSession& from, schema::Entry& to) {
@@ -314,6 +316,10 @@ void put(const ErasePast& from, schema::Entry& to) {
     to.mutable_erase_past()->set_key(from.key);
 }
 
+void put(const ConsulTransact& from, schema::Entry& to) {
+    put_consul(from, *to.mutable_consul_transact());
+}
+
 void put(const Reading& from, schema::Entry& to) {
     static_assert(fields_of<Reading> == 2);
     auto& reading = *to.mutable_reading();
@@ -327,12 +333,13 @@ LeaderStart take(schema::LeaderStart& from, Check& check) {
 }
 
 OpenSession take(schema::OpenSession& from, Check& check) {
-    static_assert(fields_of<OpenSession> == 5);
+    static_assert(fields_of<OpenSession> == 6);
     return {.name = check.text(from.mutable_name(), label_bytes_max),
             .ttl = check.duration(from.ttl_ms()),
             .lock_delay = check.duration(from.lock_delay_ms()),
             .metadata = check.text(from.mutable_metadata(), metadata_bytes_max),
-            .ends_with_locks = from.ends_with_locks()};
+            .ends_with_locks = from.ends_with_locks(),
+            .consul = take_terms(from, check)};
 }
 
 EndSession take(schema::EndSession& from, Check&) {
@@ -713,6 +720,8 @@ Command take_command(schema::Entry& from, Check& check) {
             return taken(from.mutable_note_token_uses());
         case schema::Entry::kErasePast:
             return taken(from.mutable_erase_past());
+        case schema::Entry::kConsulTransact:
+            return take_consul(check.known(*from.mutable_consul_transact()), check);
         case schema::Entry::COMMAND_NOT_SET:
             break;
     }

@@ -51,7 +51,7 @@ Epoch take(schema::Epoch& from, Check& check) {
 }
 
 Globals take(schema::Globals& from, Check& check) {
-    static_assert(fields_of<Globals> == 15);
+    static_assert(fields_of<Globals> == 17);
     static_assert(fields_of<RemovedMember> == 5);
     Globals globals{.applied = from.applied(),
                     .time = from.time(),
@@ -78,13 +78,15 @@ Globals take(schema::Globals& from, Check& check) {
     globals.elapsed = check.duration(from.elapsed());
     globals.claimable_from = check.member(from.claimable_from());
     globals.reading = {from.reading_ballot(), check.time(from.reading_at_ms())};
+    globals.keys_changed = from.keys_changed();
+    globals.sessions_changed = from.sessions_changed();
     return globals;
 }
 
 }  // namespace
 
 std::string encode(const Globals& globals) {
-    static_assert(fields_of<Globals> == 15);
+    static_assert(fields_of<Globals> == 17);
     static_assert(fields_of<RemovedMember> == 5);
     Scratch<schema::Globals> message;
     message->set_applied(globals.applied);
@@ -110,6 +112,8 @@ std::string encode(const Globals& globals) {
     message->set_claimable_from(globals.claimable_from);
     message->set_reading_ballot(globals.reading.ballot);
     message->set_reading_at_ms(globals.reading.at);
+    message->set_keys_changed(globals.keys_changed);
+    message->set_sessions_changed(globals.sessions_changed);
     return serialized(*message);
 }
 

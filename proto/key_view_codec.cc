@@ -65,7 +65,7 @@ private:
 std::optional<statemachine::KeyView> view_key_row(std::string_view bytes) {
     using Schema = schema::KeyValue;
     using statemachine::label_bytes_max;
-    static_assert(fields_of<statemachine::KeyView> == 13);
+    static_assert(fields_of<statemachine::KeyView> == 14);
     FieldsInOrder fields(bytes);
     statemachine::KeyView key;
     key.key = fields.text(Schema::kKeyFieldNumber, statemachine::name_bytes_max);
@@ -81,6 +81,7 @@ std::optional<statemachine::KeyView> view_key_row(std::string_view bytes) {
     key.schema = fields.number(Schema::kSchemaFieldNumber);
     key.deleted_before = fields.number(Schema::kDeletedBeforeFieldNumber);
     key.identity = fields.text(Schema::kIdentityFieldNumber, statemachine::access_name_bytes_max);
+    // Few keys have marks, so those are left to decode_row().
     if (!fields.has_read_all()) return std::nullopt;
     return key;
 }

@@ -53,6 +53,14 @@ struct LevelOfCommand {
         static_assert(fields_of<LeaveQueue> == 4);
         return command.member != 0 ? courtesy_level : first_level;
     }
+    FormatLevel operator()(const OpenSession& command) const {
+        static_assert(fields_of<OpenSession> == 6 && fields_of<ConsulTerms> == 5);
+        return command.consul ? consul_level : first_level;
+    }
+    FormatLevel operator()(const ConsulTransact&) const {
+        static_assert(fields_of<ConsulTransact> + fields_of<ConsulOperation> == 9);
+        return consul_level;
+    }
     FormatLevel operator()(const AddMember& change) const {
         static_assert(fields_of<AddMember> == 5);
         return change.newest_level != 0 ? 2 : 1;
@@ -70,21 +78,20 @@ struct LevelOfCommand {
         return access_level;
     }
 
-    template <
-        OneOf<LeaderStart, OpenSession, EndSession, ExpireSession, EndLockDelay, PutKey, DeleteKey,
-              PinMembers, Transact, DeletePrefix, ExpireSessions, SetRole, RemoveMember>
-            Unchanged>
+    template <OneOf<LeaderStart, EndSession, ExpireSession, EndLockDelay, PutKey, DeleteKey,
+                    PinMembers, Transact, DeletePrefix, ExpireSessions, SetRole, RemoveMember>
+                  Unchanged>
     FormatLevel operator()(const Unchanged&) const {
-        static_assert(fields_of<LeaderStart> + fields_of<OpenSession> + fields_of<EndSession> +
-                          fields_of<ExpireSession> + fields_of<LockDetails> +
-                          fields_of<EndLockDelay> + fields_of<PutKey> + fields_of<Precondition> +
-                          fields_of<Guard> + fields_of<DeleteKey> + fields_of<PinMembers> +
-                          fields_of<PinMembers::Pin> + fields_of<AcquireLocks::Wanted> +
-                          fields_of<Transact> + fields_of<Compare> + fields_of<PutOperation> +
+        static_assert(fields_of<LeaderStart> + fields_of<EndSession> + fields_of<ExpireSession> +
+                          fields_of<LockDetails> + fields_of<EndLockDelay> + fields_of<PutKey> +
+                          fields_of<Precondition> + fields_of<Guard> + fields_of<DeleteKey> +
+                          fields_of<PinMembers> + fields_of<PinMembers::Pin> +
+                          fields_of<AcquireLocks::Wanted> + fields_of<Transact> +
+                          fields_of<Compare> + fields_of<PutOperation> +
                           fields_of<DeleteOperation> + fields_of<GetOperation> +
                           fields_of<DeletePrefix> + fields_of<ExpireSessions> + fields_of<SetRole> +
                           fields_of<RemoveMember> ==
-                      65);
+                      60);
         return first_level;
     }
 };

@@ -1,6 +1,7 @@
 #include "proto/outcome_codec.h"
 
 #include "base/complete.h"
+#include "proto/consul_codec.h"
 #include "proto/state.pb.h"
 #include "statemachine/limits.h"
 
@@ -251,6 +252,10 @@ void put_one(const AccessRefused& from, schema::Outcome& to) {
 void put_one(const PastErased& from, schema::Outcome& to) {
     static_assert(fields_of<PastErased> == 1);
     to.mutable_past_erased()->set_values(from.values);
+}
+
+void put_one(const ConsulTransacted& from, schema::Outcome& to) {
+    put_consul(from, *to.mutable_consul_transacted());
 }
 
 Denied take_one(schema::Denied& from, Check& check) {
@@ -564,6 +569,8 @@ Outcome take_outcome(schema::Outcome& from, Check& check) {
             return taken(from.mutable_access_refused());
         case Case::kPastErased:
             return taken(from.mutable_past_erased());
+        case Case::kConsulTransacted:
+            return take_consul(check.known(*from.mutable_consul_transacted()), check);
         case Case::OUTCOME_NOT_SET:
             break;
     }

@@ -494,6 +494,7 @@ bool is_table(std::uint32_t number) {
         case Table::quotas:
         case Table::holders:
         case Table::access:
+        case Table::delays:
             return number <= std::numeric_limits<std::uint8_t>::max();
     }
     return false;

@@ -6,6 +6,7 @@
 #include "proto/access_codec.h"
 #include "proto/bounds_codec.h"
 #include "proto/codec.h"
+#include "proto/consul_codec.h"
 #include "proto/lock_details_codec.h"
 #include "proto/outcome_codec.h"
 #include "proto/state.pb.h"
@@ -18,7 +19,7 @@ namespace {
 using namespace statemachine;  // NOLINT(google-build-using-namespace)
 
 void put_into(const Session& from, schema::Session& to) {
-    static_assert(fields_of<Session> == 12);
+    static_assert(fields_of<Session> == 13);
     to.set_id(from.id);
     to.set_name(from.name);
     to.set_ttl_ms(from.ttl);
@@ -30,6 +31,7 @@ void put_into(const Session& from, schema::Session& to) {
     to.set_dismissed(from.dismissed);
     to.set_dismissed_by(from.dismissed_by);
     to.set_dismissed_for(from.dismissed_for);
+    if (from.consul) put_consul(*from.consul, *to.mutable_consul());
     if (from.ending) to.set_ending(static_cast<schema::LastRelease::Reason>(*from.ending));
 }
 
@@ -85,7 +87,7 @@ void put_into(const Waiter& from, schema::Waiter& to) {
 }
 
 void put_into(const KeyValue& from, schema::KeyValue& to) {
-    static_assert(fields_of<KeyValue> == 13);
+    static_assert(fields_of<KeyValue> == 14);
     to.set_key(from.key);
     to.set_value(from.value.view().data(), from.value.size());
     to.set_content_type(std::string(from.content_type));
@@ -99,6 +101,7 @@ void put_into(const KeyValue& from, schema::KeyValue& to) {
     to.set_reason(std::string(from.reason));
     to.set_deleted_before(from.deleted_before);
     if (!from.identity.empty()) to.set_identity(std::string(from.identity));
+    if (from.marks != KeyMarks{}) put_consul(from.marks, *to.mutable_marks());
 }
 
 void put_into(const KeyDeletion& from, schema::KeyDeletion& to) {
@@ -218,7 +221,7 @@ void put_into(const Quota& from, schema::Quota& to) {
 }
 
 Session take(schema::Session& from, Check& check) {
-    static_assert(fields_of<Session> == 12);
+    static_assert(fields_of<Session> == 13);
     Session session{.id = from.id(),
                     .name = check.text(from.mutable_name(), label_bytes_max),
                     .ttl = check.duration(from.ttl_ms()),
@@ -229,7 +232,8 @@ Session take(schema::Session& from, Check& check) {
                     .owner = from.owner(),
                     .dismissed = from.dismissed(),
                     .dismissed_by = check.text(from.mutable_dismissed_by(), label_bytes_max),
-                    .dismissed_for = check.text(from.mutable_dismissed_for(), label_bytes_max)};
+                    .dismissed_for = check.text(from.mutable_dismissed_for(), label_bytes_max),
+                    .consul = take_terms(from, check)};
     if (from.has_ending()) {
         session.ending = check.alternative<ReleaseReason::forced>(from.ending());
         check.that(session.ending == ReleaseReason::session_ended ||
@@ -295,7 +299,7 @@ Waiter take(schema::Waiter& from, Check& check) {
 }
 
 KeyValue take(schema::KeyValue& from, Check& check) {
-    static_assert(fields_of<KeyValue> == 13);
+    static_assert(fields_of<KeyValue> == 14);
     return {.key = check.text(from.mutable_key(), name_bytes_max),
             .value = check.bytes(from.mutable_value(), value_bytes_max),
             .content_type = check.common(from.content_type(), label_bytes_max),
@@ -308,7 +312,9 @@ KeyValue take(schema::KeyValue& from, Check& check) {
             .reason = check.common(from.reason(), label_bytes_max),
             .deleted_before = from.deleted_before(),
             .schema = from.schema(),
-            .identity = check.common(from.identity(), access_name_bytes_max)};
+            .identity = check.common(from.identity(), access_name_bytes_max),
+            .marks = from.has_marks() ? take_consul(check.known(*from.mutable_marks()), check)
+                                      : KeyMarks{}};
 }
 
 KeyDeletion take(schema::KeyDeletion& from, Check& check) {
@@ -454,6 +460,8 @@ Quota take(schema::Quota& from, Check& check) {
     return {.prefix = check.text(from.mutable_prefix(), name_bytes_max), .bounds = bounds};
 }
 
+KeyDelay take(schema::KeyDelay& from, Check& check) { return take_consul(from, check); }
+
 template <class M>
 Result<RowValue> row(std::string_view bytes) {
     return decoded<M, RowValue>(bytes, [](M& from, Check& check) -> RowValue {
@@ -523,6 +531,12 @@ std::string encode_present(const Ptr<PastVersion>& value) {
     return serialized(*message);
 }
 
+std::string encode_present(const Ptr<KeyDelay>& value) {
+    Scratch<schema::KeyDelay> message;
+    put_consul(*value, *message);
+    return serialized(*message);
+}
+
 template <OneOf<AccessSwitch, Policy, Identity, AccessToken> OfAccess>
 std::string encode_present(const Ptr<OfAccess>& value) {
     Scratch<schema::AccessRow> message;
@@ -560,6 +574,8 @@ Result<RowValue> decode_row(Table table, std::string_view bytes) {
             return row<schema::Schema>(bytes);
         case Table::quotas:
             return row<schema::Quota>(bytes);
+        case Table::delays:
+            return row<schema::KeyDelay>(bytes);
         case Table::access:
             return decoded<schema::AccessRow, RowValue>(
                 bytes,

@@ -24,6 +24,7 @@ struct OpenSession {
     std::string metadata{};  // JSON text, opaque here.
     // It ends by itself once it has let go of, or lost, the last lock that it held or waited for.
     bool ends_with_locks{};
+    std::optional<ConsulTerms> consul{};  // With them a ttl of 0 is none.
     bool operator==(const OpenSession&) const = default;
 };
 
@@ -349,11 +350,55 @@ struct ErasePast {
     bool operator==(const ErasePast&) const = default;
 };
 
-using Command =
-    std::variant<LeaderStart, OpenSession, EndSession, ExpireSession, AcquireLock, ReleaseLock,
-                 LeaveQueue, EndLockDelay, PutKey, DeleteKey, ChangeMembers, PinMembers,
-                 AcquireLocks, Transact, DeletePrefix, RollBack, SetQuota, SetSchema,
-                 ExpireSessions, RaiseLevel, ChangeAccess, NoteTokenUses, ErasePast>;
+// Names a session that there cannot be.
+inline constexpr SessionId unknown_session = ~SessionId{0};
+
+// One operation on keys by the rules of Consul (docs/consul.md).
+struct ConsulOperation {
+    enum class Verb : std::uint8_t {
+        set,
+        cas,
+        lock,
+        unlock,
+        remove,
+        remove_cas,
+        remove_tree,  // The key of a tree is a prefix of bytes.
+        prune,        // Removes as much of a tree as one command may.
+        get,
+        get_tree,
+        check_index,
+        check_session,
+        check_absent,
+        unknown  // It fails in its turn.
+    };
+    Verb verb{};
+    std::string key{};
+    Bytes value{};
+    std::string content_type{};
+    std::uint64_t flags{};
+    Revision index{};
+    SessionId session{};
+    Revision schema{};  // As in PutKey.
+
+    bool puts() const { return verb <= Verb::unlock; }
+    bool writes() const { return verb <= Verb::prune; }
+    bool names_a_tree() const {
+        return verb == Verb::remove_tree || verb == Verb::prune || verb == Verb::get_tree;
+    }
+    bool operator==(const ConsulOperation&) const = default;
+};
+
+// All of them at one revision, or none. Each sees what those before it did.
+struct ConsulTransact {
+    std::vector<ConsulOperation> operations{};
+    bool operator==(const ConsulTransact&) const = default;
+};
+
+using Command = std::variant<LeaderStart, OpenSession, EndSession, ExpireSession, AcquireLock,
+                             ReleaseLock, LeaveQueue, EndLockDelay, PutKey, DeleteKey,
+                             ChangeMembers, PinMembers, AcquireLocks, Transact, DeletePrefix,
+                             RollBack, SetQuota, SetSchema, ExpireSessions, RaiseLevel,
+                             ChangeAccess, NoteTokenUses, ErasePast, ConsulTransact>;
 
 // A client's Idempotency-Key and what it was used for: the same key with another fingerprint is
 // refused.

@@ -21,9 +21,13 @@ KeyChange& Draft::change_of(std::string_view key) {
 }
 
 std::uint64_t Draft::put(const PutOperation& operation) {
+    return put(operation, marks_after(change_of(operation.key).after, operation.session))->version;
+}
+
+Ptr<KeyValue> Draft::put(const PutOperation& operation, const KeyMarks& marks) {
     KeyChange& change = change_of(operation.key);
-    change.after = successor(step_, change.after, operation);
-    return change.after->version;
+    change.after = successor(step_, change.after, operation, marks);
+    return change.after;
 }
 
 std::uint64_t Draft::remove(std::string_view key) {
@@ -35,18 +39,20 @@ std::uint64_t Draft::remove(std::string_view key) {
 }
 
 std::uint64_t Draft::remove_prefix(std::string_view key) {
-    const std::string below = std::string(key) + '/';
-    // Those that were there, and those that came here.
-    std::vector<std::string> names{std::string(key)};
-    const std::size_t limit = keys_.limits().deleted_at_once + 1;
-    for (const auto& value : keys_.list(below, "", limit)) names.push_back(value->key);
-    for (auto at = places_.lower_bound(below);
-         at != places_.end() && std::string_view(at->first).starts_with(below); ++at) {
+    const auto below = names_with(std::string(key) + '/', keys_.limits().deleted_at_once + 1);
+    std::uint64_t count = remove(key);
+    for (const auto& name : below) count += remove(name);
+    return count;
+}
+
+std::vector<std::string> Draft::names_with(std::string_view prefix, std::size_t most) const {
+    std::vector<std::string> names;
+    for (const auto& value : keys_.list(prefix, "", most)) names.push_back(value->key);
+    for (auto at = places_.lower_bound(prefix);
+         at != places_.end() && at->first.starts_with(prefix); ++at) {
         if (changes_[at->second].before == nullptr) names.push_back(at->first);
     }
-    std::uint64_t count = 0;
-    for (const auto& name : names) count += remove(name);
-    return count;
+    return names;
 }
 
 std::vector<KeyChange> Draft::changes() const {

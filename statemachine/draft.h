@@ -20,9 +20,14 @@ public:
     Ptr<KeyValue> find(std::string_view key) const;
     // Returns the key's new version.
     std::uint64_t put(const PutOperation& operation);
+    Ptr<KeyValue> put(const PutOperation& operation, const KeyMarks& marks);
     // Returns how many keys there were to delete.
     std::uint64_t remove(std::string_view key);
     std::uint64_t remove_prefix(std::string_view key);
+
+    // Those with the prefix that were there, up to `most`, and then those that came here. Some may
+    // be gone by now.
+    std::vector<std::string> names_with(std::string_view prefix, std::size_t most) const;
 
     // More keys were looked at to be deleted than one command may; what is here is not to be made.
     bool deletes_too_many() const { return visited_ > keys_.limits().deleted_at_once; }

@@ -25,10 +25,10 @@ struct Frees {
     bool operator()(const SetSchema& command) const { return command.text.empty(); }
     bool operator()(const ChangeAccess&) const { return true; }
     bool operator()(const ErasePast&) const { return true; }
-    template <
-        OneOf<NoteTokenUses, LeaderStart, OpenSession, ExpireSession, ExpireSessions, AcquireLock,
-              AcquireLocks, PutKey, Transact, RollBack, ChangeMembers, PinMembers, RaiseLevel>
-            Other>
+    template <OneOf<NoteTokenUses, LeaderStart, OpenSession, ExpireSession, ExpireSessions,
+                    AcquireLock, AcquireLocks, PutKey, Transact, RollBack, ChangeMembers,
+                    PinMembers, RaiseLevel, ConsulTransact>
+                  Other>
     bool operator()(const Other&) const {
         return false;
     }

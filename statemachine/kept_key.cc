@@ -13,11 +13,11 @@ namespace gavel::statemachine {
 bool KeyLabels::are_those_of(const KeyView& key) const {
     return session == key.session && deleted_before == key.deleted_before && schema == key.schema &&
            content_type.view() == key.content_type && author.view() == key.author &&
-           reason.view() == key.reason && identity.view() == key.identity;
+           reason.view() == key.reason && identity.view() == key.identity && marks == key.marks;
 }
 
 boost::intrusive_ptr<const KeyLabels> LatestLabels::of(const KeyView& key) {
-    std::uint64_t place = key.session + key.deleted_before + key.schema;
+    std::uint64_t place = key.session + key.deleted_before + key.schema + key.marks.holder;
     for (const std::string_view text : {key.content_type, key.author, key.reason, key.identity}) {
         if (!text.empty())
             place = place * 31 + text.size() + static_cast<unsigned char>(text.back());
@@ -33,6 +33,7 @@ boost::intrusive_ptr<const KeyLabels> LatestLabels::of(const KeyView& key) {
     made->session = key.session;
     made->deleted_before = key.deleted_before;
     made->schema = key.schema;
+    made->marks = key.marks;
     latest = made.release();
     return latest;
 }
@@ -55,7 +56,7 @@ KeptKey::Owned KeptKey::named(std::string_view name) {
 }
 
 void KeptKey::set(const KeyView& key, Bytes value, LatestLabels& labels) {
-    static_assert(fields_of<KeyView> == 13);
+    static_assert(fields_of<KeyView> == 14);
     value_ = std::move(value);
     if (labels_ == nullptr || !labels_->are_those_of(key)) labels_ = labels.of(key);
     created_ = key.created;
@@ -65,7 +66,7 @@ void KeptKey::set(const KeyView& key, Bytes value, LatestLabels& labels) {
 }
 
 Ptr<KeyValue> KeptKey::copy() const {
-    static_assert(fields_of<KeyValue> == 13);
+    static_assert(fields_of<KeyValue> == 14);
     return std::make_shared<const KeyValue>(KeyValue{.key = std::string(name()),
                                                      .value = value_,
                                                      .content_type = labels_->content_type,
@@ -78,7 +79,8 @@ Ptr<KeyValue> KeptKey::copy() const {
                                                      .reason = labels_->reason,
                                                      .deleted_before = labels_->deleted_before,
                                                      .schema = labels_->schema,
-                                                     .identity = labels_->identity});
+                                                     .identity = labels_->identity,
+                                                     .marks = labels_->marks});
 }
 
 }  // namespace gavel::statemachine

@@ -23,6 +23,7 @@ struct KeyLabels : boost::intrusive_ref_counter<KeyLabels, boost::thread_unsafe_
     SessionId session{};
     Revision deleted_before{};
     Revision schema{};
+    KeyMarks marks{};
 
     bool are_those_of(const KeyView& key) const;
 };
@@ -59,7 +60,9 @@ public:
     }
     std::uint64_t bytes() const { return name().size() + value_.size(); }
     Revision modified() const { return modified_; }
-    SessionId session() const { return labels_->session; }
+    SessionId tied_to() const {
+        return labels_->session != 0 ? labels_->session : labels_->marks.holder;
+    }
     Ptr<KeyValue> copy() const;
 
 private:

@@ -23,11 +23,12 @@ struct KeyView {
     Revision deleted_before{};
     Revision schema{};
     std::string_view identity{};
+    KeyMarks marks{};
     bool operator==(const KeyView&) const = default;
 };
 
 inline KeyView key_view_of(const KeyValue& value) {
-    static_assert(fields_of<KeyValue> == 13 && fields_of<KeyView> == 13);
+    static_assert(fields_of<KeyValue> == 14 && fields_of<KeyView> == 14);
     return {.key = value.key,
             .value = value.value,
             .content_type = value.content_type,
@@ -40,7 +41,8 @@ inline KeyView key_view_of(const KeyValue& value) {
             .reason = value.reason,
             .deleted_before = value.deleted_before,
             .schema = value.schema,
-            .identity = value.identity};
+            .identity = value.identity,
+            .marks = value.marks};
 }
 
 }  // namespace gavel::statemachine

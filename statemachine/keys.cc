@@ -38,7 +38,8 @@ bool holds(const Precondition& precondition, Revision present) {
     return false;
 }
 
-Ptr<KeyValue> successor(const Step& step, const Ptr<KeyValue>& old, const PutOperation& put) {
+Ptr<KeyValue> successor(const Step& step, const Ptr<KeyValue>& old, const PutOperation& put,
+                        const KeyMarks& marks) {
     return std::make_shared<const KeyValue>(
         KeyValue{.key = put.key,
                  .value = put.value,
@@ -52,7 +53,15 @@ Ptr<KeyValue> successor(const Step& step, const Ptr<KeyValue>& old, const PutOpe
                  .reason = Bytes(step.reason),
                  .deleted_before = old ? old->deleted_before : 0,
                  .schema = put.schema,
-                 .identity = Bytes::common(step.identity_name())});
+                 .identity = Bytes::common(step.identity_name()),
+                 .marks = marks});
+}
+
+KeyMarks marks_after(const Ptr<KeyValue>& old, SessionId ephemeral_with) {
+    KeyMarks marks = old ? old->marks : KeyMarks{};
+    // Else two sessions that end together would both change the key.
+    if (ephemeral_with != 0) marks.holder = 0;
+    return marks;
 }
 
 Outcome Keys::put(Step& step, const PutKey& command) {
@@ -67,7 +76,8 @@ Outcome Keys::put(Step& step, const PutKey& command) {
     KeyChange change{.before = exists ? at->copy() : nullptr};
     change.after = successor(
         step, change.before,
-        {command.key, command.value, command.content_type, command.session, command.schema});
+        {command.key, command.value, command.content_type, command.session, command.schema},
+        marks_after(change.before, command.session));
     if (const auto refused = refusal(step, {&change, 1})) return *refused;
     this->change(step, at, change);
     return KeyPut{.version = change.after->version, .created = !exists};
@@ -103,28 +113,40 @@ Outcome Keys::roll_back(Step& step, const RollBackPlan& plan, std::uint64_t judg
         ++(past ? outcome.restored : outcome.deleted);
         KeyChange& change = changes.emplace_back(KeyChange{present, nullptr});
         if (past == nullptr) continue;
+        KeyMarks marks = marks_after(present, 0);
+        marks.flags = past->marks.flags;
         change.after = successor(step, present,
                                  {.key = past->key,
                                   .value = past->value,
                                   .content_type = std::string(past->content_type),
-                                  .schema = fits ? governing(past->key) : no_schema});
+                                  .schema = fits ? governing(past->key) : no_schema},
+                                 marks);
     }
     if (const auto refused = refusal(step, changes)) return *refused;
     for (const KeyChange& one : changes) change(step, one);
     return outcome;
 }
 
-std::size_t Keys::end_session(Step& step, SessionId session, std::size_t most) {
-    const auto of = ephemeral_.find(session);
-    if (of == ephemeral_.end()) return 0;
+std::vector<Ptr<KeyValue>> Keys::end_session(Step& step, const Session& session, std::size_t most) {
     // Copied: what is done below takes the set apart.
-    std::vector<const KeptKey*> entries;
+    std::vector<Ptr<KeyValue>> tied;
+    const auto of = ephemeral_.find(session.id);
+    if (of == ephemeral_.end()) return tied;
     for (const KeptKey* entry : of->second) {
-        if (entries.size() == most) break;
-        entries.push_back(entry);
+        if (tied.size() == most) break;
+        tied.push_back(entry->copy());
     }
-    for (const KeptKey* entry : entries) change(step, {entry->copy(), nullptr});
-    return entries.size();
+    const bool releases = session.consul && !session.consul->deletes_keys;
+    for (const auto& key : tied) {
+        KeyChange gone{key, nullptr};
+        if (releases && key->marks.holder != 0) {
+            gone.after = successor(
+                step, key, {key->key, key->value, std::string(key->content_type), 0, key->schema},
+                {.flags = key->marks.flags, .lock_index = key->marks.lock_index});
+        }
+        change(step, gone);
+    }
+    return tied;
 }
 
 std::optional<Outcome> Keys::refusal(const Step& step, std::span<const KeyChange> changes) const {
@@ -138,8 +160,8 @@ std::optional<Outcome> Keys::refusal(const Step& step, std::span<const KeyChange
         bytes += signed_footprint(after) - signed_footprint(before);
         growths.push_back({after ? after->key : before->key, (after ? 1 : 0) - (before ? 1 : 0),
                            signed_footprint(after) - signed_footprint(before)});
-        if (before && before->session != 0) --ephemeral[before->session];
-        if (after && after->session != 0) ++ephemeral[after->session];
+        if (before && before->tied_to() != 0) --ephemeral[before->tied_to()];
+        if (after && after->tied_to() != 0) ++ephemeral[after->tied_to()];
     }
     const auto passes = [](std::int64_t more, std::uint64_t present, std::uint64_t limit) {
         return more > 0 && present + static_cast<std::uint64_t>(more) > limit;
@@ -207,12 +229,12 @@ void Keys::walk(std::string_view from, const Tally::Visit& visit) const {
 }
 
 void Keys::join(const KeptKey& key) {
-    if (key.session() != 0) ephemeral_[key.session()].insert(&key);
+    if (key.tied_to() != 0) ephemeral_[key.tied_to()].insert(&key);
 }
 
 void Keys::leave(const KeptKey& key) {
-    if (key.session() == 0) return;
-    const auto of = ephemeral_.find(key.session());
+    if (key.tied_to() == 0) return;
+    const auto of = ephemeral_.find(key.tied_to());
     of->second.erase(&key);
     if (of->second.empty()) ephemeral_.erase(of);
 }
@@ -278,6 +300,14 @@ std::vector<Ptr<KeyValue>> Keys::list(std::string_view prefix, std::string_view 
     return found;
 }
 
+Revision Keys::last_change(std::string_view prefix) const {
+    Revision last = 0;
+    for (auto at = keys_.lower_bound(prefix);
+         at != keys_.end() && (*at)->name().starts_with(prefix); ++at)
+        last = std::max(last, (*at)->modified());
+    return last;
+}
+
 void Keys::append_rows(std::vector<Row>& rows) const {
     for (const KeptKey::Owned& key : keys_) rows.push_back({key_row(key->name()), key->copy()});
 }
@@ -289,7 +319,7 @@ void Keys::check_invariants() const {
     for (const KeptKey::Owned& key : keys_) {
         ++use.keys;
         use.bytes += key->bytes();
-        if (key->session() != 0) ++ephemeral;
+        if (key->tied_to() != 0) ++ephemeral;
         const auto* known = index_.find(key->name());
         invariant(known == nullptr || *known == key.get(), "a key is found by its name");
         if (known != nullptr) ++indexed;
@@ -304,7 +334,7 @@ void Keys::check_invariants() const {
         invariant(entries.size() <= limits_.keys_per_session,
                   "a session has no more keys than allowed");
         for (const KeptKey* entry : entries) {
-            invariant(entry->session() == session, "a key ends with its own session");
+            invariant(entry->tied_to() == session, "a key ends with its own session");
         }
     }
     invariant(ephemeral == 0, "each ephemeral key is known by its session");

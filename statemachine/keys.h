@@ -36,7 +36,10 @@ struct KeyChange {
 };
 
 // The value that a put leaves. `old` is null where there is no such key.
-Ptr<KeyValue> successor(const Step& step, const Ptr<KeyValue>& old, const PutOperation& put);
+Ptr<KeyValue> successor(const Step& step, const Ptr<KeyValue>& old, const PutOperation& put,
+                        const KeyMarks& marks);
+// Those that a put by Gavel's own API leaves.
+KeyMarks marks_after(const Ptr<KeyValue>& old, SessionId ephemeral_with);
 
 // The configuration: keys and their present values, in bytewise order; and which of them end with
 // which session. However a key is changed, it goes through refusal() and change().
@@ -58,8 +61,9 @@ public:
     Outcome remove(Step& step, const DeleteKey& command);
     Outcome remove_prefix(Step& step, const DeletePrefix& command);
     Outcome roll_back(Step& step, const RollBackPlan& plan, std::uint64_t judged);
-    // The session has ended: its keys go, at most so many of them; gives how many.
-    std::size_t end_session(Step& step, SessionId session, std::size_t most);
+    // The session has ended: its keys go or are released, at most so many of them. Gives them as
+    // they were.
+    std::vector<Ptr<KeyValue>> end_session(Step& step, const Session& session, std::size_t most);
 
     // Why these changes, to as many keys, cannot be made together; none: they can. What takes no
     // more room than there was can be made even where there is too little.
@@ -76,6 +80,7 @@ public:
     Ptr<KeyValue> find(std::string_view key) const;
     std::vector<Ptr<KeyValue>> list(std::string_view prefix, std::string_view after,
                                     std::size_t limit) const;
+    Revision last_change(std::string_view prefix) const;  // 0: no key has it.
     std::size_t size() const { return keys_.size(); }
     std::uint64_t bytes() const { return tally_.all().bytes; }
     Use use_of(std::string_view prefix) const { return tally_.with_prefix(prefix); }
@@ -118,7 +123,7 @@ private:
     mutable NameIndex<KeptKey*, NameOf> index_;
     // Of names and values together.
     Tally tally_{[this](std::string_view from, const Tally::Visit& visit) { walk(from, visit); }};
-    std::map<SessionId, std::set<const KeptKey*, ByName>> ephemeral_;
+    std::map<SessionId, std::set<const KeptKey*, ByName>> ephemeral_;  // Held keys, too.
 };
 
 }  // namespace gavel::statemachine

@@ -13,7 +13,8 @@ inline constexpr FormatLevel first_level = 1;
 inline constexpr FormatLevel access_level = 3;
 inline constexpr FormatLevel signature_level = 4;
 inline constexpr FormatLevel courtesy_level = 5;
+inline constexpr FormatLevel consul_level = 6;
 // This program executes all levels up to here.
-inline constexpr FormatLevel newest_level = 5;
+inline constexpr FormatLevel newest_level = 6;
 
 }  // namespace gavel::statemachine

@@ -69,6 +69,7 @@ inline constexpr std::size_t address_bytes_max = 256;
 inline constexpr std::size_t member_changes_max = 64;  // In one command.
 // Of a transaction: what it compares and what it does, in both branches together.
 inline constexpr std::size_t transaction_parts_max = 128;
+inline constexpr std::size_t consul_operations_max = 64;
 inline constexpr std::size_t locks_per_command_max = 64;
 inline constexpr std::size_t deadlock_cycle_max = 16;     // Waits that are told of a cycle.
 inline constexpr std::size_t expired_sessions_max = 256;  // In one command.

@@ -10,6 +10,8 @@
 #include "statemachine/access/outlaws.h"
 #include "statemachine/access/registry.h"
 #include "statemachine/clocks.h"
+#include "statemachine/consul/key_delays.h"
+#include "statemachine/consul/trial.h"
 #include "statemachine/history.h"
 #include "statemachine/idempotency.h"
 #include "statemachine/keys.h"
@@ -75,6 +77,7 @@ public:
                   .member = entry.request.member};
         idempotency_.expire(step);
         versions_.expire(step);
+        delays_.expire(step);
         if (!globals_.removed.empty()) {
             requests_.forget(step, [this](MemberNumber id) { return members_.is_gone(id); });
         }
@@ -87,6 +90,8 @@ public:
         if (step.spares_room) versions_.make_room(step);
         versions_.trim(step);
         members_.forget_the_past();  // With alpha 1 the set that was left governs the next slot.
+
+        if (step.level >= consul_level) note_indexes(step);
 
         Applied applied{.request = entry.request,
                         .revision = answer.revision,
@@ -151,10 +156,20 @@ public:
     Keys keys_{limits_, sessions_, versions_, quotas_, schemas_};
     Timeline timeline_{limits_, keys_, versions_};
     Transaction transaction_{keys_, locks_, sessions_};
+    KeyDelays delays_;
     History history_{limits_};
     Registry registry_{limits_};
 
 private:
+    void note_indexes(const Step& step) {
+        const auto is_of_a_key = [](const EventBody& event) {
+            return std::holds_alternative<KeyPutEvent>(event) ||
+                   std::holds_alternative<KeyDeletedEvent>(event);
+        };
+        if (std::ranges::any_of(step.events, is_of_a_key)) globals_.keys_changed = step.revision;
+        if (step.changes_consul_session) globals_.sessions_changed = step.revision;
+    }
+
     // A request id is executed once; whatever it was answered is its answer for ever.
     Answer answer_once(Step& step, const Entry& entry) {
         if (requests_.too_old(entry.request) || members_.is_gone(entry.request.member)) {
@@ -243,7 +258,7 @@ private:
         return Done{};
     }
 
-    Outcome on(Step&, const RaiseLevel& command) {
+    Outcome on(Step& step, const RaiseLevel& command) {
         if (command.level <= globals_.level) return Done{};
         const std::uint64_t newest = globals_.epochs.back().number;
         if (globals_.epochs.size() > 1 || command.epoch != newest) return EpochMismatch{newest};
@@ -251,6 +266,8 @@ private:
             globals_.elapsed = globals_.time;
             globals_.claimable_from = globals_.next_member;
         }
+        if (globals_.level < consul_level && command.level >= consul_level)
+            globals_.keys_changed = globals_.sessions_changed = step.revision;
         globals_.level = command.level;
         return Done{};
     }
@@ -344,6 +361,13 @@ private:
     Outcome on(Step& step, const Transact& command) {
         return guarded(command, [&] { return transaction_.execute(step, command); });
     }
+    Outcome on(Step& step, const ConsulTransact& command) {
+        ConsulTrial trial = try_out(step, command, {keys_, sessions_, delays_});
+        for (const KeyChange& change : trial.changes) keys_.change(step, change);
+        step.got = std::move(trial.told);
+        return std::move(trial.outcome);
+    }
+
     Outcome on(Step& step, const RollBack& command) {
         return guarded(command, [&] {
             return keys_.roll_back(step, timeline_.plan(command, step.revision - 1, step.level),
@@ -423,7 +447,11 @@ private:
         if (!session) return 0;  // Named twice.
         const bool expired = *session->ending == ReleaseReason::session_expired;
         const DurationMs delay = expired ? session->lock_delay : 0;
-        std::size_t freed = keys_.end_session(step, id, room);
+        const auto keys = keys_.end_session(step, *session, room);
+        for (const auto& key : keys) {
+            if (key->marks.holder != 0) delays_.begin(step, key->key, session->lock_delay);
+        }
+        std::size_t freed = keys.size();
         freed += locks_.free_held(step, id, *session->ending, delay, room - freed, touched);
         if (owned_by(id) == 0) sessions_.close(step, id);
         return freed;
@@ -461,6 +489,7 @@ private:
     void place(Ptr<PastVersion> value, std::uint64_t hash) {
         versions_.load(std::move(value), hash);
     }
+    void place(Ptr<KeyDelay> value, std::uint64_t) { delays_.load(std::move(value)); }
     void place(Ptr<Quota> value, std::uint64_t hash) { quotas_.load(std::move(value), hash); }
     void place(Ptr<Schema> value, std::uint64_t hash) { schemas_.load(std::move(value), hash); }
     template <OneOf<AccessSwitch, Policy, Identity, AccessToken> OfAccess>
@@ -512,6 +541,7 @@ void Machine::check_invariants() const {
     impl_->requests_.check_invariants();
     impl_->idempotency_.check_invariants();
     impl_->history_.check_invariants();
+    impl_->delays_.check_invariants();
     impl_->registry_.check_invariants();
     if (!access()->is_on()) return;
     for (const auto& waiter : waiters()) {
@@ -531,6 +561,7 @@ std::vector<Row> Machine::rows() const {
     impl_->quotas_.append_rows(rows);
     impl_->schemas_.append_rows(rows);
     impl_->registry_.append_rows(rows);
+    impl_->delays_.append_rows(rows);
     std::sort(rows.begin(), rows.end(), [](const Row& a, const Row& b) { return a.key < b.key; });
     return rows;
 }
@@ -616,6 +647,29 @@ std::vector<Ptr<KeyValue>> Machine::keys(std::string_view prefix, std::string_vi
                                          std::size_t limit) const {
     return impl_->keys_.list(prefix, after, limit);
 }
+Revision Machine::last_change(std::string_view name, bool is_prefix) const {
+    if (is_prefix)
+        return std::max(impl_->keys_.last_change(name), impl_->versions_.last_deletion(name));
+    if (const auto present = key(name)) return present->modified;
+    const auto* past = impl_->versions_.find(name);
+    return past != nullptr ? revision_of(past->back().version->change) : 0;
+}
+
+Applied Machine::look(const ConsulTransact& command) const {
+    Rows untouched;
+    const Step step{.revision = applied() + 1,
+                    .level = globals().level,
+                    .age_clock = age_clock(globals()),
+                    .rows = untouched};
+    ConsulTrial trial = try_out(step, command, {impl_->keys_, impl_->sessions_, impl_->delays_});
+    return {
+        .revision = applied(), .outcome = std::move(trial.outcome), .got = std::move(trial.told)};
+}
+
+std::uint64_t Machine::key_bytes(std::string_view prefix) const {
+    return impl_->keys_.use_of(prefix).bytes;
+}
+
 std::size_t Machine::name_count(std::string_view prefix, std::size_t most) const {
     return std::min(most,
                     key_count(prefix) + impl_->versions_.list_deleted(prefix, {}, most).size());

@@ -105,7 +105,7 @@ public:
     std::vector<std::string> waited_for_by(SessionId id, std::size_t most = SIZE_MAX) const;
     std::size_t held_count_of(SessionId id) const;
     std::size_t waited_for_count_of(SessionId id) const;
-    std::size_t key_count_of(SessionId id) const;  // Its ephemeral keys.
+    std::size_t key_count_of(SessionId id) const;  // Its ephemeral keys, and those that it holds.
     // None: never held, or forgotten.
     std::optional<LockView> lock(std::string_view name, LockShown shown) const;
     std::optional<LockView> lock(std::string_view name) const { return lock(name, {}); }
@@ -138,6 +138,12 @@ public:
     std::size_t key_count() const;
     std::size_t key_count(std::string_view prefix) const;
     std::uint64_t key_bytes() const;
+    std::uint64_t key_bytes(std::string_view prefix) const;
+    // The latest put, or the latest deletion that is remembered; 0: none. It looks at every name
+    // with the prefix.
+    Revision last_change(std::string_view name, bool is_prefix) const;
+    // What the command would tell if it were the next one.
+    Applied look(const ConsulTransact& command) const;
     // What keys were at a revision, which is not above applied(). A list looks at so many names and
     // no more, and may end before `limit` is reached.
     KeyAt key_at(std::string_view key, Revision revision) const;

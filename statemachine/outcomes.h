@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <variant>
@@ -313,6 +314,34 @@ struct PastErased {
     bool operator==(const PastErased&) const = default;
 };
 
+// What each operation of a ConsulTransact came to. If one failed, nothing was changed. The keys
+// that they tell of go with the first execution (Applied::got).
+struct ConsulTransacted {
+    enum class Verdict : std::uint8_t {
+        done,  // `number`: of the keys that it tells of. Of a prune, 1 if some are left.
+        no_key,
+        delayed,
+        stale,  // `number`: the key's revision.
+        absent,
+        present,
+        no_session,
+        not_holder,  // `number`: who holds the key; 0: nobody.
+        unknown_verb
+    };
+    struct Judged {
+        Verdict verdict{};
+        std::uint64_t number{};
+        bool operator==(const Judged&) const = default;
+    };
+    std::vector<Judged> operations{};
+
+    bool succeeded() const {
+        return std::ranges::all_of(operations,
+                                   [](const Judged& one) { return one.verdict == Verdict::done; });
+    }
+    bool operator==(const ConsulTransacted&) const = default;
+};
+
 using Outcome =
     std::variant<Done, SessionOpened, SessionEnded, SessionNotFound, LockGranted, LockQueued,
                  LockHeld, LockReleased, LeftQueue, NotHolder, KeyPut, KeyDeleted, KeyNotFound,
@@ -320,13 +349,14 @@ using Outcome =
                  MembersChanged, EpochMismatch, MembersRefused, Deadlock, LockRefused, Transacted,
                  StaleToken, PrefixDeleted, TooMuch, RolledBack, RollBackRefused, QuotaExceeded,
                  StorageFull, RuleNotFound, SchemaChanged, SessionEnding, Denied, AccessChanged,
-                 AccessRefused, PastErased>;
+                 AccessRefused, PastErased, ConsulTransacted>;
 
 // Every outcome has its place in one of these four lists; is_passing() does not compile otherwise.
 template <class T>
-concept Success = OneOf<T, Done, SessionOpened, SessionEnded, SessionEnding, LockGranted,
-                        LockQueued, LockReleased, LeftQueue, KeyPut, KeyDeleted, PrefixDeleted,
-                        Transacted, RolledBack, MembersChanged, AccessChanged, PastErased>;
+concept Success =
+    OneOf<T, Done, SessionOpened, SessionEnded, SessionEnding, LockGranted, LockQueued,
+          LockReleased, LeftQueue, KeyPut, KeyDeleted, PrefixDeleted, Transacted, RolledBack,
+          MembersChanged, AccessChanged, PastErased, ConsulTransacted>;
 // A repeat under the same Idempotency-Key gets the same refusal.
 template <class T>
 concept KeptRefusal =

@@ -33,7 +33,7 @@ struct Fields {
     void add(std::monostate) {}
 
     void add(const Session& session) {
-        static_assert(fields_of<Session> == 12);
+        static_assert(fields_of<Session> == 13);
         digest.number(session.id).text(session.name).number(unsigned_of(session.ttl));
         digest.number(unsigned_of(session.lock_delay)).text(session.metadata);
         digest.number(unsigned_of(session.created_at)).number(session.ends_with_locks ? 1 : 0);
@@ -42,6 +42,12 @@ struct Fields {
         add_if_set(digest, 13, session.dismissed);
         add_if_set(digest, 14, session.dismissed_by);
         add_if_set(digest, 15, session.dismissed_for);
+        if (const auto& terms = session.consul) {
+            static_assert(fields_of<ConsulTerms> == 5);
+            digest.number(16).text(terms->node).number(terms->member);
+            digest.number(terms->deletes_keys ? 1 : 0).text(terms->ttl);
+            digest.number(unsigned_of(terms->lock_delay_ns));
+        }
     }
 
     void add(const LockDetails& details) {
@@ -96,11 +102,11 @@ struct Fields {
     }
 
     void add(const KeyValue& value) {
-        static_assert(fields_of<KeyValue> == 13);
+        static_assert(fields_of<KeyValue> == 14);
         add(key_view_of(value));
     }
     void add(const KeyView& value) {
-        static_assert(fields_of<KeyView> == 13);
+        static_assert(fields_of<KeyView> == 14);
         digest.text(value.key).text(value.value).text(value.content_type);
         digest.text(value.author).number(value.created).number(value.modified);
         digest.number(value.version).number(unsigned_of(value.modified_at));
@@ -108,6 +114,15 @@ struct Fields {
         if (value.schema != 0) digest.number(value.schema);
         digest.text(value.reason).number(value.deleted_before);
         add_if_set(digest, 13, value.identity);
+        if (const KeyMarks& marks = value.marks; marks != KeyMarks{}) {
+            static_assert(fields_of<KeyMarks> == 3);
+            digest.number(14).number(marks.flags).number(marks.lock_index).number(marks.holder);
+        }
+    }
+
+    void add(const KeyDelay& delay) {
+        static_assert(fields_of<KeyDelay> == 2);
+        digest.text(delay.key).number(unsigned_of(delay.ends));
     }
 
     void add(const KeyDeletion& deletion) {
@@ -246,6 +261,14 @@ struct Fields {
     void add(const PastErased& outcome) {
         static_assert(fields_of<PastErased> == 1);
         digest.number(outcome.values);
+    }
+
+    void add(const ConsulTransacted& outcome) {
+        static_assert(fields_of<ConsulTransacted> == 1);
+        static_assert(fields_of<ConsulTransacted::Judged> == 2);
+        digest.number(outcome.operations.size());
+        for (const auto& one : outcome.operations)
+            digest.number(ordinal(one.verdict)).number(one.number);
     }
 
     void add(const Done&) { static_assert(fields_of<Done> == 0); }
@@ -404,7 +427,7 @@ std::uint64_t row_hash(const KeyView& key) {
 }
 
 std::uint64_t state_hash(const Globals& globals) {
-    static_assert(fields_of<Globals> == 15);
+    static_assert(fields_of<Globals> == 17);
     static_assert(fields_of<RemovedMember> == 5);
     static_assert(fields_of<Epoch> == 3);
     static_assert(fields_of<Member> == 6);
@@ -434,6 +457,8 @@ std::uint64_t state_hash(const Globals& globals) {
     static_assert(fields_of<Reading> == 2);
     add_if_set(digest, 19, globals.reading.ballot);
     add_if_set(digest, 20, unsigned_of(globals.reading.at));
+    add_if_set(digest, 21, globals.keys_changed);
+    add_if_set(digest, 22, globals.sessions_changed);
     return digest.value();
 }
 

@@ -17,8 +17,8 @@ namespace gavel::statemachine {
 
 namespace {
 
-constexpr auto table_max = static_cast<std::size_t>(Table::access);
-static_assert(is_last_enumerator<Table::access>);
+constexpr auto table_max = static_cast<std::size_t>(Table::delays);
+static_assert(is_last_enumerator<Table::delays>);
 
 // The most significant byte first: bytewise order is numeric order.
 template <std::size_t width>
@@ -77,6 +77,8 @@ RowKey holder_row(const Holder& holder) {
 }
 
 RowKey key_row(std::string_view key) { return {Table::keys, std::string(key)}; }
+
+RowKey delay_row(std::string_view key) { return {Table::delays, std::string(key)}; }
 
 RowKey history_row(Revision revision) { return {Table::history, big_endian<8>(revision)}; }
 

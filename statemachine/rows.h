@@ -16,6 +16,7 @@ RowKey waiter_row(const Waiter& waiter);
 Revision place_in(const RowKey& waiter_row);  // Waiter::place
 RowKey holder_row(const Holder& holder);
 RowKey key_row(std::string_view key);
+RowKey delay_row(std::string_view key);
 RowKey history_row(Revision revision);
 RowKey version_row(std::string_view key, Revision revision);
 RowKey request_row(const RequestId& request, std::uint64_t window);

@@ -32,7 +32,9 @@ Outcome Sessions::open(Step& step, const OpenSession& command) {
                                                 .metadata = command.metadata,
                                                 .created_at = step.time,
                                                 .ends_with_locks = command.ends_with_locks,
-                                                .owner = step.owner()});
+                                                .owner = step.owner(),
+                                                .consul = command.consul});
+    if (session->consul) step.changes_consul_session = true;
     if (session->owner != anonymous_id) note_owner(*session);
     step.rows.put(session_row(id), session);
     sessions_.emplace_hint(sessions_.end(), id, std::move(session));
@@ -46,6 +48,7 @@ void Sessions::end(Step& step, SessionId id, ReleaseReason reason) {
     const std::uint64_t replaced = row_hash(row, at->second);
     Session session = *at->second;
     session.ending = reason;
+    if (session.consul) step.changes_consul_session = true;
     if (session.owner != anonymous_id) {
         const auto own = by_owner_.find(session.owner);
         own->second.erase(id);

@@ -29,6 +29,9 @@ struct Session {
     Revision dismissed{};
     std::string dismissed_by{};
     std::string dismissed_for{};
+    std::optional<ConsulTerms> consul{};  // OpenSession
+
+    bool has_ttl() const { return ttl != 0 || !consul; }
     bool operator==(const Session&) const = default;
 };
 
@@ -105,7 +108,18 @@ struct KeyValue {
     Revision deleted_before{};
     Revision schema{};  // That it was found to fit; 0: none governed the key.
     Bytes identity{};   // That made the change; empty: anonymous, or the cluster.
+    KeyMarks marks{};
+
+    // The session whose end deletes or releases the key; 0: none.
+    SessionId tied_to() const { return session != 0 ? session : marks.holder; }
     bool operator==(const KeyValue&) const = default;
+};
+
+// Nobody acquires the key for a while, for its holder's session has ended. The key may be gone.
+struct KeyDelay {
+    std::string key{};
+    TimeMs ends{};  // By the age clock.
+    bool operator==(const KeyDelay&) const = default;
 };
 
 struct KeyDeletion {
@@ -259,6 +273,10 @@ struct Globals {
     Reading reading{};  // Of the latest command, with the highest ballot so far.
     // Likewise. Members with lower ids had their directories at that rise, recorded or not.
     MemberNumber claimable_from{};
+    // From level 6 on: the latest change of any key, and of any session of Consul's API. The rise
+    // counts as one of both.
+    Revision keys_changed{};
+    Revision sessions_changed{};
     bool operator==(const Globals&) const = default;
 };
 
@@ -274,12 +292,13 @@ enum class Table : std::uint8_t {
     schemas = 9,
     quotas = 10,
     holders = 11,
-    access = 12
+    access = 12,
+    delays = 13
 };
 
 // Names a row. Keys are at most 411 bytes and ordered bytewise:
 //   sessions, history   8 bytes, big-endian id or revision
-//   locks, keys         the name
+//   locks, keys, delays the name
 //   waiters             8 bytes, big-endian place, and the lock's name
 //   requests            2 bytes member, 8 bytes number modulo the window, big-endian
 //   versions            the key's name, and 8 bytes, big-endian revision
@@ -299,7 +318,7 @@ struct RowKey {
 using RowValue = std::variant<std::monostate, Ptr<Session>, Ptr<Lock>, Ptr<Waiter>, Ptr<KeyValue>,
                               Ptr<Change>, Ptr<RequestRecord>, Ptr<IdempotencyRecord>, Ptr<Holder>,
                               Ptr<PastVersion>, Ptr<Quota>, Ptr<Schema>, Ptr<AccessSwitch>,
-                              Ptr<Policy>, Ptr<Identity>, Ptr<AccessToken>>;
+                              Ptr<Policy>, Ptr<Identity>, Ptr<AccessToken>, Ptr<KeyDelay>>;
 
 struct Row {
     RowKey key{};

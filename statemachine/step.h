@@ -35,6 +35,7 @@ struct Step {
     std::vector<SessionId> unclaimed{};  // Let go of the last lock they had or waited for.
     std::size_t granted{};               // Locks handed on to those who waited.
     MemberNumber member{};               // Whose client asks; 0: the leader itself does.
+    bool changes_consul_session{};
     std::string signer{};  // identity_name() of the command, for what follows from it.
 
     IdentityId owner() const { return identity != nullptr ? identity->id : anonymous_id; }

@@ -34,10 +34,12 @@ std::uint64_t restored_footprint(const RollBackPlan::Change& change, const RollB
 
 bool is_same(const Ptr<KeyValue>& one, const Ptr<KeyValue>& other) {
     if (!one || !other) return one == other;
-    return one->value == other->value && one->content_type == other->content_type;
+    return one->value == other->value && one->content_type == other->content_type &&
+           one->marks.flags == other->marks.flags;
 }
 
-bool is_ephemeral(const Ptr<KeyValue>& value) { return value && value->session != 0; }
+// A key that is held counts, too: it could come back only without its holder.
+bool is_ephemeral(const Ptr<KeyValue>& value) { return value && value->tied_to() != 0; }
 
 // Of the last change that a roll back could undo; 0: there is no such key.
 Revision lasting_revision(const Ptr<KeyValue>& value) {

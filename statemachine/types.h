@@ -62,6 +62,25 @@ struct LockDetails {
     bool operator==(const LockDetails&) const = default;
 };
 
+// What Consul's API keeps with a key; from level 6 on. A write by Gavel's own API leaves it alone.
+struct KeyMarks {
+    std::uint64_t flags{};
+    std::uint64_t lock_index{};  // Counts the holders.
+    SessionId holder{};          // 0: none. A key that is held is not ephemeral.
+    bool operator==(const KeyMarks&) const = default;
+};
+
+// What a session of Consul's API has beside its times; from level 6 on.
+struct ConsulTerms {
+    std::string node{};
+    MemberNumber member{};  // Of the check serfHealth; 0: the session has no check.
+    bool deletes_keys{};    // At its end. Else they are released.
+    // As the client gave them, only to be told again.
+    std::string ttl{};
+    std::int64_t lock_delay_ns{};
+    bool operator==(const ConsulTerms&) const = default;
+};
+
 enum class Role : std::uint8_t { voter, learner };
 
 struct Member {

@@ -232,6 +232,14 @@ std::vector<Versions::Named> Versions::list_deleted(std::string_view prefix, std
     return found;
 }
 
+Revision Versions::last_deletion(std::string_view prefix) const {
+    Revision last = 0;
+    for (auto at = deleted_.lower_bound(prefix);
+         at != deleted_.end() && at->first.starts_with(prefix); ++at)
+        last = std::max(last, at->second->past.back().turn->revision);
+    return last;
+}
+
 void Versions::visit_pasts(const std::function<void(const Named&)>& visit) const {
     for (auto turn = turns_.begin(); turn != turns_.end(); ++turn) {
         const Record& record = *turn->record;

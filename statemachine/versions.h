@@ -87,6 +87,7 @@ public:
     // after `after` (when not empty), in bytewise order.
     std::vector<Named> list_deleted(std::string_view prefix, std::string_view after,
                                     std::size_t limit) const;
+    Revision last_deletion(std::string_view prefix) const;  // Of those; 0: there is none.
     void visit_pasts(const std::function<void(const Named&)>& visit) const;
     // What the key was at a revision that is not above the applied slot. `present` is null when it
     // is not there now, `past` when nothing is kept of it.

@@ -3,6 +3,7 @@
 #include "api/access/ledger.h"
 #include "api/access/proxies.h"
 #include "api/access/words.h"
+#include "api/consul/wishes.h"
 #include "api/resources/resources.h"
 #include "api/router.h"
 #include "base/hex.h"
@@ -10,9 +11,9 @@
 namespace gavel::api {
 
 std::string_view audited_as(const Call& call) {
-    if (call.route >= routes().size()) return {};
-    const Route& route = routes()[call.route];
-    const bool writes = route.method != Method::get && route.handle != keep_session_alive;
+    if (route_at(call.route) == nullptr) return {};
+    const Route& route = *route_at(call.route);
+    const bool writes = route.method != Method::get && !renews(route);
     if (!writes && route.handle != get_backup) return {};
     const Pass& pass = call.pass;
     if (pass.who.rights == nullptr) return {};
@@ -27,7 +28,7 @@ std::string_view audited_as(const Call& call) {
 }
 
 bool breaks_a_lock(const Call& call) {
-    if (routes()[call.route].handle != release_lock) return false;
+    if (route_at(call.route)->handle != release_lock) return false;
     const auto force = call.parameters.permission("force");
     return force && *force;
 }
@@ -62,7 +63,8 @@ void Witness::tell(const Call& call, unsigned status) {
         behind_proxy_ = address_of(call);
     if (!pass.is_judged || pass.who.rights == nullptr ||
         pass.who.rights->id() != statemachine::anonymous_id || !pass.refusal.empty() ||
-        call.route >= routes().size() || routes()[call.route].right.way == RouteRight::Way::open) {
+        route_at(call.route) == nullptr ||
+        route_at(call.route)->right.way == RouteRight::Way::open) {
         return anonymous_.clear();
     }
     ledger.anonymous_requests.fetch_add(1, std::memory_order_relaxed);
@@ -115,7 +117,8 @@ void Witness::audit(const Call& call, std::string_view event, unsigned status) c
            .address = event == "anonymous" ? anonymous_ : address_of(call),
            .request_id = call.request_id,
            .method = to_string(call.request.method),
-           .target = call.request.target,
+           .target = call.speaks_consul ? consul::without_token(call.request.target)
+                                        : call.request.target,
            .subject = pass.subject,
            .status = status,
            .reason = pass.refusal});

@@ -68,6 +68,7 @@ void note_token_use(Call& call) {
 }
 
 bool is_stream_or_poll(const Call& call, const Route& route) {
+    if (call.speaks_consul) return call.asks_to_wait;
     return route.handle == watch || route.handle == get_pulse ||
            (route.handle == get_key && call.parameters.find("wait") != nullptr);
 }
@@ -123,7 +124,7 @@ void let_through(const CallPtr& call, const Route& route) {
     pass.is_admitted = !pass.needs.empty();
     if (pass.who.caller.by == statemachine::Caller::By::token) note_token_use(*call);
     if (route.right.way == RouteRight::Way::lets_go && !breaks_a_lock(*call)) {
-        const bool counts = pass.is_judged && route.handle != keep_session_alive;
+        const bool counts = pass.is_judged && !renews(route);
         pass.is_beyond_rate = counts && beyond_allowance(*call, route).has_value();
         return handle(call, route);
     }

@@ -103,7 +103,7 @@ void write_item(JsonWriter& json, const KeyValue& value) {
 }
 
 void write_item_members(JsonWriter& json, const KeyValue& value, Values values) {
-    static_assert(fields_of<KeyValue> == 13);
+    static_assert(fields_of<KeyValue> == 14);
     json.text("key", value.key);
     write_value(json, value, values);
     json.text("content_type", value.content_type).number("create_revision", value.created);
@@ -112,6 +112,13 @@ void write_item_members(JsonWriter& json, const KeyValue& value, Values values) 
     write_identity(json, value.identity);
     json.text("modified_at", format_time(value.modified_at));
     if (value.session != 0) json.text("session", session_id(value.session));
+    if (const auto& marks = value.marks; marks != statemachine::KeyMarks{}) {
+        // Flags have 64 bits, which readers of JSON would round.
+        json.key("consul").open('{').text("flags", std::to_string(marks.flags));
+        json.number("lock_index", marks.lock_index);
+        if (marks.holder != 0) json.text("session", session_id(marks.holder));
+        json.close('}');
+    }
 }
 
 Result<KeyConditions, Problem> key_conditions(const Call& call) {
@@ -141,7 +148,7 @@ bool KeyConditions::is_unchanged(const Ptr<KeyValue>& value) const {
 
 Response key_response(const Call& call, const Ptr<KeyValue>& value,
                       const KeyConditions& conditions) {
-    static_assert(fields_of<statemachine::KeyValue> == 13);
+    static_assert(fields_of<statemachine::KeyValue> == 14);
     if (value == nullptr) {
         using statemachine::Outcome;
         return problem_response(

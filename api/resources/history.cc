@@ -72,7 +72,7 @@ void keep_recent(const Machine& state, const std::string& key, Changes& taken) {
 }
 
 void write_change(JsonWriter& json, const KeyValue& put, bool keys_only) {
-    static_assert(fields_of<KeyValue> == 13);
+    static_assert(fields_of<KeyValue> == 14);
     json.open('{').text("kind", "put").number("revision", put.modified);
     json.number("version", put.version).text("time", format_time(put.modified_at));
     json.text("author", put.author).text("reason", put.reason);

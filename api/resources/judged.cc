@@ -66,6 +66,12 @@ std::vector<PutOfCommand> puts_of(statemachine::Command& command) {
         return {{put->key, put->content_type, put->value.view(), &put->schema}};
     }
     std::vector<PutOfCommand> puts;
+    if (auto* consul = std::get_if<statemachine::ConsulTransact>(&command)) {
+        for (auto& one : consul->operations) {
+            if (one.puts())
+                puts.push_back({one.key, one.content_type, one.value.view(), &one.schema});
+        }
+    }
     auto* transact = std::get_if<statemachine::Transact>(&command);
     if (transact == nullptr) return puts;
     for (auto* branch : {&transact->then, &transact->otherwise}) {

@@ -3,11 +3,12 @@
 #include <algorithm>
 #include <chrono>
 
-#include "api/base64.h"
+#include "api/consul/answers.h"
 #include "api/durations.h"
 #include "api/json/json.h"
 #include "api/names.h"
 #include "api/numbers.h"
+#include "base/base64.h"
 #include "base/hex.h"
 #include "statemachine/limits.h"
 
@@ -30,13 +31,15 @@ std::string& append_uri(std::string& link, std::string_view text) {
 }
 
 // Behind a name that reads like the cursor of another list: "7 key" of keys, "s7" of sessions, "7"
-// of a history. No name ends like that. Other names are cursors as they are; so members of the
-// first release take all of them. They read the mark as a part of the name and go on behind it: its
-// blanks keep that before "7 (old)" and other names that begin with this one.
+// of a history. A name of Consul's API that ends like that gets it, too. Other names are cursors as
+// they are; so members of the first release take all of them. They read the mark as a part of the
+// name and go on behind it: its blanks keep that before "7 (old)" and other names that begin with
+// this one.
 constexpr std::string_view name_mark = "    /";
 
 bool needs_mark(std::string_view name) {
-    return parse_number(name.substr(0, name.find(' '))) || parse_session_id(name);
+    return parse_number(name.substr(0, name.find(' '))) || parse_session_id(name) ||
+           name.ends_with(name_mark);
 }
 
 Result<std::size_t, Problem> limit_of(const Call& call) {
@@ -52,6 +55,7 @@ Result<std::size_t, Problem> limit_of(const Call& call) {
 }  // namespace
 
 Response problem_response(const Call& call, const Problem& problem) {
+    if (call.speaks_consul) return consul::answer_to(problem);
     const auto* tags = call.request.header("if-match");
     if (problem.code != ProblemCode::precondition_failed || tags == nullptr ||
         !tags->starts_with("W/"))
@@ -246,7 +250,8 @@ Result<Page, Problem> page_of_names(const Call& call, std::string_view prefix) {
     auto& after = asked->after;
     const bool is_marked = after.ends_with(name_mark);
     if (is_marked) after.resize(after.size() - name_mark.size());
-    if (is_marked != needs_mark(after) || check_name(after) || !after.starts_with(prefix)) {
+    if (is_marked != needs_mark(after) || after.empty() || check_prefix(after) ||
+        !after.starts_with(prefix)) {
         return foreign_cursor();
     }
     return asked;
@@ -268,7 +273,8 @@ Result<PageAt, Problem> page_at(const Call& call, std::string_view prefix) {
     if (blank == 0 || blank == place->size()) return foreign_cursor();
     page.revision = parse_number(std::string_view(*place).substr(0, blank));
     page.after = place->substr(blank + 1);
-    if (!page.revision || check_name(page.after) || !page.after.starts_with(prefix)) {
+    if (!page.revision || page.after.empty() || check_prefix(page.after) ||
+        !page.after.starts_with(prefix)) {
         return foreign_cursor();
     }
     return page;

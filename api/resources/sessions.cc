@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "api/consul/ids.h"
 #include "api/durations.h"
 #include "api/json/json.h"
 #include "api/names.h"
@@ -129,7 +130,7 @@ void write_names(JsonWriter& json, std::string_view field, const std::vector<std
 
 void write_session(JsonWriter& json, const SessionView& view, const Leases& leases,
                    bool listed = false) {
-    static_assert(fields_of<Session> == 12);
+    static_assert(fields_of<Session> == 13);
     const auto& session = *view.session;
     json.open('{').text("id", session_id(session.id)).text("name", session.name);
     json.text("ttl", format_duration(milliseconds(session.ttl)));
@@ -137,6 +138,7 @@ void write_session(JsonWriter& json, const SessionView& view, const Leases& leas
     json.raw("metadata", session.metadata.empty() ? "{}" : session.metadata);
     write_identity(json, view.identity);
     if (session.ends_with_locks) json.flag("ends_with_locks", true);
+    if (session.consul) json.text("consul_id", consul::uuid_of(session.id));
     write_dismissal(json, session);
     json.text("created_at", format_time(session.created_at));
     write_expires_in(json, leases, session.id);
@@ -181,7 +183,7 @@ std::optional<SessionId> session_of(const CallPtr& call) {
 
 std::optional<Problem> read_session_field(const JsonField& field, const ServerOptions& options,
                                           statemachine::OpenSession& into) {
-    static_assert(fields_of<statemachine::OpenSession> == 5);
+    static_assert(fields_of<statemachine::OpenSession> == 6);
     if (field.name == "name") {
         if (field.kind != JsonField::Kind::text) return bad_field("name", "is not a text");
         if (const auto unfit = check_label(field.text)) return bad_field("name", unfit->why);

@@ -4,11 +4,11 @@
 #include <set>
 #include <utility>
 
-#include "api/base64.h"
 #include "api/json/json.h"
 #include "api/names.h"
 #include "api/numbers.h"
 #include "api/resources/resources.h"
+#include "base/base64.h"
 #include "base/complete.h"
 #include "statemachine/limits.h"
 

@@ -12,6 +12,7 @@ struct Arrival {
 
     By by{};
     bool is_of_an_operator{};  // Only the Unix socket tells who calls.
+    bool speaks_consul{};
 };
 
 // Who is an operator at the Unix socket: root and the member's own user.

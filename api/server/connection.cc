@@ -7,6 +7,8 @@
 
 #include "api/access/audit_line.h"
 #include "api/access/gate.h"
+#include "api/consul/answers.h"
+#include "api/consul/wishes.h"
 #include "api/router.h"
 #include "api/server/door.h"
 #include "api/server/output.h"
@@ -43,10 +45,12 @@ class StreamConnection final : public Call, public Connection {
 public:
     StreamConnection(std::shared_ptr<Worker> worker, Worker::Socket socket, Arrival arrival,
                      std::shared_ptr<void> place)
-        : Call(worker->services()),
+        : Call(worker->services(arrival)),
           worker_(std::move(worker)),
           stream_(std::move(socket), arrival, services.options.tls, services.metrics),
-          place_(std::move(place)) {}
+          place_(std::move(place)) {
+        speaks_consul = arrival.speaks_consul;
+    }
 
     // Connection.
     void start() override {
@@ -399,6 +403,7 @@ private:
         route = routes().size();
         const auto given = given_request_id(request);
         request_id = given.empty() ? worker_->make_request_id() : std::string(given);
+        if (speaks_consul) consul::adopt(request);
         begin_pass(*this, stream_.proofs(), before, started_);
         is_untold_ = true;
         if (!witness_.knows_address()) witness_.set_address(stream_.address());
@@ -410,7 +415,7 @@ private:
         if (const auto problem = stream_.admit(request)) return fail(*problem);
         if (const auto problem = refuse(request, door_rules())) {
             if (problem->code == ProblemCode::malformed_request) return fail(*problem);
-            return respond(to_response(*problem, request_id));
+            return respond(answer_to(*problem));
         }
         if (body_share_ == nullptr) return dispatch(shared_from_this());
         worker_->in_turn(request.body.size(), [me = self()] { me->handle_large_body(); });
@@ -419,7 +424,7 @@ private:
     void handle_large_body() {
         if (is_gone()) return;
         if (steady_clock::now() - started_ >= services.options.request_timeout / 2) {
-            return respond(to_response(no_room_for_request(), request_id));
+            return respond(answer_to(no_room_for_request()));
         }
         look_at_book(*this);
         dispatch(shared_from_this());
@@ -436,8 +441,12 @@ private:
         return {stream_.is_for_this_machine(), services.options.hosts, services.options.origins};
     }
 
+    Response answer_to(const Problem& problem) const {
+        return speaks_consul ? consul::answer_to(problem) : to_response(problem, request_id);
+    }
+
     void fail(const Problem& problem) {
-        auto response = to_response(problem, request_id);
+        auto response = answer_to(problem);
         response.close = true;
         respond(std::move(response));
     }
@@ -491,8 +500,9 @@ private:
         const auto& log = services.options.access_log;
         if (!log) return;
         const auto* trace = request.header("traceparent");
+        const std::string discreet = speaks_consul ? consul::without_token(request.target) : "";
         log({.method = to_string(request.method),
-             .target = request.target,
+             .target = speaks_consul ? discreet : request.target,
              .status = status,
              .took = std::chrono::duration_cast<std::chrono::microseconds>(took),
              .revision = response.applied.value_or(revision),

@@ -19,12 +19,25 @@ namespace http = boost::beast::http;
 using boost::system::error_code;
 
 // Those that some part of Gavel looks at; the rest is parsed and forgotten.
-constexpr std::array<std::string_view, 17> kept_fields{
-    "host",           "content-type",    "content-encoding",    "content-range",
-    "if-match",       "if-none-match",   "if-unmodified-since", "expect",
-    "x-request-id",   "traceparent",     "last-event-id",       "origin",
-    "prefer",         "idempotency-key", "authorization",       "sec-fetch-site",
-    "x-forwarded-for"};
+constexpr std::array<std::string_view, 19> kept_fields{"host",
+                                                       "content-type",
+                                                       "content-encoding",
+                                                       "content-range",
+                                                       "if-match",
+                                                       "if-none-match",
+                                                       "if-unmodified-since",
+                                                       "expect",
+                                                       "x-request-id",
+                                                       "traceparent",
+                                                       "last-event-id",
+                                                       "origin",
+                                                       "prefer",
+                                                       "idempotency-key",
+                                                       "authorization",
+                                                       "sec-fetch-site",
+                                                       "x-forwarded-for",
+                                                       "x-consul-token",
+                                                       "x-consul-namespace"};
 constexpr std::string_view kept_prefix = "gavel-";
 
 // What one of them says another one takes back.
@@ -190,10 +203,11 @@ private:
         }
     }
 
-    void on_request_impl(http::verb verb, beast::string_view, beast::string_view target,
+    void on_request_impl(http::verb verb, beast::string_view method, beast::string_view target,
                          int version, error_code& error) override {
         line_complete_ = true;
         request.method = to_method(verb);
+        if (request.method == Method::other) request.other_method = std::string(method);
         request.target.assign(target.data(), target.size());
         request.http_1_0 = version == 10;
         authority_ = take_authority(request.target);

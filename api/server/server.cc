@@ -42,10 +42,12 @@ public:
     }
     ~Impl() { stop(milliseconds(0)); }
 
-    Result<std::uint16_t, ConfigError> listen(const std::vector<Address>& addresses) {
+    Result<std::uint16_t, ConfigError> listen(const std::vector<Address>& addresses,
+                                              bool speaks_consul) {
         auto bound = net::listen_on(first().context(), addresses);
         if (!bound) return bound.error();
-        for (auto& acceptor : bound->acceptors) ports_.push_back(std::move(acceptor));
+        for (auto& acceptor : bound->acceptors)
+            ports_.emplace_back(std::move(acceptor), speaks_consul);
         return bound->port;
     }
 
@@ -57,9 +59,10 @@ public:
     }
 
     void start() {
-        for (auto& port : ports_) {
+        for (auto& [port, speaks_consul] : ports_) {
             const bool is_loopback = port.local_endpoint().address().is_loopback();
-            const Arrival arrival{is_loopback ? Arrival::By::loopback : Arrival::By::network};
+            const Arrival arrival{.by = is_loopback ? Arrival::By::loopback : Arrival::By::network,
+                                  .speaks_consul = speaks_consul};
             accept(port, pauses_.emplace_back(first().context()),
                    [arrival](int) { return arrival; });
         }
@@ -120,7 +123,7 @@ private:
         std::promise<void> closed;
         asio::post(first().context(), [&] {
             error_code ignored;
-            for (auto& port : ports_) port.close(ignored);
+            for (auto& port : ports_) port.first.close(ignored);
             if (socket_) socket_->close();
             for (auto& pause : pauses_) pause.cancel();
             closed.set_value();
@@ -142,7 +145,7 @@ private:
 
     std::shared_ptr<ServerShared> shared_;
     std::vector<std::shared_ptr<Worker>> workers_{};
-    std::vector<net::Acceptor> ports_{};
+    std::vector<std::pair<net::Acceptor, bool>> ports_{};  // And whether it speaks Consul's API.
     std::unique_ptr<net::LocalListener> socket_{};
     std::list<asio::steady_timer> pauses_{};  // One for each listener.
     std::vector<std::thread> threads_{};
@@ -155,7 +158,11 @@ Server::Server(Gateway& gateway, ServerOptions options)
 Server::~Server() = default;
 
 Result<std::uint16_t, ConfigError> Server::listen(const std::vector<Address>& addresses) {
-    return impl_->listen(addresses);
+    return impl_->listen(addresses, false);
+}
+
+Result<std::uint16_t, ConfigError> Server::listen_as_consul(const std::vector<Address>& addresses) {
+    return impl_->listen(addresses, true);
 }
 
 Result<void, ConfigError> Server::listen_at(const std::string& path) {

@@ -25,6 +25,8 @@ public:
 
     // Listens on these numeric addresses, before start(); port 0 picks a free one. Gives the port.
     Result<std::uint16_t, ConfigError> listen(const std::vector<Address>& addresses);
+    // The same for Consul's API (docs/consul.md).
+    Result<std::uint16_t, ConfigError> listen_as_consul(const std::vector<Address>& addresses);
     // Listens on a Unix socket, too, before start(). Its file goes when the server stops.
     Result<void, ConfigError> listen_at(const std::string& path);
     // Starts to accept and to answer.

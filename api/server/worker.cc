@@ -31,11 +31,15 @@ milliseconds sweep_interval(const ServerOptions& options) {
 ServerShared::ServerShared(Gateway& member, ServerOptions given)
     : gateway(member),
       options(std::move(given)),
-      metrics(routes().size()),
+      options_for_consul(options),
+      metrics(count_of_all_routes()),
       waits(options.waits_max),
       watches(options.watches_max),
       backups(options.backups_max),
-      connections(options.connections_max) {}
+      connections(options.connections_max) {
+    options_for_consul.request_timeout =
+        std::min(options.request_timeout, ConsulOptions::request_timeout_max);
+}
 
 Worker::Worker(std::shared_ptr<ServerShared> shared, std::uint64_t id_seed)
     : shared_(std::move(shared)),
@@ -66,7 +70,7 @@ void Worker::run() {
     }
 }
 
-Services Worker::services() {
+Services Worker::services(const Arrival& arrival) {
     return {shared_->gateway,
             *this,
             hub_,
@@ -74,11 +78,12 @@ Services Worker::services() {
             shared_->waits,
             shared_->watches,
             shared_->backups,
-            shared_->options,
+            arrival.speaks_consul ? shared_->options_for_consul : shared_->options,
             shared_->schemas,
             shared_->answers,
             shared_->ledger,
-            second_look_};
+            second_look_,
+            shared_->agent};
 }
 
 bool Worker::put_in(Mail mail) {

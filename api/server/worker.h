@@ -17,6 +17,7 @@
 #include "api/access/ledger.h"
 #include "api/access/second_look.h"
 #include "api/call.h"
+#include "api/consul/agent.h"
 #include "api/json/schema_book.h"
 #include "api/metrics.h"
 #include "api/server/arrival.h"
@@ -45,6 +46,7 @@ struct ServerShared {
 
     Gateway& gateway;
     ServerOptions options;
+    ServerOptions options_for_consul;
     Metrics metrics;
     Places waits;
     Places watches;
@@ -55,6 +57,7 @@ struct ServerShared {
     Budget answers{options.answers_bytes_max};
     SchemaBook schemas;
     Ledger ledger;
+    consul::Agent agent;
 };
 
 // One HTTP thread: its loop, its connections, its watchers. Results of the core thread come in
@@ -80,7 +83,7 @@ public:
 
     boost::asio::io_context& context() { return context_; }
     ServerShared& shared() { return *shared_; }
-    Services services();
+    Services services(const Arrival& arrival);
 
     // From any thread.
     void adopt(Socket socket, Arrival arrival);

@@ -1,10 +1,10 @@
 #include "api/watch/event_text.h"
 
 #include <algorithm>
-#include "api/base64.h"
 #include "api/durations.h"
 #include "api/numbers.h"
 #include "api/resources/resources.h"
+#include "base/base64.h"
 #include "base/complete.h"
 #include "base/utf8.h"
 
@@ -54,7 +54,7 @@ void write_note(JsonWriter& json, const auto& note) {
 
 void write_body(JsonWriter& json, const KeyPutEvent& put, Values values) {
     static_assert(fields_of<KeyPutEvent> == 1);
-    static_assert(fields_of<statemachine::KeyValue> == 13);
+    static_assert(fields_of<statemachine::KeyValue> == 14);
     json.text("key", put.value->key);
     write_value(json, *put.value, values);
     json.text("content_type", put.value->content_type).number("version", put.value->version);

@@ -166,13 +166,14 @@ Result<void, ConfigError> check_tls(const Options& options) {
     const auto lack_of = [](const PortTls& port) {
         return port.mode() == TlsMode::off ? "there is no TLS" : "it also serves plain";
     };
-    if (!is_loopback(options.listen)) {
-        if (tls.clients.mode() != TlsMode::require) {
-            return open_to_all("--listen", options.listen, lack_of(tls.clients));
-        }
+    for (const auto& [flag, address] : {std::pair("--listen", std::optional(options.listen)),
+                                        std::pair("--consul-listen", options.consul_listen)}) {
+        if (!address || is_loopback(*address)) continue;
+        if (tls.clients.mode() != TlsMode::require)
+            return open_to_all(flag, *address, lack_of(tls.clients));
         if (!tls.needs_certificate() && !options.access.is_required) {
             return open_to_all(
-                "--listen", options.listen,
+                flag, *address,
                 "clients need no certificate (--tls-client-ca) or token (--require-access)");
         }
     }

@@ -15,6 +15,13 @@ bool uses_a_session_that(const Command& command, Fits fits) {
     if (const auto* one = std::get_if<AcquireLock>(&command)) return fits(one->session);
     if (const auto* several = std::get_if<AcquireLocks>(&command)) return fits(several->session);
     if (const auto* put = std::get_if<PutKey>(&command)) return fits(put->session);
+    if (const auto* consul = std::get_if<ConsulTransact>(&command)) {
+        return std::ranges::any_of(consul->operations, [&](const ConsulOperation& operation) {
+            using Verb = ConsulOperation::Verb;
+            return (operation.verb == Verb::lock || operation.verb == Verb::unlock) &&
+                   fits(operation.session);
+        });
+    }
     const auto* transact = std::get_if<Transact>(&command);
     const auto ties = [&](const Operation& operation) {
         const auto* put = std::get_if<PutOperation>(&operation);

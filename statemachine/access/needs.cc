@@ -62,6 +62,19 @@ struct NeedsOfCommand {
         operation.recursive ? deletes_all(operation.key) : key(verb::write, operation.key);
     }
     void operator()(const GetOperation& get) const { key(verb::read, get.key); }
+    void operator()(const ConsulTransact& command) const {
+        for (const ConsulOperation& operation : command.operations) (*this)(operation);
+    }
+    // What a tree holds beyond the caller's rights is left out of the answer.
+    void operator()(const ConsulOperation& operation) const {
+        using Verb = ConsulOperation::Verb;
+        const bool is_tree = operation.names_a_tree();
+        if (!operation.writes())
+            return key(verb::read, operation.key, is_tree ? Kind::some : Kind::name);
+        key(verb::write, operation.key, is_tree ? Kind::prefix : Kind::name);
+        if (operation.verb == Verb::cas || operation.verb == Verb::remove_cas)
+            key(verb::read, operation.key);
+    }
     void operator()(const RollBack& command) const {
         const Kind kind = command.is_prefix ? Kind::prefix : Kind::name;
         key(verb::write, command.target, kind);

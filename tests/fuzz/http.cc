@@ -4,6 +4,7 @@
 
 #include <optional>
 
+#include "api/consul/ids.h"
 #include "api/server/door.h"
 #include "api/server/request_parser.h"
 #include "base/utf8.h"
@@ -88,12 +89,14 @@ std::string message_of(std::string_view written) {
 }
 
 // The desk holds each answer to docs/openapi.yaml, and each command to the codec.
-void ask_the_api(std::string_view input) {
+void ask_at_a_desk(std::string_view input, bool speaks_consul) {
     GTEST_FLAG_SET(break_on_failure, true);
     api::testing::Desk desk({},
                             input.starts_with('\n') ? statemachine::tight : statemachine::Limits{});
     std::vector<std::shared_ptr<api::testing::FakeCall>> calls;
     if (input.starts_with('\n')) input.remove_prefix(1);
+    desk.speaks_consul = speaks_consul;
+    if (speaks_consul) desk.gateway.raise_level();
     while (!input.empty() && calls.size() < 64) {
         const auto request = request_in({message_of(take_until(input, "\n--\n"))});
         if (!request || api::refuse(*request, {.loopback = true})) continue;
@@ -169,11 +172,48 @@ Inputs extreme_stories() {
                 repeated("1,", 60'000) + "1]\n--\nGET /v1/history?key=a&from=1"};
 }
 
+Inputs consul_stories() {
+    const std::string id = api::consul::uuid_of(2);
+    const Inputs stories{
+        one_after_the_other({"PUT /v1/session/create\n\n"
+                             R"({"ttl":"10.5s","LockDelay":1e3,"Checks":[],"Behavior":"delete"})",
+                             "PUT /v1/kv/a%2Fb?flags=7&acquire=" + id + "\n\nv",
+                             "PUT /v1/session/renew/" + id, "GET /v1/kv/a?keys&separator=/&pretty",
+                             "PUT /v1/session/destroy/" + id, "GET /v1/session/list?stale",
+                             "DELETE /v1/kv/a?recurse"}),
+        one_after_the_other(
+            {"PUT /v1/txn\n\n"
+             R"([{"KV":{"Verb":"cas","Key":"a//","Value":"AA==","Index":0}},{"KV":{"Verb":"get-tree","Key":"a"}}])",
+             "GET /v1/kv/a/../b?token=t", "GET /v1/kv/?recurse&wait=1m3s",
+             "DELETE /v1/kv/a?cas=2"}),
+        one_after_the_other({"PUT /v1/agent/service/register\n\n"
+                             R"({"Name":"w","Port":80,"Meta":{"a":"b"},"Check":{"TTL":"1s"}})",
+                             "PUT /v1/agent/check/pass/service:w", "GET /v1/agent/checks",
+                             "GET /v1/agent/self", "GET /v1/health/node/n1"})};
+    Inputs both = stories;
+    for (const std::string& story : stories) both.push_back('\n' + story);
+    return both;
+}
+
+Inputs extreme_consul_stories() {
+    return {"PUT /v1/session/create\n\n{" + numbered("\"", "\":0,", 40'000) + "\"\":0}",
+            "PUT /v1/txn\n\n" + std::string(mib / 2, '['),
+            "PUT /v1/txn\n\n[" + repeated("{},", 170'000) + "{}]",
+            "GET /v1/kv/" + repeated("../", 5'000) + '?' + numbered("a", "&", 100)};
+}
+
 }  // namespace
 
 Target http_request_target() {
     return {"http-request", read_request, some_messages, extreme_messages};
 }
-Target api_target() { return {"api", ask_the_api, some_stories, extreme_stories}; }
+Target api_target() {
+    return {"api", [](std::string_view input) { ask_at_a_desk(input, false); }, some_stories,
+            extreme_stories};
+}
+Target consul_target() {
+    return {"consul", [](std::string_view input) { ask_at_a_desk(input, true); }, consul_stories,
+            extreme_consul_stories};
+}
 
 }  // namespace gavel::fuzz

@@ -20,6 +20,7 @@ struct Target {
 Target api_target();
 Target backup_target();
 Target cli_http_target();
+Target consul_target();
 Target entries_target();
 Target frames_target();
 Target http_request_target();

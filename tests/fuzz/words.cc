@@ -2,7 +2,6 @@
 
 #include <array>
 
-#include "api/base64.h"
 #include "api/durations.h"
 #include "api/etag.h"
 #include "api/names.h"
@@ -10,6 +9,7 @@
 #include "api/query.h"
 #include "api/watch/position.h"
 #include "base/address.h"
+#include "base/base64.h"
 #include "base/utf8.h"
 #include "cli/duration.h"
 #include "cli/endpoint.h"
@@ -64,12 +64,12 @@ void read_numbers(std::string_view text) {
     if (const auto tags = api::parse_entity_tags(text)) {
         demand(tags->any == tags->tags.empty() && tags->tags.size() <= 128, "tags are bounded");
     }
-    if (const auto bytes = api::decode_base64(text)) {
-        demand(api::base64(*bytes) == text, "bytes have one spelling");
+    if (const auto bytes = decode_base64(text)) {
+        demand(base64(*bytes) == text, "bytes have one spelling");
     }
-    demand(api::decode_base64(api::base64(text)) == text, "bytes survive");
-    if (const auto after = api::decode_cursor(text)) {
-        demand(api::decode_cursor(api::encode_cursor(*after)) == after, "a cursor survives");
+    demand(decode_base64(base64(text)) == text, "bytes survive");
+    if (const auto after = decode_cursor(text)) {
+        demand(decode_cursor(encode_cursor(*after)) == after, "a cursor survives");
     }
 }
 

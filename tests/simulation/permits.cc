@@ -206,6 +206,7 @@ struct Permits::Asking {
         const bool invites = token != nullptr && !token->invites.empty();
         return invites ? actor.may(Realm::members, verb::write, "") : actor.is_operator;
     }
+    bool operator()(const ConsulTransact&) const { return false; }  // No client here sends one.
     bool operator()(const ErasePast&) const { return actor.is_operator; }
     template <OneOf<LeaderStart, ExpireSession, ExpireSessions, LeaveQueue, EndLockDelay,
                     PinMembers, RaiseLevel, NoteTokenUses>

@@ -15,7 +15,7 @@ COMMITS = {1: '705a2b5cf90c5fa4f82aabcfa76594997e2759d2',
            4: '127f7b27c34d1841b254738d4c636ac563c32fd9',
            5: 'f6a78507c0f758561b8f8f9985f16b972d1ea269'}
 # A level has no commit while it may still change.
-LEVELS = [1, 2, 3, 4, 5]
+LEVELS = [1, 2, 3, 4, 5, 6]
 NEWEST = LEVELS[-1]
 GIT = ['git', '-C', str(ROOT)]
 

@@ -4,6 +4,8 @@
 #include <iterator>
 #include <utility>
 
+#include "api/consul/ids.h"
+#include "api/consul/wishes.h"
 #include "api/durations.h"
 #include "api/numbers.h"
 #include "base/address.h"
@@ -37,6 +39,10 @@ std::string joined(const std::vector<std::string>& parts) {
 
 DrawnRequest Requests::next(const Machine& state) {
     drawn_ = {};
+    if (state.globals().level >= statemachine::consul_level && prng_.chance(25)) {
+        ask_consul(state);
+        return std::move(drawn_);
+    }
     const bool knows_access = state.globals().level >= statemachine::access_level;
     switch (prng_.below(knows_access ? 19 : 16)) {
         case 16:
@@ -479,6 +485,29 @@ void Requests::change_access(const Machine& state) {
             request = {.method = Method::post, .target = "/v1/access/enable"};
     }
     drawn_.is_at_socket = true;
+}
+
+void Requests::ask_consul(const Machine& state) {
+    drawn_.speaks_consul = drawn_.is_at_socket = true;
+    api::Request& request = drawn_.request;
+    request.method = Method::put;
+    const auto& all = state.sessions();
+    const auto session = std::ranges::find_if(
+        all, [&](const auto& one) { return state.session(one.first)->consul.has_value(); });
+    if (session == all.end() || prng_.chance(10)) {
+        request.target = "/v1/session/create";
+        request.body = '{' + field("Name", text_of(text(statemachine::label_bytes_max))) + '}';
+    } else if (prng_.chance(20)) {
+        request.target = "/v1/session/destroy/" + api::consul::uuid_of(session->first);
+    } else if (prng_.chance(70)) {
+        request.target = "/v1/kv/" + name('c') + "?flags=18446744073709551615&acquire=" +
+                         api::consul::uuid_of(session->first);
+        request.body.assign(around(0, api::consul::body_bytes_max), 'v');
+    } else {
+        const std::string set = R"({"KV":{"Verb":"set","Key":")" + name('c') + R"("}})";
+        request.target = "/v1/txn";
+        request.body = '[' + joined(std::vector(around(1, 64), set)) + ']';
+    }
 }
 
 statemachine::Command Requests::own_command(const Machine& state) {

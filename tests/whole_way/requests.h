@@ -16,6 +16,7 @@ struct DrawnRequest {
     api::Request request{};
     bool fits = true;  // Nothing in it is beyond its limit.
     bool is_at_socket = false;
+    bool speaks_consul = false;
 };
 
 // Random requests of every kind that changes something, whose values are at their limits, just
@@ -54,6 +55,7 @@ private:
     void set_quota();
     void change_members(const statemachine::Machine& state);
     void change_access(const statemachine::Machine& state);
+    void ask_consul(const statemachine::Machine& state);
     std::string condition(const statemachine::Machine& state);
     std::string operation(const std::string& key);
 

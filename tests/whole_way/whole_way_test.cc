@@ -56,10 +56,13 @@ void send_requests(std::uint64_t seed, Met& met) {
         const std::size_t before = way.count();
 
         desk.wire.is_operator_at_socket = drawn.is_at_socket;
+        desk.speaks_consul = drawn.speaks_consul;
         const auto call = desk.ask(asked.method, asked.target, asked.body, asked.headers);
 
         const bool let_through = way.count() > before;
-        const bool misfits_schema = call->status() == 422 && call->code() == "schema-violation";
+        const bool misfits_schema =
+            drawn.speaks_consul ? call->answer.value().body.starts_with("schema-violation")
+                                : call->status() == 422 && call->code() == "schema-violation";
         EXPECT_TRUE(let_through == drawn.fits || misfits_schema)
             << (drawn.fits ? "refused: " + call->answer.value().body : "let through") << "\nseed "
             << seed << ", request " << i << ": " << to_string(asked.method) << ' ' << asked.target
@@ -83,7 +86,7 @@ TEST(WholeWay, IsOpenToEverythingThatTheApiLetsThrough) {
     }
     if (seeds < 6) return;  // Too few to meet everything.
     EXPECT_EQ(met.commands.size(), std::variant_size_v<statemachine::Command>);
-    EXPECT_EQ(met.tables.size(), static_cast<std::size_t>(statemachine::Table::access));
+    EXPECT_EQ(met.tables.size(), static_cast<std::size_t>(statemachine::Table::delays));
     EXPECT_GT(met.refused, 100);
 }
 

@@ -217,6 +217,45 @@ void print_what_level_5_changed(FormatLevel level) {
     script.run(ReleaseLock{.name = "l", .session = holder});
 }
 
+void print_what_level_6_changed(FormatLevel level) {
+    using Verb = ConsulOperation::Verb;
+    Script script("level-6", {.locks_held = 1, .deleted_at_once = 2}, 1, level);
+    const auto run = [&script](const ConsulOperation& one) {
+        return script.run(ConsulTransact{{one}});
+    };
+    const auto open = [&script](bool deletes_keys) {
+        return script.run(
+            OpenSession{.lock_delay = 900, .consul = ConsulTerms{.deletes_keys = deletes_keys}});
+    };
+    for (const std::size_t more : {0U, 1U}) {
+        script.run(ConsulTransact{std::vector<ConsulOperation>(64 + more, {.key = "k"})});
+        run({.key = std::string(400 + more, 'x')});
+        run({.key = "k", .content_type = std::string(256 + more, 'x')});
+        script.run(OpenSession{.consul = ConsulTerms{.node = std::string(256 + more, 'x')}});
+        script.run(OpenSession{.consul = ConsulTerms{.ttl = std::string(256 + more, 'x')}});
+    }
+    DurationMs clock = 1;
+    for (const bool deletes_keys : {false, true}) {
+        const Revision before = run({.key = "a/held", .value = "0", .flags = 5});
+        const SessionId holder = open(deletes_keys);
+        run({.verb = Verb::lock, .key = "a/held", .value = "1", .flags = ~0ULL, .session = holder});
+        script.run(PutKey{.key = "a/held", .value = "2"});
+        script.run(RollBack{.target = "a/", .is_prefix = true, .to = before});
+        script.run(EndSession{holder});
+        Script::restart();
+        const SessionId next = open(false);
+        for (const char* key : {"a/held", "other"})
+            run({.verb = Verb::lock, .key = key, .session = next});
+        for (const DurationMs step : {1, 1'000})
+            script.run({.command = PutKey{.key = "k"}, .reading = Reading{1, clock += step}});
+        script.run(RollBack{.target = "a/", .is_prefix = true, .to = before});
+    }
+    for (const char* key : {"a/", "a//b", "ab"}) run({.key = key});
+    for (const Verb verb : {Verb::get_tree, Verb::remove_tree, Verb::prune, Verb::prune})
+        run({.verb = verb, .key = "a"});
+    Script::restart();
+}
+
 void print_access_at_its_bounds(FormatLevel level) {
     Script script("access", {}, 8, level);
     std::cout << "access-limits\n";
@@ -263,6 +302,7 @@ void print_written_scripts(FormatLevel level) {
     if (level >= access_level) print_access_at_its_bounds(level);
     if (level >= signature_level) print_what_level_4_changed(level);
     if (level >= courtesy_level) print_what_level_5_changed(level);
+    if (level >= consul_level) print_what_level_6_changed(level);
 }
 
 }  // namespace gavel::levels

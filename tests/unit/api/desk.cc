@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "api/access/gate.h"
+#include "api/consul/wishes.h"
 #include "tests/unit/api/contract.h"
 
 namespace gavel::api::testing {
@@ -114,14 +115,16 @@ Header Desk::enrol(const std::string& name, statemachine::Policy policy,
 
 std::shared_ptr<FakeCall> Desk::send(Method method, const std::string& target,
                                      const std::string& body, Headers headers) {
-    const Services services{gateway, *this,   hub,     metrics, waits,  watches,
-                            backups, options, schemas, answers, ledger, second_look};
+    const Services services{gateway, *this,   hub,     metrics, waits,       watches, backups,
+                            options, schemas, answers, ledger,  second_look, agent};
     auto call = std::make_shared<FakeCall>(services);
     call->request.method = method;
     call->request.target = target;
     call->request.body = body;
     call->request.headers = std::move(headers);
     call->request_id = "r1";
+    call->speaks_consul = speaks_consul;
+    if (speaks_consul) consul::adopt(call->request);
     call->revision = gateway.applied();
     calls_.push_back(call);
     begin_pass(*call, wire, {}, std::chrono::steady_clock::now());

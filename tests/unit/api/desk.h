@@ -9,6 +9,7 @@
 
 #include "api/access/ledger.h"
 #include "api/access/second_look.h"
+#include "api/consul/agent.h"
 #include "api/json/schema_book.h"
 #include "api/metrics.h"
 #include "api/router.h"
@@ -89,17 +90,19 @@ public:
     Header enrol(const std::string& name, statemachine::Policy policy,
                  statemachine::Allowance allowance = {});
 
-    WireProofs wire{};  // Of the requests from now on.
+    WireProofs wire{};     // Of the requests from now on.
+    bool speaks_consul{};  // Likewise.
     ServerOptions options;
     FakeGateway gateway;
     WatchHub hub{};
     SchemaBook schemas{};
-    Metrics metrics{routes().size()};
+    Metrics metrics{count_of_all_routes()};
     Places waits{options.waits_max};
     Places watches{options.watches_max};
     Places backups{options.backups_max};
     Ledger ledger{};
     SecondLook second_look{};
+    consul::Agent agent{};
     Budget answers{options.answers_bytes_max};
 
 private:

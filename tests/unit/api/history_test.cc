@@ -1,8 +1,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "api/base64.h"
 #include "api/json/json_patch.h"
+#include "base/base64.h"
 #include "base/prng.h"
 #include "tests/unit/api/desk.h"
 

@@ -1,7 +1,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "api/base64.h"
+#include "base/base64.h"
 #include "base/hex.h"
 #include "tests/unit/api/desk.h"
 

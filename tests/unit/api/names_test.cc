@@ -2,8 +2,8 @@
 
 #include <gtest/gtest.h>
 
-#include "api/base64.h"
 #include "api/numbers.h"
+#include "base/base64.h"
 #include "base/hex.h"
 
 namespace gavel::api {

@@ -82,7 +82,7 @@ struct Held {
     std::shared_ptr<ServerShared> shared =
         std::make_shared<ServerShared>(gateway, ServerOptions{.change_bytes_max = 300});
     std::shared_ptr<Worker> worker = std::make_shared<Worker>(shared, 1);
-    WatchHub& hub = worker->services().hub;
+    WatchHub& hub = worker->services({}).hub;
     std::thread thread{};
 };
 

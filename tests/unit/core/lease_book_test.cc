@@ -45,6 +45,21 @@ TEST(LeaseBook, LetsASessionLapseWhenItsTimeIsUp) {
                 ElementsAre(Command(ExpireSessions{{1}, leader_start})));
 }
 
+TEST(LeaseBook, EndsASessionWithoutATtlOnlyWithItsMember) {
+    using statemachine::ConsulTerms;
+    LeaseBook book;
+    book.begin({.id = 1, .consul = ConsulTerms{}}, Tick{0});
+    book.begin({.id = 2, .consul = ConsulTerms{.member = 2}}, Tick{0});
+    book.begin({.id = 3, .consul = ConsulTerms{.member = 3}}, Tick{0});
+    book.begin({.id = 4, .ttl = 9'000, .consul = ConsulTerms{.member = 2}}, Tick{0});
+    EXPECT_TRUE(book.renew(1, 0, Tick{1}));
+
+    book.end_those_of([](statemachine::MemberNumber member) { return member != 3; });
+
+    EXPECT_THAT(lapsing(book.due(Tick{8'000}, pace, leader_start)), ElementsAre(2));
+    EXPECT_FALSE(book.renew(2, 0, Tick{8'000}));
+}
+
 TEST(LeaseBook, GivesARenewedSessionItsFullTime) {
     LeaseBook book;
     book.renew(1, 1'000, Tick{0});

@@ -70,6 +70,16 @@ TEST(Options, AreASingleMemberOnLoopbackWhenNoneIsGiven) {
     EXPECT_EQ(options.log_retention, 100'000U);
 }
 
+TEST(Options, ServeConsulsClientsOnlyWhereThatIsAskedForAndSafe) {
+    EXPECT_FALSE(parse({})->options.consul_listen);
+    EXPECT_EQ(parse({"--consul-listen=127.0.0.1:8500"})->options.consul_listen,
+              (Address{"127.0.0.1", 8500}));
+    EXPECT_TRUE(parse({"--consul-listen=0.0.0.0:8500", "--insecure-listen"}));
+    for (const char* wrong : {"--consul-listen=0.0.0.0:8500", "--consul-listen=8500",
+                              "--consul-datacenter=DC 1", "--consul-session-ttl-min=1500ms"})
+        EXPECT_FALSE(parse({wrong})) << wrong;
+}
+
 TEST(Options, SayWhomAMemberTellsOfItsVotes) {
     using Kind = paxos::LearnerMode::Kind;
     EXPECT_EQ(parse({})->options.protocol.learner_mode.kind, Kind::leader);

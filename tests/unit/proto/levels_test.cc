@@ -68,6 +68,16 @@ TEST(CodecAtLevelFour, NeitherWritesNorReadsWhatLevelFiveBrought) {
     }
 }
 
+TEST(CodecAtLevelFive, NeitherWritesNorReadsWhatLevelSixBrought) {
+    for (const Entry& entry : {Entry{.command = ConsulTransact{}},
+                               Entry{.command = OpenSession{.consul = ConsulTerms{}}}}) {
+        EXPECT_FALSE(encode_at(5, entry));
+        const std::string bytes = encode_at(6, entry).value();
+        EXPECT_FALSE(decode_entry(bytes, 5));
+        EXPECT_EQ(decode_entry(bytes, 6).value(), entry);
+    }
+}
+
 TEST(CodecAtLevelTwo, RefusesALevelThatThisProgramDoesNotKnow) {
     EXPECT_FALSE(decode_entry(encode(Entry{.command = RaiseLevel{newest_level + 1, 1}})));
     EXPECT_FALSE(decode_globals(encode(Globals{.level = newest_level + 1})));

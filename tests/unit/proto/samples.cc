@@ -193,7 +193,13 @@ std::vector<Command> command_samples() {
         ChangeAccess{RemoveToken{}},
         NoteTokenUses{{1, ~0ULL}},
         NoteTokenUses{},
-        ErasePast{"k"}};
+        ErasePast{"k"},
+        OpenSession{.consul = ConsulTerms{}},
+        OpenSession{.name = "s", .ttl = 2, .consul = ConsulTerms{"n1", 1, true, "1ms", -1}},
+        ConsulTransact{},
+        ConsulTransact{
+            {{ConsulOperation::Verb::lock, "a//", "v", "a/b", ~0ULL, 3, unknown_session, 5},
+             {.verb = ConsulOperation::Verb::unknown}}}};
 }
 
 Entry entry_sample(Command command) {
@@ -333,7 +339,9 @@ std::vector<Outcome> outcome_samples() {
         Denied{Denied::Why::not_invited, Realm::locks, verb::acquire, "a/", true},
         AccessChanged{true, 1, 2},
         AccessRefused{AccessRefused::Reason::last_operator, "i"},
-        PastErased{3}};
+        PastErased{3},
+        ConsulTransacted{},
+        ConsulTransacted{{{ConsulTransacted::Verdict::unknown_verb, 3}, {}}}};
     for (int reason = 0; reason <= static_cast<int>(RollBackRefused::Reason::too_large); ++reason) {
         outcomes.emplace_back(
             RollBackRefused{static_cast<RollBackRefused::Reason>(reason), "app/a", 16});
@@ -431,6 +439,12 @@ std::vector<std::pair<Table, RowValue>> row_samples() {
                                          .prefix = "app/", .bounds = {.bytes = 1, .keys = 0}}));
     rows.emplace_back(Table::quotas,
                       std::make_shared<const Quota>(Quota{.bounds = {.sessions = 2}}));
+    rows.emplace_back(Table::delays, std::make_shared<const KeyDelay>(KeyDelay{"k", 7}));
+    rows.emplace_back(Table::keys, std::make_shared<const KeyValue>(
+                                       KeyValue{.key = "k/", .marks = {~0ULL, 2, 3}}));
+    rows.emplace_back(Table::sessions,
+                      std::make_shared<const Session>(
+                          Session{.id = 1, .consul = ConsulTerms{"n1", 1, true, "1s", 9}}));
     const auto add_of_access = [&rows]<class Record>(Record record) {
         rows.emplace_back(Table::access, std::make_shared<const Record>(std::move(record)));
     };
@@ -501,7 +515,9 @@ Globals globals_sample() {
         .level = 2,
         .elapsed = 11,
         .reading = {12, 13},
-        .claimable_from = 3};
+        .claimable_from = 3,
+        .keys_changed = 14,
+        .sessions_changed = 15};
 }
 
 Entry random_entry(Prng& prng) {

@@ -15,6 +15,8 @@ Entry Chance::entry(const Machine& machine) {
         entry.idempotency = IdempotencyKey{name("k", 9), prng_.below(3)};
     }
     if (level_ > first_level) add_level_2(machine, entry);
+    // Before the caller is drawn, who has to fit the command.
+    if (machine.globals().level >= consul_level) add_level_6(machine, entry);
     if (level_ >= access_level) add_level_3(machine, entry);
     if (machine.globals().level >= signature_level) add_level_4(machine, entry);
     if (machine.globals().level >= courtesy_level) add_level_5(entry);
@@ -73,6 +75,36 @@ void Chance::add_level_5(Entry& entry) {
             command.asks_first = command.force && percent(30);
     };
     std::visit(add, entry.command);
+}
+
+void Chance::add_level_6(const Machine& machine, Entry& entry) {
+    if (auto* open = std::get_if<OpenSession>(&entry.command); open != nullptr && percent(60)) {
+        open->consul =
+            ConsulTerms{"n1", static_cast<MemberNumber>(prng_.below(2)), percent(40), "1s", 7};
+        open->lock_delay *= 5;
+        if (percent(30)) open->ttl = 0;
+    } else if (!std::holds_alternative<RaiseLevel>(entry.command) && percent(25)) {
+        ConsulTransact command{{consul_operation(machine)}};
+        while (percent(25)) command.operations.push_back(consul_operation(machine));
+        entry.command = command;
+        entry.idempotency.reset();
+    }
+}
+
+ConsulOperation Chance::consul_operation(const Machine& machine) {
+    using Verb = ConsulOperation::Verb;
+    const auto verb = percent(35) ? Verb::lock : static_cast<Verb>(prng_.below(14));
+    ConsulOperation one{.verb = verb, .key = name("key/", 8)};
+    if (percent(one.names_a_tree() ? 60 : 8)) one.key.resize(prng_.below(5));
+    const auto present = machine.key(one.key);
+    one.index = present && percent(70) ? present->modified : prng_.below(2);
+    one.session = present && present->marks.holder != 0 && percent(70) ? present->marks.holder
+                                                                       : session(machine);
+    if (!one.puts()) return one;
+    one.value = name("v", 2);
+    one.flags = prng_.below(2);
+    one.schema = schema_of(machine, one.key);
+    return one;
 }
 
 std::string Chance::name(const char* prefix, std::uint64_t count) {

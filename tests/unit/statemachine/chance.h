@@ -75,6 +75,8 @@ private:
     void add_level_3(const Machine& machine, Entry& entry);
     void add_level_4(const Machine& machine, Entry& entry);
     void add_level_5(Entry& entry);
+    void add_level_6(const Machine& machine, Entry& entry);
+    ConsulOperation consul_operation(const Machine& machine);
     Caller caller(const Machine& machine, SessionId session);
     Policy policy();
     Identity identity();

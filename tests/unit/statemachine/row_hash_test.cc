@@ -44,6 +44,17 @@ TEST(RowHash, DependsOnEachFieldOfASession) {
              [](Session& s) { s.ending = ReleaseReason::session_expired; }});
 }
 
+TEST(RowHash, DependsOnEachFieldThatConsulBrought) {
+    expect_told_apart<Session>(
+        {.consul = ConsulTerms{}},
+        {[](Session& s) { s.consul.reset(); }, [](Session& s) { s.consul->node = "x"; },
+         [](Session& s) { s.consul->member = 1; },
+         [](Session& s) { s.consul->deletes_keys = true; }, [](Session& s) { s.consul->ttl = "x"; },
+         [](Session& s) { s.consul->lock_delay_ns = 1; }});
+    expect_told_apart<KeyDelay>(
+        {}, {[](KeyDelay& d) { d.key = "x"; }, [](KeyDelay& d) { d.ends = 1; }});
+}
+
 TEST(RowHash, DependsOnEachFieldOfALock) {
     expect_told_apart<Lock>(
         {.name = "x", .last_release = LastRelease{}},
@@ -85,7 +96,9 @@ TEST(RowHash, DependsOnEachFieldOfAKey) {
          [](KeyValue& v) { v.created = 1; }, [](KeyValue& v) { v.modified = 1; },
          [](KeyValue& v) { v.version = 1; }, [](KeyValue& v) { v.modified_at = 1; },
          [](KeyValue& v) { v.session = 1; }, [](KeyValue& v) { v.reason = "x"; },
-         [](KeyValue& v) { v.deleted_before = 1; }, [](KeyValue& v) { v.schema = 1; }});
+         [](KeyValue& v) { v.deleted_before = 1; }, [](KeyValue& v) { v.schema = 1; },
+         [](KeyValue& v) { v.marks.flags = 1; }, [](KeyValue& v) { v.marks.lock_index = 1; },
+         [](KeyValue& v) { v.marks.holder = 1; }});
 }
 
 TEST(RowHash, DependsOnEachFieldOfAPastVersion) {

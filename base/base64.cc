@@ -1,8 +1,8 @@
-#include "api/base64.h"
+#include "base/base64.h"
 
 #include <cstdint>
 
-namespace gavel::api {
+namespace gavel {
 
 namespace {
 
@@ -73,4 +73,4 @@ std::optional<std::string> decode_base64(std::string_view text) {
     return bytes;
 }
 
-}  // namespace gavel::api
+}  // namespace gavel

@@ -1,0 +1,63 @@
+#include "api/consul/agent.h"
+
+#include <algorithm>
+
+namespace gavel::api::consul {
+
+bool Agent::add(const std::string& id, Service service, const Checks& checks) {
+    const std::lock_guard guard(mutex_);
+    const auto new_checks = std::ranges::count_if(
+        checks, [this](const auto& one) { return !checks_.contains(one.first); });
+    if (!services_.contains(id) && services_.size() == entries_max) return false;
+    if (checks_.size() + static_cast<std::size_t>(new_checks) > entries_max) return false;
+    services_.insert_or_assign(id, std::move(service));
+    for (const auto& [check_id, check] : checks) checks_.insert_or_assign(check_id, check);
+    return true;
+}
+
+bool Agent::add(const std::string& id, Check check) {
+    const std::lock_guard guard(mutex_);
+    if (!checks_.contains(id) && checks_.size() == entries_max) return false;
+    checks_.insert_or_assign(id, std::move(check));
+    return true;
+}
+
+void Agent::remove_service(const std::string& id) {
+    const std::lock_guard guard(mutex_);
+    if (services_.erase(id) != 0)
+        std::erase_if(checks_, [&](const auto& one) { return one.second.service == id; });
+}
+
+void Agent::remove_check(const std::string& id) {
+    const std::lock_guard guard(mutex_);
+    checks_.erase(id);
+}
+
+bool Agent::report(const std::string& id, std::string status, std::string output) {
+    const std::lock_guard guard(mutex_);
+    const auto check = checks_.find(id);
+    if (check == checks_.end() || check->second.type != "ttl") return false;
+    check->second.status = std::move(status);
+    check->second.output = std::move(output);
+    return true;
+}
+
+Agent::Services Agent::services() const {
+    const std::lock_guard guard(mutex_);
+    return services_;
+}
+
+Agent::Checks Agent::checks() const {
+    const std::lock_guard guard(mutex_);
+    return checks_;
+}
+
+std::chrono::milliseconds Agent::silence(bool knows_leader, Time now) {
+    using std::chrono::milliseconds;
+    if (!knows_leader)
+        return std::max(std::chrono::ceil<milliseconds>(now - led_at_.load()), milliseconds(1));
+    led_at_ = now;
+    return milliseconds(0);
+}
+
+}  // namespace gavel::api::consul

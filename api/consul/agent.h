@@ -1,0 +1,63 @@
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <mutex>
+#include <string>
+#include <vector>
+
+namespace gavel::api::consul {
+
+// What a Consul agent keeps for itself. Programs register their services beside their real work,
+// and read them back. Gavel runs no check and tells no other member. Shared by the HTTP threads.
+class Agent {
+public:
+    using Time = std::chrono::steady_clock::time_point;
+
+    static constexpr std::size_t entries_max = 1'024;  // Of services, and of checks.
+    static constexpr std::size_t entry_bytes_max = 16U << 10U;
+
+    struct Service {
+        std::string name{};
+        std::vector<std::string> tags{};
+        std::map<std::string, std::string> meta{};
+        std::uint64_t port{};
+        std::string address{};
+        bool overrides_tags{};
+    };
+    struct Check {
+        std::string name{};
+        std::string status{};
+        std::string notes{};
+        std::string output{};
+        std::string service{};  // Its id; empty: the check is of the node.
+        std::string type{};
+    };
+    // By id.
+    using Services = std::map<std::string, Service>;
+    using Checks = std::map<std::string, Check>;
+
+    // False: there is no room, and nothing was done.
+    [[nodiscard]] bool add(const std::string& id, Service service, const Checks& checks);
+    [[nodiscard]] bool add(const std::string& id, Check check);
+    void remove_service(const std::string& id);  // With its checks.
+    void remove_check(const std::string& id);
+    // False: there is no such check with a TTL.
+    [[nodiscard]] bool report(const std::string& id, std::string status, std::string output);
+
+    Services services() const;
+    Checks checks() const;
+
+    // Since a request last found a leader: no less than this member has been without one.
+    std::chrono::milliseconds silence(bool knows_leader, Time now);
+
+private:
+    mutable std::mutex mutex_;
+    Services services_;
+    Checks checks_;
+    std::atomic<Time> led_at_ = std::chrono::steady_clock::now();
+};
+
+}  // namespace gavel::api::consul

@@ -1,0 +1,177 @@
+#include "api/consul/blocking.h"
+
+#include "api/access/gate.h"
+#include "api/resources/resources.h"
+#include "api/watch/watch_hub.h"
+
+namespace gavel::api::consul {
+namespace {
+
+// One read from its first look to its answer. The hub keeps it while it is held, and the query
+// under way while it looks.
+class HeldRead : public WatchHub::Watcher, public std::enable_shared_from_this<HeldRead> {
+public:
+    HeldRead(CallPtr call, const ReadWish& wish, Question question)
+        : call_(std::move(call)), wish_(wish), question_(std::move(question)) {}
+
+    void begin() {
+        if (call_->is_gone()) return;
+        if (wish_.index != 0) {
+            place_ = call_->services.waits.take();
+            if (!place_)
+                return respond(call_,
+                               {ProblemCode::overloaded, "as many requests wait here as may"});
+            call_->watching = {this, [weak = weak_from_this()](void*) {
+                                   if (const auto self = weak.lock()) self->leave_hub();
+                               }};
+            end_ = after(wish_.wait, &HeldRead::on_time_up);
+        }
+        look({.is_stale = wish_.is_stale, .is_last = wish_.index == 0});
+    }
+
+    void on_changes(const Matched&) override { look_again(); }
+    void on_passed_over() override { look_again(); }
+    void on_end() override { look_again(); }
+    void on_tick(std::chrono::steady_clock::time_point) override {}
+    void on_access_changed() override {
+        if (objection_now(*call_)) look_again();
+    }
+
+private:
+    static constexpr std::chrono::milliseconds glance_interval{250};
+
+    struct Way {
+        bool is_stale{};
+        bool is_last{};
+        bool is_large{};
+    };
+    struct Seen {
+        bool lacks_level{};
+        bool takes_long{};
+        statemachine::Revision index{};
+        Answering answer{};  // None: it is to be held.
+    };
+
+    // The first look was confirmed, and this member has only gone on since.
+    void look_again() { look({.is_stale = true, .is_last = call_->services.hub.stopped()}); }
+
+    void look(Way way) {
+        const auto self = shared_from_this();
+        leave_hub();
+        const ReadOptions options{.stale = way.is_stale,
+                                  .timeout = call_->services.options.request_timeout,
+                                  .large = way.is_large,
+                                  .watches = !way.is_last};
+        attention_ = way.is_last ? nullptr : call_->services.hub.attend();
+        query(
+            call_, options,
+            [self, way](const statemachine::Machine& state) { return self->see(state, way); },
+            [self, way](const CallPtr&, const Seen& seen, std::uint64_t applied) {
+                self->on_seen(way, seen, applied);
+            },
+            [](const CallPtr& back, Failure failure) {
+                respond(back, to_problem(failure, false));
+            });
+    }
+
+    // On the core thread.
+    Seen see(const statemachine::Machine& state, const Way& way) const {
+        if (state.globals().level < statemachine::consul_level) return {.lacks_level = true};
+        if (!way.is_large && question_.is_large && question_.is_large(state))
+            return {.takes_long = true};
+        const Indexes indexes = question_.indexes(state);
+        if (!way.is_last && indexes.changed <= wish_.index) return {};
+        return {.index = indexes.told, .answer = question_.take(state)};
+    }
+
+    void on_seen(Way way, const Seen& seen, statemachine::Revision applied) {
+        if (call_->is_gone()) return;
+        if (seen.lacks_level)
+            return respond(call_, to_problem(Failure{Failure::Kind::needs_level}, false));
+        if (seen.takes_long)
+            return look({.is_stale = true, .is_last = way.is_last, .is_large = true});
+        if (seen.answer) {
+            return seen.answer(call_, [call = call_, index = seen.index,
+                                       is_stale = wish_.is_stale](Response response) {
+                call->respond(with_index(std::move(response), index, contact_of(*call, is_stale)));
+            });
+        }
+        WatchHub& hub = call_->services.hub;
+        if (hub.stopped()) return look_again();
+        if (is_time_up_) return look_last();
+        hub.advance(applied);
+        hub.add(question_.filter, shared_from_this(), std::move(attention_));
+        is_held_ = true;
+        seen_at_ = applied;
+        if (question_.filter.names() == 0) glance_ = after(glance_interval, &HeldRead::on_glance);
+    }
+
+    Timer after(std::chrono::milliseconds delay, void (HeldRead::*step)()) {
+        return call_->services.mailbox.after(delay, [weak = weak_from_this(), step] {
+            if (const auto self = weak.lock()) (*self.*step)();
+        });
+    }
+
+    void on_glance() {
+        if (call_->services.gateway.applied() != seen_at_) return look_again();
+        glance_ = after(glance_interval, &HeldRead::on_glance);
+    }
+
+    void on_time_up() {
+        is_time_up_ = true;
+        if (is_held_) look_last();
+    }
+
+    // It is confirmed again: a member that is cut off must not say that nothing changed.
+    void look_last() { look({.is_stale = wish_.is_stale, .is_last = true}); }
+
+    void leave_hub() {
+        is_held_ = false;
+        glance_.reset();
+        call_->services.hub.remove(this);
+    }
+
+    const CallPtr call_;
+    const ReadWish wish_;
+    const Question question_;
+    std::shared_ptr<void> place_;
+    WatchHub::Attention attention_;
+    Timer end_;
+    Timer glance_;
+    bool is_held_{};
+    bool is_time_up_{};
+    statemachine::Revision seen_at_{};
+};
+
+}  // namespace
+
+Answering rendered(std::size_t bytes, std::function<Response(const Call&)> render) {
+    const auto shared = std::make_shared<decltype(render)>(std::move(render));
+    return [bytes, shared](const CallPtr& call, const Done& done) {
+        if (bytes <= Budget::small_bytes) return done((*shared)(*call));
+        call->services.mailbox.in_turn(std::min(bytes, page_bytes_max),
+                                       [call, bytes, shared, done] {
+                                           if (call->is_gone()) return;
+                                           if (!call->services.answers.has_room_for(bytes))
+                                               return respond(call, no_room_for_answer());
+                                           done((*shared)(*call));
+                                       });
+    };
+}
+
+void answer_blocking(const CallPtr& call, const ReadWish& wish, Question question) {
+    std::make_shared<HeldRead>(call, wish, std::move(question))->begin();
+}
+
+std::optional<ReadWish> wish_or_refuse(const CallPtr& call) {
+    const auto wish = read_wish(*call, Wishes(call->request.query()));
+    if (wish) return *wish;
+    refuse(call, wish.error());
+    return std::nullopt;
+}
+
+void refuse_query(const CallPtr& call, const Refusal& refusal) {
+    call->respond(with_index(text_answer(refusal), 1, {.knows_leader = false}));
+}
+
+}  // namespace gavel::api::consul

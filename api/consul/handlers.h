@@ -1,0 +1,45 @@
+#pragma once
+
+#include "api/call.h"
+
+// What the routes of Consul's API lead to. Each answers its call exactly once.
+namespace gavel::api::consul {
+
+// key_reads.cc, key_writes.cc, transactions.cc
+void read_keys(const CallPtr& call);
+void write_key(const CallPtr& call);
+void remove_keys(const CallPtr& call);
+void run_transaction(const CallPtr& call);
+
+// session_changes.cc, session_reads.cc
+void create_session(const CallPtr& call);
+void renew_session(const CallPtr& call);
+void destroy_session(const CallPtr& call);
+void show_session(const CallPtr& call);
+void show_sessions(const CallPtr& call);
+void show_sessions_of_node(const CallPtr& call);
+
+// nodes.cc
+void show_leader(const CallPtr& call);
+void show_peers(const CallPtr& call);
+void show_self(const CallPtr& call);
+void show_members(const CallPtr& call);
+void show_nodes(const CallPtr& call);
+void show_node_health(const CallPtr& call);
+void show_datacenters(const CallPtr& call);
+void show_raft(const CallPtr& call);
+void take_catalog_change(const CallPtr& call);
+
+// services.cc
+void show_services(const CallPtr& call);
+void show_checks(const CallPtr& call);
+void register_service(const CallPtr& call);
+void deregister_service(const CallPtr& call);
+void register_check(const CallPtr& call);
+void deregister_check(const CallPtr& call);
+void pass_check(const CallPtr& call);
+void warn_check(const CallPtr& call);
+void fail_check(const CallPtr& call);
+void update_check(const CallPtr& call);
+
+}  // namespace gavel::api::consul

@@ -1,0 +1,233 @@
+// /v1/agent/service and /v1/agent/check
+#include "api/consul/agent.h"
+#include "api/consul/go_json.h"
+#include "api/consul/go_text.h"
+#include "api/consul/handlers.h"
+#include "api/consul/wishes.h"
+#include "api/resources/resources.h"
+#include "base/address.h"
+#include "base/utf8.h"
+
+namespace gavel::api::consul {
+namespace {
+
+std::string text_in(GoObject& object, std::string_view name) {
+    return object.text(name).value_or("");
+}
+
+GoObject registration_in(const Call& call) {
+    const bool fits = call.request.body.size() <= Agent::entry_bytes_max;
+    GoObject body(fits ? std::string_view(call.request.body) : "{}", "struct", "");
+    if (!fits) body.fail("a registration has at most 16 KiB");
+    return body;
+}
+
+// True: the call is answered.
+bool refuses_fault(const CallPtr& call, const GoObject& body) {
+    if (body.fault()) refuse(call, {400, "Request decode failed: " + *body.fault()});
+    return body.fault().has_value();
+}
+
+void answer_registered(const CallPtr& call, bool had_room) {
+    had_room ? call->respond({})
+             : refuse(call, {500, "a member keeps at most 1024 services and 1024 checks"});
+}
+
+bool is_check_status(std::string_view status) {
+    return status == "passing" || status == "warning" || status == "critical";
+}
+
+// Its type is empty if nothing says how it is checked.
+Agent::Check check_in(GoObject& given) {
+    Agent::Check check{.name = text_in(given, "Name"),
+                       .status = given.text("Status").value_or("critical"),
+                       .notes = text_in(given, "Notes")};
+    if (check.status.empty()) check.status = "critical";
+    if (!is_check_status(check.status)) given.fail("Status is passing, warning or critical");
+    for (const char* type : {"ttl", "grpc", "tcp", "http", "script"}) {
+        const JsonField* field = given.find(type);
+        if (field != nullptr && field->raw != "\"\"") check.type = type;
+    }
+    if (given.find("Args") != nullptr) check.type = "script";
+    return check;
+}
+
+Agent::Checks checks_of_service(GoObject& body, const std::string& id, const std::string& name) {
+    std::vector<std::string_view> texts;
+    if (const auto one = body.object("Check"); !one.empty()) texts.push_back(one);
+    for (const JsonField& one : body.list("Checks", JsonField::Kind::object, "structs.CheckType"))
+        texts.push_back(one.raw);
+    constexpr std::size_t checks_max = 16;  // Each keeps the service's id and name.
+    if (texts.size() > checks_max) body.fail("a service has at most 16 checks");
+    Agent::Checks checks;
+    for (std::size_t i = 0; i < std::min(texts.size(), checks_max); ++i) {
+        GoObject given(texts[i], "structs.CheckType", "Check");
+        Agent::Check check = check_in(given);
+        std::string check_id = text_in(given, "CheckID");
+        if (given.fault()) body.fail(*given.fault());
+        if (check.type.empty()) continue;
+        if (check_id.empty())
+            check_id = "service:" + id + (texts.size() > 1 ? ':' + std::to_string(i + 1) : "");
+        if (check.name.empty()) check.name = "Service '" + name + "' check";
+        check.service = id;
+        checks.insert_or_assign(check_id, std::move(check));
+    }
+    return checks;
+}
+
+Agent::Service service_in(GoObject& body) {
+    Agent::Service service{
+        .name = text_in(body, "Name"),
+        .port = body.number("Port"),
+        .address = text_in(body, "Address"),
+        .overrides_tags = body.flag("EnableTagOverride") || body.flag("enable_tag_override")};
+    for (const JsonField& tag : body.list("Tags", JsonField::Kind::text, "string"))
+        service.tags.push_back(tag.text);
+    if (const auto meta = parse_json_object(body.object("Meta"))) {
+        for (const JsonField& field : *meta) service.meta[field.name] = field.text;
+    }
+    return service;
+}
+
+void write_tags(JsonWriter& json, const std::vector<std::string>& tags) {
+    json.open('[');
+    for (const std::string& tag : tags) json.text(tag);
+    json.close(']');
+}
+
+void write_service(JsonWriter& json, const std::string& id, const Agent::Service& service) {
+    write_tags(json.key(id).open('{').text("ID", id).text("Service", service.name).key("Tags"),
+               service.tags);
+    json.key("Meta").open('{');
+    for (const auto& [name, value] : service.meta) json.text(name, value);
+    json.close('}').number("Port", service.port).text("Address", service.address);
+    if (is_numeric({service.address})) {
+        const std::string family =
+            service.address.find(':') == std::string::npos ? "_ipv4" : "_ipv6";
+        json.key("TaggedAddresses").open('{');
+        for (const char* network : {"lan", "wan"})
+            json.key(network + family)
+                .open('{')
+                .text("Address", service.address)
+                .number("Port", service.port)
+                .close('}');
+        json.close('}');
+    }
+    json.raw("Weights", R"({"Passing":1,"Warning":1})")
+        .flag("EnableTagOverride", service.overrides_tags)
+        .close('}');
+}
+
+// Who may register may look.
+bool sees_services(const Call& call) {
+    return call.pass.who.rights &&
+           call.pass.who.rights->allows({.kind = statemachine::Need::Kind::sessions});
+}
+
+void report_check(const CallPtr& call, std::string status, std::string_view output) {
+    if (!valid_utf8(output) || output.size() > Agent::entry_bytes_max)
+        return refuse(call, {400, "the note is not UTF-8 of at most 16 KiB"});
+    if (call->services.agent.report(call->name, std::move(status), std::string(output)))
+        return call->respond({});
+    refuse(call, {500, "CheckID " + go_quoted(call->name) + " does not have associated TTL"});
+}
+
+}  // namespace
+
+void show_services(const CallPtr& call) {
+    JsonWriter json;
+    json.open('{');
+    if (sees_services(*call)) {
+        for (const auto& [id, service] : call->services.agent.services())
+            write_service(json, id, service);
+    }
+    call->respond(filtered_if(!sees_services(*call), json_answer(*call, json.close('}').take())));
+}
+
+void show_checks(const CallPtr& call) {
+    with_status(call, [](const Call& back, const Status& status) {
+        auto services = back.services.agent.services();
+        JsonWriter json;
+        json.open('{');
+        for (const auto& [id, check] :
+             sees_services(back) ? back.services.agent.checks() : Agent::Checks()) {
+            const Agent::Service& service = services[check.service];
+            json.key(id)
+                .open('{')
+                .text("Node", status.name)
+                .text("CheckID", id)
+                .text("Name", check.name);
+            json.text("Status", check.status)
+                .text("Notes", check.notes)
+                .text("Output", check.output);
+            write_tags(json.text("ServiceID", check.service)
+                           .text("ServiceName", service.name)
+                           .key("ServiceTags"),
+                       service.tags);
+            json.text("Type", check.type)
+                .raw("Definition", "{}")
+                .number("CreateIndex", 0)
+                .number("ModifyIndex", 0)
+                .close('}');
+        }
+        return filtered_if(!sees_services(back), json_answer(back, json.close('}').take()));
+    });
+}
+
+void register_service(const CallPtr& call) {
+    GoObject body = registration_in(*call);
+    Agent::Service service = service_in(body);
+    std::string id = text_in(body, "ID");
+    if (id.empty()) id = service.name;
+    const Agent::Checks checks = checks_of_service(body, id, service.name);
+    if (refuses_fault(call, body)) return;
+    if (service.name.empty()) return refuse(call, {400, "Missing service name"});
+    answer_registered(call, call->services.agent.add(id, std::move(service), checks));
+}
+
+void deregister_service(const CallPtr& call) {
+    call->services.agent.remove_service(call->name);
+    call->respond({});
+}
+
+void register_check(const CallPtr& call) {
+    GoObject body = registration_in(*call);
+    Agent::Check check = check_in(body);
+    check.service = text_in(body, "ServiceID");
+    std::string id = text_in(body, "ID");
+    if (id.empty()) id = check.name;
+    if (refuses_fault(call, body)) return;
+    if (check.name.empty()) return refuse(call, {400, "Missing check name"});
+    if (check.type.empty())
+        return refuse(call, {400, "Invalid check: TTL must be > 0 for TTL checks"});
+    answer_registered(call, call->services.agent.add(id, std::move(check)));
+}
+
+void deregister_check(const CallPtr& call) {
+    call->services.agent.remove_check(call->name);
+    call->respond({});
+}
+
+void pass_check(const CallPtr& call) {
+    report_check(call, "passing", Wishes(call->request.query()).value("note"));
+}
+
+void warn_check(const CallPtr& call) {
+    report_check(call, "warning", Wishes(call->request.query()).value("note"));
+}
+
+void fail_check(const CallPtr& call) {
+    report_check(call, "critical", Wishes(call->request.query()).value("note"));
+}
+
+void update_check(const CallPtr& call) {
+    GoObject body = registration_in(*call);
+    const std::string status = text_in(body, "Status");
+    const std::string output = text_in(body, "Output");
+    if (refuses_fault(call, body)) return;
+    if (!is_check_status(status))
+        return refuse(call, {400, "Invalid check status: '" + status + "'"});
+    report_check(call, status, output);
+}
+
+}  // namespace gavel::api::consul

@@ -1,0 +1,12 @@
+#pragma once
+
+#include <vector>
+
+#include "daemon/settings.h"
+
+namespace gavel::daemon {
+
+// The options of the listener that speaks Consul's API.
+std::vector<Setting> consul_settings();
+
+}  // namespace gavel::daemon
