@@ -93,6 +93,7 @@ void build(CLI::App& app, GlobalOptions& options, Action& action) {
     add_playground_command(app, action);
     add_edit_command(app, action);
     add_backup_command(app, action);
+    add_import_commands(app, action);
     add_cert_commands(app, action);
     add_access_commands(app, action);
     add_policy_commands(app, action);

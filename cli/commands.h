@@ -34,6 +34,7 @@ void add_playground_command(CLI::App& app, Action& action);
 void add_completion_command(CLI::App& app, Action& action);
 void add_edit_command(CLI::App& app, Action& action);
 void add_backup_command(CLI::App& app, Action& action);
+void add_import_commands(CLI::App& app, Action& action);
 void add_cert_commands(CLI::App& app, Action& action);
 void add_access_commands(CLI::App& app, Action& action);
 void add_policy_commands(CLI::App& app, Action& action);

@@ -13,6 +13,7 @@
 #include "cli/exit_code.h"
 #include "cli/guard.h"
 #include "cli/input.h"
+#include "cli/odd_names.h"
 #include "cli/options.h"
 #include "cli/render.h"
 #include "cli/text.h"
@@ -166,16 +167,31 @@ public:
     }
 
 private:
+    // The first that a transaction can name. The others go with the rest of the tree.
+    Result<std::vector<std::string>, Failure> next_names() {
+        const std::string list = "/v1/config?prefix=" + percent_encode(options_.key + "/") +
+                                 "&keys_only=true&limit=" + std::to_string(page_keys);
+        std::vector<std::string> names;
+        for (std::string target = list;;) {
+            const auto page = call_json(client_, {.target = target});
+            if (!page) return page.error();
+            for (const auto& item : page->value("items", nlohmann::json::array())) {
+                if (!is_odd_name(text_of(item, "key"))) names.push_back(text_of(item, "key"));
+            }
+            const std::string cursor = text_of(*page, "next_cursor");
+            if (!names.empty() || cursor.empty()) return names;
+            target = list + "&cursor=" + percent_encode(cursor);
+        }
+    }
+
     // `refusal`: why they cannot go at once.
     std::optional<Failure> remove_page(const Failure& refusal) {
-        const auto page = call_json(
-            client_, {.target = "/v1/config?prefix=" + percent_encode(options_.key + "/") +
-                                "&keys_only=true&limit=" + std::to_string(page_keys)});
-        if (!page) return page.error();
-        if (page->value("items", nlohmann::json::array()).empty()) return refusal;
+        const auto names = next_names();
+        if (!names) return names.error();
+        if (names->empty()) return refusal;
         auto operations = nlohmann::json::array();
-        for (const auto& item : page->value("items", nlohmann::json::array())) {
-            operations.push_back({{"delete", {{"key", text_of(item, "key")}}}});
+        for (const auto& name : *names) {
+            operations.push_back({{"delete", {{"key", name}}}});
             if (operations.size() < transaction_parts) continue;
             if (auto failure = transact(std::exchange(operations, nlohmann::json::array()))) {
                 return failure;

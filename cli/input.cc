@@ -12,9 +12,7 @@ namespace gavel::cli {
 
 namespace {
 
-constexpr std::size_t input_bytes_max = 16 << 20;  // Far more than any cluster takes.
-
-std::optional<std::string> read_all(int descriptor) {
+std::optional<std::string> read_all(int descriptor, std::size_t bytes_max) {
     std::string all;
     for (std::array<char, 65'536> piece{};;) {
         const auto count = ::read(descriptor, piece.data(), piece.size());
@@ -27,7 +25,7 @@ std::optional<std::string> read_all(int descriptor) {
         }
         if (count < 0) return std::nullopt;
         all.append(piece.data(), static_cast<std::size_t>(count));
-        if (all.size() > input_bytes_max) {
+        if (all.size() > bytes_max) {
             errno = EFBIG;
             return std::nullopt;
         }
@@ -36,10 +34,11 @@ std::optional<std::string> read_all(int descriptor) {
 
 }  // namespace
 
-std::optional<std::string> read_input(const std::string& file, Complaint& complaint) {
+std::optional<std::string> read_input(const std::string& file, Complaint& complaint,
+                                      std::size_t bytes_max) {
     const bool from_input = file.empty() || file == "-";
     const int descriptor = from_input ? STDIN_FILENO : ::open(file.c_str(), O_RDONLY | O_CLOEXEC);
-    const auto input = descriptor < 0 ? std::nullopt : read_all(descriptor);
+    const auto input = descriptor < 0 ? std::nullopt : read_all(descriptor, bytes_max);
     const int error = errno;
     if (!from_input && descriptor >= 0) ::close(descriptor);
     if (!input) {

@@ -39,8 +39,9 @@ std::string_view byte_order_mark(std::string_view bytes) {
     return {};
 }
 
-std::optional<std::string> read_saved_json(const std::string& file, Complaint& complaint) {
-    const auto bytes = read_input(file, complaint);
+std::optional<std::string> read_saved_json(const std::string& file, Complaint& complaint,
+                                           std::size_t bytes_max) {
+    const auto bytes = read_input(file, complaint, bytes_max);
     if (!bytes) return std::nullopt;
     auto text = tls::as_utf8(*bytes);
     const std::string wrong =

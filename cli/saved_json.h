@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "cli/complaint.h"
+#include "cli/input.h"
 
 namespace gavel::cli {
 
@@ -13,6 +14,7 @@ std::string_view byte_order_mark(std::string_view bytes);
 
 // JSON as an editor or a shell saved it, made plain UTF-8: with a byte-order mark or without, or in
 // UTF-16. None, and where and why, when it cannot be read or is no JSON. `file` as of read_input().
-std::optional<std::string> read_saved_json(const std::string& file, Complaint& complaint);
+std::optional<std::string> read_saved_json(const std::string& file, Complaint& complaint,
+                                           std::size_t bytes_max = input_bytes_max);
 
 }  // namespace gavel::cli

@@ -1,0 +1,59 @@
+#include "cli/import/plan.h"
+
+#include "base/utf8.h"
+#include "cli/odd_names.h"
+
+namespace gavel::cli {
+namespace {
+
+// Empty: it can be written.
+std::string why_not_imported(const std::string& name, const ImportedKey& key,
+                             const ImportRules& rules) {
+    if (name.empty()) return "its name would be empty";
+    if (name.size() > 400) return "its name is longer than 400 bytes";
+    if (!valid_utf8(name)) return "its name is not UTF-8";
+    for (std::string_view rest = name; !rest.empty(); rest.remove_prefix(1)) {
+        if (begins_with_control(rest)) return "its name has a control character";
+    }
+    if (key.value.size() > 1U << 20U) return "its value is larger than 1 MiB";
+    if (!needs_consul_api(name, key)) return "";
+    if (!rules.has_consul_endpoint)
+        return key.flags != 0
+                   ? "it has flags, which need --consul-endpoint"
+                   : "a segment of its name is empty, '.' or '..', which needs --consul-endpoint";
+    const std::size_t most = has_odd_segment(name) ? batched_bytes_max : 512U << 10U;
+    return key.value.size() > most ? "its value is too large for Consul's API" : "";
+}
+
+}  // namespace
+
+bool needs_consul_api(const std::string& name, const ImportedKey& key) {
+    return key.flags != 0 || is_odd_name(name);
+}
+
+ImportPlan plan_import(std::vector<ForeignKey> found, const ImportRules& rules) {
+    ImportPlan plan;
+    for (ForeignKey& one : found) {
+        if (one.is_denied) plan.unfit.push_back(one.name + ": it may not be read");
+        if (one.is_denied || !one.name.starts_with(rules.from)) continue;
+        if (one.is_ephemeral) {
+            ++plan.ephemeral;
+            continue;
+        }
+        std::string name = rules.to + one.name.substr(rules.from.size());
+        // The folder that is copied is no key of the new tree.
+        if (name.empty() && one.value.empty() && one.flags == 0) continue;
+        const bool is_at_a_start = rules.to.empty() || rules.to.ends_with('/');
+        if (rules.drops_first_slash && is_at_a_start && name.size() > rules.to.size() &&
+            name[rules.to.size()] == '/')
+            name.erase(rules.to.size(), 1);
+        ImportedKey key{std::move(one.value), one.flags};
+        std::string why = why_not_imported(name, key, rules);
+        if (why.empty() && !plan.keys.try_emplace(name, std::move(key)).second)
+            why = "another key becomes " + name + ", too";
+        if (!why.empty()) plan.unfit.push_back(one.name + ": " + why);
+    }
+    return plan;
+}
+
+}  // namespace gavel::cli

@@ -1,0 +1,29 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+#include "cli/complaint.h"
+
+// What `gavel import` reads of another service.
+namespace gavel::cli {
+
+struct ForeignKey {
+    std::string name{};  // As it is there.
+    std::string value{};
+    std::uint64_t flags{};
+    bool is_ephemeral{};  // It belongs to a client that runs.
+    bool is_denied{};     // It may not be read.
+};
+using ForeignKeys = Result<std::vector<ForeignKey>, Complaint>;
+
+// Of `consul kv export`, or of GET /v1/kv/?recurse.
+ForeignKeys read_consul_export(const std::string& file);
+// Of `etcdctl get --prefix "" -w json`.
+ForeignKeys read_etcd_export(const std::string& file);
+// The znodes whose paths begin with `prefix`, but for empty ones that only hold others.
+ForeignKeys read_zookeeper(const std::string& address, const std::string& prefix);
+
+}  // namespace gavel::cli

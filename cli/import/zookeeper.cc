@@ -1,0 +1,174 @@
+// ZooKeeper has no export, so its tree is read by its own protocol: a session, getData and
+// getChildren. Numbers are big-endian, and each text and message follows its length.
+#include <boost/asio/read.hpp>
+#include <boost/asio/write.hpp>
+#include <optional>
+#include <utility>
+
+#include "base/address.h"
+#include "cli/import/source.h"
+#include "net/dial.h"
+
+namespace gavel::cli {
+namespace {
+
+void append_int32(std::string& out, std::size_t number) {
+    for (const unsigned shift : {24U, 16U, 8U, 0U}) out += static_cast<char>(number >> shift);
+}
+
+// Reads the fields of one message. Beyond its end all are empty.
+class ZooMessage {
+public:
+    explicit ZooMessage(std::string bytes) : bytes_(std::move(bytes)) {}
+
+    std::string take(std::size_t size) {
+        is_whole_ = is_whole_ && size <= bytes_.size() - at_;
+        return is_whole_ ? bytes_.substr(std::exchange(at_, at_ + size), size) : "";
+    }
+    std::int32_t int32() {
+        std::uint32_t number = 0;
+        for (const char byte : take(4)) number = number << 8U | static_cast<unsigned char>(byte);
+        return static_cast<std::int32_t>(number);
+    }
+    // A length of -1 stands for null.
+    std::string text() { return take(static_cast<std::size_t>(std::max(int32(), 0))); }
+    bool is_whole() const { return is_whole_; }
+
+private:
+    std::string bytes_;
+    std::size_t at_{};
+    bool is_whole_ = true;
+};
+
+class ZooSession {
+public:
+    // After each of these, trouble() tells whether the connection still counts.
+    void open(const Address& address) {
+        const auto dialling =
+            net::dial(io_, {.addresses = {address}}, [this](net::DialResult dialled) {
+                dialled ? void(socket_ = std::move(dialled->socket))
+                        : void(trouble_ = dialled.error().why);
+            });
+        io_.run();
+        std::string hello(12, '\0');  // The protocol's version, and the last change seen.
+        append_int32(hello, 30'000);  // The session's timeout.
+        hello.append(8, '\0');        // No session yet.
+        append_int32(hello, 16);
+        hello.append(17, '\0');  // Its password, and that the server must have a quorum.
+        exchange(hello);
+    }
+
+    static constexpr std::size_t get_data = 4;
+    static constexpr std::size_t get_children = 8;
+    static constexpr std::int32_t no_node = -101;
+    static constexpr std::int32_t no_right = -102;
+
+    // Gives ZooKeeper's error, 0 for none, and the rest of the answer.
+    std::pair<std::int32_t, ZooMessage> ask(std::size_t operation, const std::string& path) {
+        std::string request;
+        for (const std::size_t number : {++requests_, operation, path.size()})
+            append_int32(request, number);
+        ZooMessage answer = exchange(request + path + '\0');  // Without a watch.
+        answer.take(12);
+        const std::int32_t error = answer.int32();
+        if (error != 0 && error != no_node && error != no_right)
+            fail("error " + std::to_string(error) + " at " + path);
+        return {error, std::move(answer)};
+    }
+
+    void fail(std::string why) {
+        if (trouble_.empty()) trouble_ = std::move(why);
+    }
+    const std::string& trouble() const { return trouble_; }
+
+private:
+    static constexpr std::int32_t message_bytes_max = 64 << 20;
+
+    ZooMessage exchange(const std::string& request) {
+        std::string bytes;
+        append_int32(bytes, request.size());
+        bytes += request;
+        await([&](auto done) {
+            boost::asio::async_write(socket_, boost::asio::buffer(bytes), done);
+        });
+        const auto receive = [&](std::int32_t size) {
+            bytes.assign(static_cast<std::size_t>(size), '\0');
+            await([&](auto done) {
+                boost::asio::async_read(socket_, boost::asio::buffer(bytes), done);
+            });
+            return ZooMessage(trouble_.empty() ? bytes : "");
+        };
+        const std::int32_t size = receive(4).int32();
+        if (size < 0 || size > message_bytes_max) fail("what answers is no ZooKeeper");
+        return receive(trouble_.empty() ? size : 0);
+    }
+
+    template <class Begin>
+    void await(Begin begin) {
+        if (!trouble_.empty()) return;
+        std::optional<boost::system::error_code> outcome;
+        begin([&outcome](boost::system::error_code error, std::size_t) { outcome = error; });
+        io_.restart();
+        io_.run_for(std::chrono::seconds(10));
+        if (outcome && *outcome) fail("the connection has ended: " + outcome->message());
+        if (outcome) return;
+        fail("no answer within 10 s");
+        socket_.close();
+        io_.run();
+    }
+
+    boost::asio::io_context io_{1};
+    boost::asio::ip::tcp::socket socket_{io_};
+    std::size_t requests_{};
+    std::string trouble_;
+};
+
+// Adds the znode to `keys`, and gives the paths of its children.
+std::vector<std::string> read_znode(ZooSession& session, const std::string& path,
+                                    std::vector<ForeignKey>& keys) {
+    auto [error, data] = session.ask(ZooSession::get_data, path);
+    if (error == ZooSession::no_right) keys.push_back({.name = path, .is_denied = true});
+    if (error != 0) return {};
+    ForeignKey key{.name = path, .value = data.text()};
+    data.take(44);  // Changes, times and versions.
+    key.is_ephemeral = data.take(8) != std::string(8, '\0');
+    data.take(4);
+    const bool has_children = data.int32() > 0;
+    if (!data.is_whole()) session.fail("an answer ends too early");
+    if (!key.value.empty() || (!has_children && path != "/")) keys.push_back(std::move(key));
+
+    std::vector<std::string> children;
+    if (!has_children) return children;
+    auto [gone, listed] = session.ask(ZooSession::get_children, path);
+    if (gone == ZooSession::no_right) keys.push_back({.name = path + "/*", .is_denied = true});
+    if (gone != 0) return children;
+    for (std::int32_t left = listed.int32(); left > 0 && listed.is_whole(); --left)
+        children.push_back((path == "/" ? path : path + '/') + listed.text());
+    if (!listed.is_whole()) session.fail("an answer ends too early");
+    return children;
+}
+
+}  // namespace
+
+ForeignKeys read_zookeeper(const std::string& address, const std::string& prefix) {
+    const auto parsed = parse_address(address);
+    if (!parsed) return Complaint{address + ": " + parsed.error().what};
+    ZooSession session;
+    session.open(*parsed);
+    std::vector<ForeignKey> keys;
+    // It begins as deep as it can: what stands above may be closed to everybody.
+    std::vector<std::string> paths{prefix.substr(0, std::max<std::size_t>(prefix.rfind('/'), 1))};
+    while (!paths.empty() && session.trouble().empty()) {
+        const std::string path = std::move(paths.back());
+        paths.pop_back();
+        for (std::string& child : read_znode(session, path, keys)) {
+            if (child != "/zookeeper" && child.starts_with(prefix))
+                paths.push_back(std::move(child));
+        }
+    }
+    if (!session.trouble().empty())
+        return Complaint{"ZooKeeper at " + address + ": " + session.trouble()};
+    return keys;
+}
+
+}  // namespace gavel::cli

@@ -1,0 +1,20 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+
+// Names of keys that only Consul's API can write (docs/consul.md).
+namespace gavel::cli {
+
+// Consul's API redirects such a path, so the key has to go in a transaction.
+inline bool has_odd_segment(std::string_view name) {
+    const std::string path = '/' + std::string(name) + (name.ends_with('/') ? "" : "/");
+    return path.find("//") != std::string::npos || path.find("/./") != std::string::npos ||
+           path.find("/../") != std::string::npos;
+}
+
+inline bool is_odd_name(std::string_view name) {
+    return name.ends_with('/') || has_odd_segment(name);
+}
+
+}  // namespace gavel::cli
