@@ -1,0 +1,28 @@
+"""usage: in_python.py PORT    What a program does with python3-consul."""
+import sys
+import threading
+
+import consul  # type: ignore[import]
+
+client = consul.Consul(port=int(sys.argv[1]))
+kv, sessions = client.kv, client.session
+
+index, absent = kv.get('py/a')
+assert absent is None
+threading.Timer(0.2, consul.Consul(port=int(sys.argv[1])).kv.put, ['py/a', 'ü'.encode()], {'flags': 2**63 + 1}).start()
+index, entry = kv.get('py/a', index=index, wait='30s')
+assert (entry['Value'].decode(), entry['Flags']) == ('ü', 2**63 + 1)
+assert not kv.put('py/a', 'late', cas=0) and kv.put('py/a', b'\0\xff', cas=entry['ModifyIndex'])
+assert kv.put('py/folder/', None) and kv.put('py/folder/b', 'b')
+assert kv.get('py/', keys=True, separator='/')[1] == ['py/a', 'py/folder/']
+assert [each['Value'] for each in kv.get('py/', recurse=True, consistency='consistent')[1]] == [b'\0\xff', None, b'b']
+
+first, second = (sessions.create(name='py', ttl=30, lock_delay=0, behavior='delete') for _ in range(2))
+assert kv.put('py/lock', 'first', acquire=first) and not kv.put('py/lock', 'second', acquire=second)
+assert sessions.renew(first)['ID'] == sessions.info(first)[1]['ID'] == kv.get('py/lock')[1]['Session']
+assert sessions.destroy(first) and kv.get('py/lock')[1] is None
+assert kv.put('py/lock', 'second', acquire=second) and kv.put('py/lock', '', release=second)
+assert sessions.destroy(second) and sessions.list()[1] == []
+
+assert len(client.status.peers()) == len(client.agent.members()) == len(client.catalog.nodes()[1]) == 3
+assert kv.delete('py/', recurse=True) and kv.get('py/', recurse=True)[1] is None

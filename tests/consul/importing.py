@@ -1,0 +1,83 @@
+"""`gavel import` of what the real Consul, etcd and ZooKeeper hold."""
+import base64
+import json
+import os
+
+from agents import Agent, Agents, losing_leaders, output_of
+from others import consul, etcd, unpacked, zookeeper
+from parts import Run
+
+ZNODES = '''
+import sys, kazoo.client, kazoo.security
+client = kazoo.client.KazooClient(sys.argv[1], timeout=60)
+client.start(60)
+client.create('/app/db/host', b'db1', makepath=True)
+client.set('/app', b'top')
+client.create('/app/empty')
+client.create('/app/bytes', b'\\0\\xff')
+client.create('/app/alive', b'x', ephemeral=True)
+client.create('/closed', b'x', acl=[kazoo.security.make_digest_acl('ann', 'x', all=True)])
+'''
+
+
+def keys_of(agent: Agent) -> dict[str, tuple[bytes, int]]:
+    return {each['Key']: (base64.b64decode(each['Value'] or ''), each['Flags'])
+            for each in agent.call('GET', 'kv/?recurse') if each['Key'] != 'led'}
+
+
+def test_from_consul_everything_is_kept(run: Run) -> None:
+    with Agents(run) as cluster, consul(cluster.folder) as real:
+        for at in range(0, 3_200, 64):
+            real.call('PUT', 'txn', [{'KV': {'Verb': 'set', 'Key': f'many/{n}', 'Flags': n % 2}} for n in range(at, at + 64)])
+        real.call('PUT', 'txn', [{'KV': {'Verb': 'set', 'Key': key, 'Value': 'AP8='}} for key in ('a/', 'a//b', 'ü ?#%')])
+        for key in 'large', 'flagged?flags=18446744073709551615':
+            real.call('PUT', f'kv/{key}', os.urandom(512 << 10))
+        export = output_of([unpacked('usr/bin/consul'), 'kv', 'export', f'-http-addr=127.0.0.1:{real.port}'])
+        (cluster.folder / 'keys.json').write_text(export.replace('\n', '\r\n'), encoding='utf-16')
+
+        assert 'need --consul-endpoint' in cluster.gavel('import consul keys.json', 115)
+        to = 'import consul keys.json --consul-endpoint 127.0.0.1:'
+        assert 'no Gavel server' in cluster.gavel(f'{to}{real.port}', 119)
+        assert 'is not the --consul-listen' in cluster.gavel(f'{to}{cluster.members[0].port}', 125)
+        command = f'{to}{cluster.agent().port}'
+        assert 'would copy 3205 keys' in cluster.gavel(f'{command} --dry-run')
+        assert cluster.agent().call('GET', 'kv/?keys') == []
+        with losing_leaders(cluster, pause=0.1):
+            assert 'copied 3205 keys' in cluster.gavel(command)
+        assert keys_of(cluster.agent()) == keys_of(real)
+
+        cluster.gavel('put large changed')
+        assert 'large: the cluster has another value' in cluster.gavel(command, 120)
+        assert 'copied 1 key; there already: 3204' in cluster.gavel(f'{command} --overwrite')
+        assert keys_of(cluster.agent()) == keys_of(real)
+
+
+def test_from_etcd_keys_of_leases_stay_behind(run: Run) -> None:
+    with Agents(run) as cluster, etcd(cluster.folder) as port:
+        def etcdctl(*words: str) -> str:
+            return output_of([unpacked('usr/bin/etcdctl'), f'--endpoints=127.0.0.1:{port}', *words])
+
+        for key, value in {'/app/a': '{"n": 1}', '/app/empty': '', 'app/b': 'ü', '/line\nbreak': 'x'}.items():
+            etcdctl('put', key, value)
+        etcdctl('put', '/app/alive', 'x', '--lease', etcdctl('lease', 'grant', '600').split()[1])
+        export = etcdctl('get', '--prefix', '', '-w', 'json')
+        assert 'control character' in cluster.gavel('import etcd -', 115, export)
+        told = cluster.gavel('import etcd - --skip-unfit -o json', typed=export)
+        assert json.loads(told[told.index('{'):])['ephemeral'] == 1
+        cluster.gavel('import etcd - --from /app/ --to copy/', typed=export)
+        assert {key: value for key, (value, _) in keys_of(cluster.agent()).items()} == {
+            'app/a': b'{"n": 1}', 'app/b': 'ü'.encode(), 'app/empty': b'', 'copy/a': b'{"n": 1}', 'copy/empty': b''}
+        assert 'cut it short' in cluster.gavel('import etcd -', 125, etcdctl('get', '--prefix', '', '-w', 'json', '--limit=1'))
+        assert 'consul kv export' in cluster.gavel('import consul -', 125, export)
+
+
+def test_from_zookeeper_znodes_become_keys(run: Run) -> None:
+    with Agents(run) as cluster, zookeeper(cluster.folder) as port:
+        # The session outlives its program by a minute, and its ephemeral znode with it.
+        output_of(['/usr/bin/python3', '-c', ZNODES, f'127.0.0.1:{port}'])
+        assert '/closed: it may not be read' in cluster.gavel(f'import zookeeper 127.0.0.1:{port}', 115)
+        assert 'ephemeral: 1' in cluster.gavel(f'import zookeeper 127.0.0.1:{port} --skip-unfit')
+        assert 'copied 1 key' in cluster.gavel(f'import zookeeper 127.0.0.1:{port} --from /app/db/ --to db/')
+        assert {key: value for key, (value, _) in keys_of(cluster.agent()).items()} == {
+            'app': b'top', 'app/db/host': b'db1', 'app/empty': b'', 'app/bytes': b'\0\xff', 'db/host': b'db1'}
+        assert 'ZooKeeper at' in cluster.gavel(f'import zookeeper 127.0.0.1:{cluster.agent().port}', 125)

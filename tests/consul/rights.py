@@ -1,0 +1,71 @@
+"""Access control at Consul's API."""
+import re
+from concurrent.futures import ThreadPoolExecutor
+
+from agents import Agents, index_of
+from asking import await_that
+from checkout import ROOT
+from parts import Run
+
+APP = {'config': 'app/', 'allow': ['read', 'write']}
+# They tell nothing of the cluster.
+OPEN = {'/', '/v1/acl/', '/v1/snapshot', '/v1/catalog/datacenters'}
+
+
+def test_no_route_tells_or_changes_anything_without_a_right(run: Run) -> None:
+    routes = re.findall(r'served\((?:Method::)?(\w+), "([^"]+)"', (ROOT / 'api/consul/routes.cc').read_text())
+    assert len(routes) > 30
+    with Agents(run) as cluster:
+        cluster.close()
+        admin = cluster.agent(token=cluster.enrol('admin', is_operator=True).token)
+        session = admin.open_session()
+        assert admin.call('PUT', f'kv/secret?acquire={session}', b'secret')
+        admin.call('PUT', 'agent/service/register', {'Name': 'secret', 'Check': {'TTL': '1m'}})
+        before = [admin.call('GET', what) for what in ('kv/?recurse', 'session/list', 'agent/checks')]
+        for method, path in routes:
+            rest = session if re.search('renew|destroy|info', path) else 'n1' if 'node/' in path else 'secret'
+            target = path[4:] + (rest if path.endswith('/') else '')
+            body = [{'KV': {'Verb': 'get', 'Key': 'secret'}}] if 'txn' in path else {'Name': 'other'}
+            method = 'DELETE' if method == 'remove' else method.upper()
+            if path in OPEN:
+                continue
+            assert cluster.agent(token='wrong').ask(method, target, body).body == b'ACL not found', target
+            answer = cluster.agent().ask(method, target, body)
+            is_refused = answer.status in (403, 409) and b'Permission denied' in answer.body
+            assert is_refused or (method == 'GET' and answer.body in (b'[]', b'{}')), (method, target, answer)
+        assert [admin.call('GET', what) for what in ('kv/?recurse', 'session/list', 'agent/checks')] == before
+
+
+def test_a_token_reaches_what_its_policy_covers(run: Run) -> None:
+    with Agents(run) as cluster:
+        cluster.close()
+        cluster.root.call('PUT', 'config/secret', 1)
+        ann, bob = (cluster.agent(1, cluster.enrol(name, APP).token) for name in ('ann', 'bob'))
+        assert ann.call('PUT', 'kv/app/a') and cluster.agent().call('GET', f'kv/app/a?token={ann.token}')
+        assert cluster.root.call('GET', 'config/app/a?meta=true')['identity'] == 'ann'
+        for method, target in ('GET', 'secret'), ('GET', 'absent'), ('PUT', 'b'), ('DELETE', 'app?recurse'):
+            assert ann.ask(method, f'kv/{target}').status == 403
+        listed = ann.ask('GET', 'kv/?keys')
+        assert listed.json() == ['app/a'] and listed.headers['X-Consul-Results-Filtered-By-ACLs'] == 'true'
+        assert ann.ask('GET', 'kv/s?recurse').status == 404
+        refused = ann.ask('PUT', 'txn', [{'KV': {'Verb': 'set', 'Key': key}} for key in ('app/b', 'b')])
+        assert refused.status == 409 and refused.json()['Errors'] == [{'OpIndex': 1, 'What': 'Permission denied'}]
+
+        session = ann.open_session()
+        assert ann.call('PUT', f'kv/app/a?acquire={session}') and bob.call('GET', 'session/list') == []
+        for target in 'kv/app/a?release=', 'kv/app/b?acquire=', 'session/renew/', 'session/destroy/':
+            assert bob.ask('PUT', target + session).status == 403
+        assert all(ann.token not in member.log() for member in cluster.members)
+
+
+def test_a_blocking_query_ends_with_its_token(run: Run) -> None:
+    with Agents(run) as cluster, ThreadPoolExecutor() as pool:
+        cluster.switch_on()
+        cluster.narrow()
+        caller = cluster.enrol('ann', APP)
+        ann = cluster.agent(token=caller.token)
+        index = index_of(ann.ask('GET', 'kv/app/a'))
+        waits = [pool.submit(ann.ask, 'GET', f'kv/{what}index={index}') for what in ('app/a?', '?recurse&')]
+        await_that('both wait', lambda: b'\ngavel_http_waiting 2' in cluster.root.ask('GET', '/metrics').body)
+        cluster.revoke(caller)
+        assert [wait.result(30).status for wait in waits] == [403, 403]

@@ -1,0 +1,125 @@
+"""One state behind both APIs, and what Consul's API does when members fail."""
+import base64
+import signal
+import time
+from concurrent.futures import ThreadPoolExecutor
+
+from agents import Agents, index_of
+from asking import await_that
+from guarded import next_event
+from parts import Run
+
+
+def test_a_key_is_the_same_through_both(run: Run) -> None:
+    with Agents(run) as cluster:
+        agent, own = cluster.agent(1), cluster.anonymous
+        watch = own.watch('prefix=app/')
+        assert agent.call('PUT', 'kv/app/a?flags=18446744073709551615', b'{"n": 1}')
+        first = agent.entry('app/a')['ModifyIndex']
+        assert next_event(watch)['revision'] == first
+        assert own.call('GET', 'config/app/a') == {'n': 1}
+        assert own.call('GET', 'config/app/a?meta=true')['consul']['flags'] == '18446744073709551615'
+
+        with ThreadPoolExecutor() as pool:
+            waits = [pool.submit(agent.call, 'GET', f'kv/{what}index={first}') for what in ('app/a?', 'app/?recurse&')]
+            second = own.call('PUT', 'config/app/a', 2, If_Match=f'"{first}"')['revision']
+            for wait in waits:
+                entry, = wait.result(30)
+                assert (entry['Value'], entry['Flags'], entry['ModifyIndex']) == ('Mg==', 2**64 - 1, second)
+        assert agent.call('PUT', f'kv/app/a?cas={second}', b'3')
+        assert [each['version'] for each in own.call('GET', 'history?key=app/a')['changes']] == [3, 2, 1]
+        own.call('POST', 'rollback', {'key': 'app/a', 'to_revision': first})
+        assert agent.ask('GET', 'kv/app/a?raw').body == b'{"n": 1}' and agent.entry('app/a')['Flags'] == 2**64 - 1
+
+
+def test_the_lock_of_a_key_stands_apart_from_a_lock_of_that_name(run: Run) -> None:
+    with Agents(run) as cluster:
+        agent, own = cluster.agent(), cluster.anonymous
+        session = agent.open_session(LockDelay='60s')
+        assert agent.call('PUT', f'kv/deploy?acquire={session}', b'me')
+        assert own.call('PUT', 'locks/deploy?ttl=1m')['held']
+        watch = own.watch('key=deploy')
+        assert agent.call('PUT', f'session/destroy/{session}')
+        assert next_event(watch)['key'] == 'deploy' and 'Session' not in agent.entry('deploy')
+        assert own.call('GET', 'locks/deploy')['held']
+        cluster.stop(signal.SIGKILL)
+        cluster.start()
+        assert agent.call('PUT', f'kv/deploy?acquire={agent.open_session()}') is False, 'the lock-delay is stored'
+
+
+def test_quotas_and_schemas_hold(run: Run) -> None:
+    with Agents(run) as cluster:
+        agent, own = cluster.agent(2), cluster.anonymous
+        own.call('PUT', 'quotas/few/', {'keys': 1})
+        own.call('PUT', 'schemas/numbers/', {'type': 'number'})
+        assert agent.call('PUT', 'kv/few/a') and agent.call('PUT', 'kv/numbers/a', b'7')
+        session = agent.open_session()
+        for key, status, code in ('few/b', 500, b'quota-exceeded'), ('numbers/', 400, b'schema-violation'):
+            for answer in (agent.ask('PUT', f'kv/{key}', b'x'), agent.ask('PUT', f'kv/{key}?acquire={session}', b'x'),
+                           agent.ask('PUT', 'txn', [{'KV': {'Verb': 'set', 'Key': key, 'Value': 'eA=='}}])):
+                assert answer.status == status and answer.body.startswith(code), answer
+
+
+def test_names_that_only_consul_has_collide_with_nothing(run: Run) -> None:
+    with Agents(run) as cluster:
+        agent, own = cluster.agent(), cluster.anonymous
+        names = ['/t/a', 't/', 't/../a', 't//a', 't/a', 't/a/']
+        agent.call('PUT', 'txn', [{'KV': {'Verb': 'set', 'Key': name, 'Value': base64.b64encode(name.encode()).decode()}}
+                                  for name in names])
+        cluster.stop(signal.SIGKILL)
+        cluster.start()
+        assert [base64.b64decode(each['Value']).decode() for each in agent.call('GET', 'kv/?recurse')] == names
+        assert own.ask('GET', 'config/t/a').body == b't/a'
+        listed, cursor = [], ''
+        for _ in names:
+            page = own.call('GET', f'config?limit=1{cursor}')
+            listed.append(page['items'][0]['key'])
+            cursor = f'&cursor={page.get("next_cursor")}'
+        assert listed == names
+        cluster.gavel('rm --recursive t')
+        assert agent.call('GET', 'kv/?keys') == ['/t/a']
+
+
+def test_a_tree_goes_that_is_too_large_for_one_revision(run: Run) -> None:
+    with Agents(run) as cluster:
+        agent = cluster.agent()
+        for tree in 'ours', 'theirs':
+            names = [f'{tree}/{number:05}{"/" if number < 1_500 else ""}' for number in range(12_000)]
+            for at in range(0, len(names), 64):
+                agent.call('PUT', 'txn', [{'KV': {'Verb': 'set', 'Key': name}} for name in names[at:at + 64]])
+        assert 'removed 12000 keys' in cluster.gavel('rm --recursive ours')
+        assert agent.call('DELETE', 'kv/theirs/?recurse') and agent.call('GET', 'kv/?keys') == []
+
+
+def test_a_session_ends_after_twice_its_ttl_or_with_its_member(run: Run) -> None:
+    with Agents(run, ['--consul-session-ttl-min=2s']) as cluster:
+        agent, began = cluster.agent(), time.monotonic()
+        brief = agent.open_session(TTL='2s', Behavior='delete')
+        assert agent.call('PUT', f'kv/brief?acquire={brief}')
+        assert agent.ask('GET', f'kv/brief?index={agent.entry("brief")["ModifyIndex"]}&wait=50s').status == 404
+        assert time.monotonic() - began >= 4
+
+        other = cluster.agent(1)
+        checked = other.open_session()
+        kept = {other.open_session(Checks=[]), other.open_session(TTL='10m'), agent.open_session()}
+        assert other.call('PUT', f'kv/held?acquire={checked}')
+        cluster.members[1].kill()
+        await_that('the key is free', lambda: (answer := agent.ask('GET', 'kv/held')).ok and b'Session' not in answer.body)
+        assert {each['ID'] for each in agent.call('GET', 'session/list')} == kept
+
+
+def test_a_query_outlasts_the_leader_and_no_leader_is_told_in_time(run: Run) -> None:
+    with Agents(run) as cluster, ThreadPoolExecutor() as pool:
+        agent = cluster.agent()
+        assert agent.call('PUT', 'kv/k', b'1')
+        waits = pool.submit(agent.ask, 'GET', f'kv/k?raw&index={index_of(agent.ask("GET", "kv/k"))}')
+        cluster.lose_leader(spares_first=True)
+        assert not waits.done() and agent.call('PUT', 'kv/k', b'2') and waits.result(30).body == b'2'
+
+        for member in cluster.members[1:]:
+            member.kill()
+        await_that('nobody leads', lambda: agent.call('GET', 'status/leader') == '')
+        began, answer = time.monotonic(), agent.ask('GET', 'kv/k')
+        assert (answer.status, answer.body) == (500, b'No cluster leader') and time.monotonic() - began < 4.5
+        stale = agent.ask('GET', 'kv/k?stale&raw')
+        assert (stale.body, stale.headers['X-Consul-Knownleader']) == (b'2', 'false')
