@@ -81,7 +81,10 @@ int list_sessions(const Context& context) {
     print_list(context, *sessions,
                {column("SESSION", "id"),
                 column("NAME", "name"),
-                column("TTL", "ttl"),
+                {"TTL",
+                 [](const nlohmann::json& session) {
+                     return text_of(session, "ttl") == "0s" ? "none" : text_of(session, "ttl");
+                 }},
                 column("EXPIRES IN", "expires_in"),
                 {"HOLDS", names("held")},
                 {"WAITS FOR", names("waiting")}},

@@ -137,6 +137,8 @@ void Core::time_what_began(const statemachine::Entry& entry, const statemachine:
             } else {
                 leases_.end_wait(place_in(row.key));
             }
+        } else if (const auto* delay = std::get_if<Ptr<KeyDelay>>(&row.value)) {
+            leases_.add_delays({(*delay)->begun, (*delay)->delay}, now_);
         } else if (row.key.table == Table::locks) {
             const auto* lock = std::get_if<Ptr<Lock>>(&row.value);
             if (lock == nullptr || (*lock)->delay == 0) {

@@ -34,6 +34,7 @@ void LeaseBook::start(const statemachine::Machine& machine, Tick now) {
         hold(session->id, static_cast<std::uint64_t>(session->ttl),
              static_cast<std::uint64_t>(waiter->wait), now);
     }
+    for (const auto& end : machine.ends_of_key_delays()) add_delays(end, now);
     for (const auto& lock : machine.delayed_locks()) {
         add_delay(*lock, delay_left(*lock, age_clock(machine.globals())), now);
     }
@@ -137,6 +138,10 @@ void LeaseBook::add_delay(const statemachine::Lock& lock, statemachine::Duration
 }
 
 void LeaseBook::end_delay(const std::string& lock) { end_timer(lock); }
+
+void LeaseBook::add_delays(const statemachine::EndKeyDelays& end, Tick now) {
+    set_timer(end, {now + static_cast<std::uint64_t>(end.delay), end});
+}
 
 void LeaseBook::set_timer(Timed what, Timer timer) {
     end_timer(what);

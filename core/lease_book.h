@@ -60,6 +60,8 @@ public:
     // The lock-delay of a holder who lapsed just now. One that began earlier may end later.
     void add_delay(const statemachine::Lock& lock, statemachine::DurationMs delay, paxos::Tick now);
     void end_delay(const std::string& lock);
+    // Delays of keys began just now. A new leader gives those that run their full time.
+    void add_delays(const statemachine::EndKeyDelays& end, paxos::Tick now);
 
     // Time passed: what was renewed since the last tick counts from now.
     void on_tick(paxos::Tick now);
@@ -85,10 +87,13 @@ private:
         statemachine::SessionId session{};
         std::uint64_t ttl_ms{};
     };
-    using Timed = std::variant<statemachine::Revision, std::string>;  // A place, or a lock.
+    // A place, a lock, or delays of keys.
+    using Timed = std::variant<statemachine::Revision, std::string, statemachine::EndKeyDelays>;
     struct Timer {
         paxos::Tick at{};
-        std::variant<statemachine::LeaveQueue, statemachine::EndLockDelay> command{};
+        std::variant<statemachine::LeaveQueue, statemachine::EndLockDelay,
+                     statemachine::EndKeyDelays>
+            command{};
     };
 
     void set_timer(Timed what, Timer timer);

@@ -15,9 +15,10 @@ void put_consul(const KeyMarks& from, schema::KeyMarks& to) {
 }
 
 void put_consul(const KeyDelay& from, schema::KeyDelay& to) {
-    static_assert(fields_of<KeyDelay> == 2);
+    static_assert(fields_of<KeyDelay> == 3);
     to.set_key(from.key);
-    to.set_ends(from.ends);
+    to.set_begun(from.begun);
+    to.set_delay(from.delay);
 }
 
 void put_consul(const ConsulTerms& from, schema::ConsulTerms& to) {
@@ -63,8 +64,9 @@ KeyMarks take_consul(schema::KeyMarks& from, Check& check) {
 }
 
 KeyDelay take_consul(schema::KeyDelay& from, Check& check) {
-    static_assert(fields_of<KeyDelay> == 2);
-    return {check.text(from.mutable_key(), name_bytes_max), from.ends()};
+    static_assert(fields_of<KeyDelay> == 3);
+    return {check.text(from.mutable_key(), name_bytes_max), from.begun(),
+            check.duration(from.delay())};
 }
 
 ConsulTerms take_consul(schema::ConsulTerms& from, Check& check) {

@@ -316,6 +316,12 @@ void put(const ErasePast& from, schema::Entry& to) {
     to.mutable_erase_past()->set_key(from.key);
 }
 
+void put(const EndKeyDelays& from, schema::Entry& to) {
+    static_assert(fields_of<EndKeyDelays> == 2);
+    to.mutable_end_key_delays()->set_begun(from.begun);
+    to.mutable_end_key_delays()->set_delay(from.delay);
+}
+
 void put(const ConsulTransact& from, schema::Entry& to) {
     put_consul(from, *to.mutable_consul_transact());
 }
@@ -720,6 +726,10 @@ Command take_command(schema::Entry& from, Check& check) {
             return taken(from.mutable_note_token_uses());
         case schema::Entry::kErasePast:
             return taken(from.mutable_erase_past());
+        case schema::Entry::kEndKeyDelays: {
+            const auto& end = check.known(*from.mutable_end_key_delays());
+            return EndKeyDelays{end.begun(), check.duration(end.delay())};
+        }
         case schema::Entry::kConsulTransact:
             return take_consul(check.known(*from.mutable_consul_transact()), check);
         case schema::Entry::COMMAND_NOT_SET:

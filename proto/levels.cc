@@ -57,6 +57,10 @@ struct LevelOfCommand {
         static_assert(fields_of<OpenSession> == 6 && fields_of<ConsulTerms> == 5);
         return command.consul ? consul_level : first_level;
     }
+    FormatLevel operator()(const EndKeyDelays&) const {
+        static_assert(fields_of<EndKeyDelays> == 2);
+        return consul_level;
+    }
     FormatLevel operator()(const ConsulTransact&) const {
         static_assert(fields_of<ConsulTransact> + fields_of<ConsulOperation> == 9);
         return consul_level;

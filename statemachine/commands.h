@@ -394,11 +394,18 @@ struct ConsulTransact {
     bool operator==(const ConsulTransact&) const = default;
 };
 
+// The leader has timed the lock-delays of that length which began at that revision.
+struct EndKeyDelays {
+    Revision begun{};
+    DurationMs delay{};
+    auto operator<=>(const EndKeyDelays&) const = default;
+};
+
 using Command = std::variant<LeaderStart, OpenSession, EndSession, ExpireSession, AcquireLock,
                              ReleaseLock, LeaveQueue, EndLockDelay, PutKey, DeleteKey,
                              ChangeMembers, PinMembers, AcquireLocks, Transact, DeletePrefix,
                              RollBack, SetQuota, SetSchema, ExpireSessions, RaiseLevel,
-                             ChangeAccess, NoteTokenUses, ErasePast, ConsulTransact>;
+                             ChangeAccess, NoteTokenUses, ErasePast, ConsulTransact, EndKeyDelays>;
 
 // A client's Idempotency-Key and what it was used for: the same key with another fingerprint is
 // refused.

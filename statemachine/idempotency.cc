@@ -20,6 +20,7 @@ struct Frees {
     bool operator()(const ReleaseLock&) const { return true; }
     bool operator()(const LeaveQueue&) const { return true; }
     bool operator()(const EndLockDelay&) const { return true; }
+    bool operator()(const EndKeyDelays&) const { return true; }
     bool operator()(const EndSession&) const { return true; }
     bool operator()(const SetQuota& command) const { return !command.bounds.any(); }
     bool operator()(const SetSchema& command) const { return command.text.empty(); }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <limits>
 #include <optional>
 
 #include "base/invariant.h"
@@ -132,11 +133,15 @@ std::vector<Ptr<KeyValue>> Keys::end_session(Step& step, const Session& session,
     std::vector<Ptr<KeyValue>> tied;
     const auto of = ephemeral_.find(session.id);
     if (of == ephemeral_.end()) return tied;
-    for (const KeptKey* entry : of->second) {
-        if (tied.size() == most) break;
-        tied.push_back(entry->copy());
-    }
     const bool releases = session.consul && !session.consul->deletes_keys;
+    // A new cluster ends all sessions at once, and keeps no history of that.
+    const bool is_bounded = limits_.ended_per_command != std::numeric_limits<std::size_t>::max();
+    for (const KeptKey* entry : of->second) {
+        if (tied.size() == most || (is_bounded && step.released_bytes >= released_bytes_max)) break;
+        tied.push_back(entry->copy());
+        if (releases && tied.back()->marks.holder != 0)
+            step.released_bytes += tied.back()->value.size();
+    }
     for (const auto& key : tied) {
         KeyChange gone{key, nullptr};
         if (releases && key->marks.holder != 0) {

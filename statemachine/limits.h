@@ -69,6 +69,8 @@ inline constexpr std::size_t address_bytes_max = 256;
 inline constexpr std::size_t member_changes_max = 64;  // In one command.
 // Of a transaction: what it compares and what it does, in both branches together.
 inline constexpr std::size_t transaction_parts_max = 128;
+// Each release of a key puts its value into the history, and one change must fit a snapshot's row.
+inline constexpr std::size_t released_bytes_max = 2U << 20U;
 inline constexpr std::size_t consul_operations_max = 64;
 inline constexpr std::size_t locks_per_command_max = 64;
 inline constexpr std::size_t deadlock_cycle_max = 16;     // Waits that are told of a cycle.

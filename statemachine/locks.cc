@@ -39,6 +39,9 @@ Outcome Locks::acquire(Step& step, const Asked& asked) {
     if (asked.session == 0) {
         if (auto no = sessions_.forbids_another(step)) return *std::move(no);
     }
+    // A lock's promises rest on a TTL, which a session of Consul's API may lack.
+    if (const auto session = sessions_.find(asked.session); session && session->consul)
+        return SessionNotFound{asked.session};
     if (auto outcome = from_before(step, asked)) return *std::move(outcome);
     if (step.spares_room) return StorageFull{};
     const std::string* in_the_way = blocked(asked);

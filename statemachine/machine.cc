@@ -77,7 +77,6 @@ public:
                   .member = entry.request.member};
         idempotency_.expire(step);
         versions_.expire(step);
-        delays_.expire(step);
         if (!globals_.removed.empty()) {
             requests_.forget(step, [this](MemberNumber id) { return members_.is_gone(id); });
         }
@@ -307,6 +306,10 @@ private:
     Outcome on(Step& step, const LeaveQueue& command) { return locks_.leave_queue(step, command); }
     Outcome on(Step& step, const EndLockDelay& command) {
         locks_.end_delay(step, command);
+        return Done{};
+    }
+    Outcome on(Step& step, const EndKeyDelays& command) {
+        delays_.end(step, command);
         return Done{};
     }
     Outcome on(Step& step, const ChangeMembers& command) {
@@ -641,6 +644,7 @@ std::vector<Machine::LockView> Machine::waited_locks(std::string_view prefix,
 const Touches& Machine::touches() const { return impl_->locks_.touches(); }
 std::vector<Ptr<Waiter>> Machine::waiters() const { return impl_->locks_.waiters(); }
 std::vector<Ptr<Lock>> Machine::delayed_locks() const { return impl_->locks_.delayed(); }
+std::vector<EndKeyDelays> Machine::ends_of_key_delays() const { return impl_->delays_.ends(); }
 
 Ptr<KeyValue> Machine::key(std::string_view key) const { return impl_->keys_.find(key); }
 std::vector<Ptr<KeyValue>> Machine::keys(std::string_view prefix, std::string_view after,

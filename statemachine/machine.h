@@ -130,6 +130,7 @@ public:
     // All, by place, one for each place: for a new leader's timers.
     std::vector<Ptr<Waiter>> waiters() const;
     std::vector<Ptr<Lock>> delayed_locks() const;
+    std::vector<EndKeyDelays> ends_of_key_delays() const;
     Ptr<KeyValue> key(std::string_view key) const;
     std::vector<Ptr<KeyValue>> keys(std::string_view prefix, std::string_view after,
                                     std::size_t limit) const;

@@ -52,7 +52,10 @@ void delay_by_its_ttl(Row& row) {
     const auto* session = std::get_if<Ptr<Session>>(&row.value);
     if (session == nullptr) return;
     Session longer = **session;
-    longer.lock_delay += std::max<DurationMs>(longer.ttl, 1);
+    // No operator can end the delay of a key, and Consul's sessions may live for days.
+    constexpr DurationMs consul_ttl_max = 120'000;
+    const bool is_long = longer.consul && (!longer.has_ttl() || longer.ttl > consul_ttl_max);
+    longer.lock_delay += is_long ? consul_ttl_max : std::max<DurationMs>(longer.ttl, 1);
     // One that is being ended, too: how far that came in the old cluster is not known.
     if (longer.ending) longer.ending = ReleaseReason::session_expired;
     row.value = std::make_shared<const Session>(std::move(longer));
@@ -117,7 +120,8 @@ LeftBehind left_behind(const Machine& old) {
     for (const auto* sessions : {&old.sessions(), &old.ending_sessions()}) {
         for (const auto& [id, session] : *sessions) {
             left.locks += old.held_count_of(id);
-            left.keys += old.key_count_of(id);
+            const bool keeps_keys = session->consul && !session->consul->deletes_keys;
+            if (!keeps_keys) left.keys += old.key_count_of(id);
         }
     }
     left.sessions = old.sessions().size();

@@ -121,8 +121,8 @@ struct Fields {
     }
 
     void add(const KeyDelay& delay) {
-        static_assert(fields_of<KeyDelay> == 2);
-        digest.text(delay.key).number(unsigned_of(delay.ends));
+        static_assert(fields_of<KeyDelay> == 3);
+        digest.text(delay.key).number(delay.begun).number(unsigned_of(delay.delay));
     }
 
     void add(const KeyDeletion& deletion) {

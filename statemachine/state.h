@@ -118,7 +118,8 @@ struct KeyValue {
 // Nobody acquires the key for a while, for its holder's session has ended. The key may be gone.
 struct KeyDelay {
     std::string key{};
-    TimeMs ends{};  // By the age clock.
+    Revision begun{};
+    DurationMs delay{};
     bool operator==(const KeyDelay&) const = default;
 };
 

@@ -34,6 +34,7 @@ struct Step {
     std::vector<Ptr<KeyValue>> got{};    // By the gets of a transaction.
     std::vector<SessionId> unclaimed{};  // Let go of the last lock they had or waited for.
     std::size_t granted{};               // Locks handed on to those who waited.
+    std::size_t released_bytes{};        // Of the values of keys whose sessions have ended.
     MemberNumber member{};               // Whose client asks; 0: the leader itself does.
     bool changes_consul_session{};
     std::string signer{};  // identity_name() of the command, for what follows from it.

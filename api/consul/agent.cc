@@ -52,6 +52,11 @@ Agent::Checks Agent::checks() const {
     return checks_;
 }
 
+std::size_t Agent::size() const {
+    const std::lock_guard guard(mutex_);
+    return services_.size() + checks_.size();
+}
+
 std::chrono::milliseconds Agent::silence(bool knows_leader, Time now) {
     using std::chrono::milliseconds;
     if (!knows_leader)

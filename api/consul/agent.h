@@ -16,8 +16,8 @@ class Agent {
 public:
     using Time = std::chrono::steady_clock::time_point;
 
-    static constexpr std::size_t entries_max = 1'024;  // Of services, and of checks.
-    static constexpr std::size_t entry_bytes_max = 16U << 10U;
+    static constexpr std::size_t entries_max = 256;  // Of services, and of checks.
+    static constexpr std::size_t entry_bytes_max = 8U << 10U;
 
     struct Service {
         std::string name{};
@@ -26,6 +26,8 @@ public:
         std::uint64_t port{};
         std::string address{};
         bool overrides_tags{};
+        std::uint64_t passing_weight = 1;
+        std::uint64_t warning_weight = 1;
     };
     struct Check {
         std::string name{};
@@ -49,8 +51,9 @@ public:
 
     Services services() const;
     Checks checks() const;
+    std::size_t size() const;  // Of both.
 
-    // Since a request last found a leader: no less than this member has been without one.
+    // Since a request last found a leader.
     std::chrono::milliseconds silence(bool knows_leader, Time now);
 
 private:

@@ -40,6 +40,8 @@ Response answer_to(const Problem& problem) {
             return text_answer({500, "No cluster leader"});
         case Code::outcome_unknown:
             return text_answer({500, "leadership lost while committing log"});
+        case Code::unknown_method:
+            return text_answer({405, "method not allowed"});
         case Code::schema_violation:
             return told(400);
         case Code::body_too_large:

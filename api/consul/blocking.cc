@@ -34,11 +34,13 @@ public:
     void on_end() override { look_again(); }
     void on_tick(std::chrono::steady_clock::time_point) override {}
     void on_access_changed() override {
-        if (objection_now(*call_)) look_again();
+        if (objection_now(*call_) || rights_now() != rights_) look_again();
     }
 
 private:
     static constexpr std::chrono::milliseconds glance_interval{250};
+    static constexpr std::chrono::milliseconds retry_interval{100};
+    static constexpr int last_tries_max = 30;
 
     struct Way {
         bool is_stale{};
@@ -58,6 +60,7 @@ private:
     void look(Way way) {
         const auto self = shared_from_this();
         leave_hub();
+        rights_ = rights_now();
         const ReadOptions options{.stale = way.is_stale,
                                   .timeout = call_->services.options.request_timeout,
                                   .large = way.is_large,
@@ -69,9 +72,24 @@ private:
             [self, way](const CallPtr&, const Seen& seen, std::uint64_t applied) {
                 self->on_seen(way, seen, applied);
             },
-            [](const CallPtr& back, Failure failure) {
-                respond(back, to_problem(failure, false));
-            });
+            [self, way](const CallPtr&, Failure failure) { self->on_failure(way, failure); });
+    }
+
+    statemachine::Ptr<statemachine::Rights> rights_now() const {
+        return identify(*call_->services.gateway.access(), call_->pass.shown).rights;
+    }
+
+    // One change wakes all that wait for a tree, and only some large reads may stand in line.
+    // Clients take an error for the loss of their lock, so the others try again.
+    void on_failure(Way way, const Failure& failure) {
+        const bool may_go_on = way.is_large && !call_->is_gone() &&
+                               !call_->services.hub.stopped() &&
+                               (!way.is_last || ++last_tries_ < last_tries_max);
+        if (!may_go_on) return respond(call_, to_problem(failure, false));
+        way.is_last = way.is_last || is_time_up_;
+        attention_ = nullptr;
+        glance_ = call_->services.mailbox.after(
+            retry_interval, [self = shared_from_this(), way] { self->look(way); });
     }
 
     // On the core thread.
@@ -138,6 +156,8 @@ private:
     WatchHub::Attention attention_;
     Timer end_;
     Timer glance_;
+    statemachine::Ptr<statemachine::Rights> rights_;
+    int last_tries_{};
     bool is_held_{};
     bool is_time_up_{};
     statemachine::Revision seen_at_{};

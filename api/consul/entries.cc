@@ -39,7 +39,7 @@ std::optional<Refusal> unfit_key(std::string_view key) {
     return Refusal{400, "Invalid key: " + unfit->why};
 }
 
-void set_value(const Call& call, statemachine::ConsulOperation& operation, std::string value) {
+void set_value(const Call& call, statemachine::ConsulOperation& operation, std::string_view value) {
     const auto first = value.find_first_not_of(" \t\r\n");
     const bool has_brackets =
         first != std::string::npos && (value[first] == '{' || value[first] == '[');
@@ -53,7 +53,7 @@ void set_value(const Call& call, statemachine::ConsulOperation& operation, std::
     } else {
         operation.content_type = "application/octet-stream";
     }
-    operation.value = Bytes(std::move(value));
+    operation.value = Bytes(value);
 }
 
 statemachine::SessionId session_named(std::string_view uuid) {

@@ -18,7 +18,7 @@ void write_entry(JsonWriter& json, const statemachine::Session& session);
 std::optional<Refusal> unfit_key(std::string_view key);
 
 // Consul has no types, so the value gets the one that it looks like.
-void set_value(const Call& call, statemachine::ConsulOperation& operation, std::string value);
+void set_value(const Call& call, statemachine::ConsulOperation& operation, std::string_view value);
 
 // 0 for none, and unknown_session for what names none.
 statemachine::SessionId session_named(std::string_view uuid);

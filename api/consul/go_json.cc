@@ -178,6 +178,14 @@ std::optional<std::string> go_fault_of(std::string_view json, char bracket, std:
            std::string(type);
 }
 
+std::size_t written_bytes(std::string_view text) {
+    constexpr std::string_view escaped = "\"\\<>&\xE2";
+    const auto grows = [escaped](char c) {
+        return static_cast<unsigned char>(c) < 0x20 || escaped.find(c) != std::string_view::npos;
+    };
+    return text.size() + 5 * static_cast<std::size_t>(std::ranges::count_if(text, grows));
+}
+
 std::string as_go_writes(std::string_view json, bool is_pretty) {
     std::string out;
     out.reserve(json.size());

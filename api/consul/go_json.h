@@ -46,6 +46,9 @@ private:
 std::optional<std::string> go_fault_of(std::string_view json, char bracket, std::string_view type);
 bool is_json_null(std::string_view json);
 
+// At most, of a text in an answer.
+std::size_t written_bytes(std::string_view text);
+
 // Go escapes what could end a script or a line in a web page, and indents by four blanks.
 std::string as_go_writes(std::string_view json, bool is_pretty);
 

@@ -4,6 +4,7 @@
 #include "api/access/gate.h"
 #include "api/consul/blocking.h"
 #include "api/consul/entries.h"
+#include "api/consul/go_json.h"
 #include "api/consul/handlers.h"
 #include "api/resources/resources.h"
 #include "base/utf8.h"
@@ -64,12 +65,20 @@ class VisibleTree {
 public:
     VisibleTree(const Machine& state, const Call& call) : state_(state), prefix_(call.name) {
         const auto rights = rights_in(state, call.pass);
+        rights_changed_ = rights->revision();
         scope_ = rights->scope(statemachine::Realm::config, statemachine::verb::read, prefix_);
         is_partial_ =
             !rights->allows_all(statemachine::Realm::config, statemachine::verb::read, prefix_);
     }
 
+    // Other rights show other keys.
     Indexes indexes() const {
+        const Indexes of_keys = indexes_of_keys();
+        return {std::max(of_keys.told, rights_changed_),
+                std::max(of_keys.changed, rights_changed_)};
+    }
+
+    Indexes indexes_of_keys() const {
         if (prefix_.empty() && !is_partial_)
             return {state_.globals().keys_changed, state_.globals().keys_changed};
         Revision last = 0;
@@ -92,7 +101,9 @@ public:
                 return too_many();
             std::ranges::move(state_.keys(range.text, {}, tree_keys_max), std::back_inserter(keys));
         }
-        const std::size_t size = bytes_to_tell(keys);
+        std::size_t size = bytes_to_tell(keys);
+        for (const auto& key : keys) size += written_bytes(key->key) - key->key.size();
+        if (size > 2 * tree_bytes_max) return too_many();
         return rendered(size, [keys = std::move(keys), is_partial = is_partial_](const Call& call) {
             if (keys.empty()) return filtered_if(is_partial, {.status = 404});
             JsonWriter json;
@@ -105,6 +116,7 @@ public:
     Answering names(const std::string& separator) const {
         std::vector<std::string> names;
         std::string after;
+        std::size_t size = 0;
         for (const auto& range : scope_) {
             while (auto name = next_name(range, after)) {
                 if (names.size() == tree_keys_max) return too_many();
@@ -113,10 +125,11 @@ public:
                 if (cut != std::string::npos) name->resize(cut + separator.size());
                 // No byte of UTF-8 is 0xff, so all names with the same beginning stand before it.
                 after = cut != std::string::npos ? *name + '\xff' : *name;
+                size += written_bytes(*name) + item_bytes / 8;
+                if (size > tree_bytes_max) return too_many();
                 names.push_back(*std::move(name));
             }
         }
-        const std::size_t size = names.size() * item_bytes;
         return rendered(size, [names = std::move(names), is_partial = is_partial_,
                                is_root = prefix_.empty()](const Call& call) {
             if (names.empty() && !is_partial && !is_root) return Response{.status = 404};
@@ -148,8 +161,14 @@ private:
     const Machine& state_;
     const std::string& prefix_;
     std::vector<statemachine::NameRange> scope_;
+    Revision rights_changed_{};
     bool is_partial_{};
 };
+
+// Consul still takes its first spelling.
+std::string_view separator_in(const Wishes& wishes) {
+    return wishes.value(wishes.has("separator") ? "separator" : "seperator");
+}
 
 Question question_of_tree(const CallPtr& call, const Wishes& wishes) {
     return {.filter = {.prefixes = {call->name}},
@@ -160,7 +179,7 @@ Question question_of_tree(const CallPtr& call, const Wishes& wishes) {
             .indexes = [call](const Machine& state) { return VisibleTree(state, *call).indexes(); },
             .take =
                 [call, only_names = wishes.has("keys"),
-                 separator = std::string(wishes.value("separator"))](const Machine& state) {
+                 separator = std::string(separator_in(wishes))](const Machine& state) {
                     const VisibleTree tree(state, *call);
                     return only_names ? tree.names(separator) : tree.entries();
                 }};
@@ -174,8 +193,7 @@ void read_keys(const CallPtr& call) {
     const Wishes wishes(call->request.query());
     const bool is_tree = wishes.has("recurse") || wishes.has("keys");
     if (!is_tree && call->name.empty()) return refuse(call, {400, "Missing key name"});
-    if (!valid_utf8(wishes.value("separator")))
-        return refuse(call, {400, "the separator is not UTF-8"});
+    if (!valid_utf8(separator_in(wishes))) return refuse(call, {400, "the separator is not UTF-8"});
     if (const auto refusal = other_datacenter(*call)) return refuse(call, *refusal);
 
     if (is_tree) return answer_blocking(call, *wish, question_of_tree(call, wishes));

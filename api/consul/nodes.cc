@@ -5,6 +5,7 @@
 #include "api/consul/go_json.h"
 #include "api/consul/handlers.h"
 #include "api/consul/ids.h"
+#include "api/consul/nodes.h"
 #include "api/resources/resources.h"
 #include "base/address.h"
 
@@ -13,12 +14,6 @@ namespace {
 
 // The release whose answers these are. Clients choose their requests by it.
 constexpr std::string_view consul_version = "1.8.7";
-
-bool is_alive(const Status& status, const MemberView& view) {
-    constexpr std::chrono::seconds dead_after{5};
-    return view.member.id == status.member_id ||
-           (view.last_contact && *view.last_contact <= dead_after);
-}
 
 Address address_of(const MemberView& view) {
     const auto address = parse_address(view.member.peer_address);
@@ -67,8 +62,7 @@ statemachine::Revision index_of_members(const std::vector<statemachine::Epoch>& 
 
 void answer_catalog(const CallPtr& call, const ReadWish& wish, const WriteMember& write) {
     if (const auto refusal = other_datacenter(*call)) return refuse_query(call, *refusal);
-    const Answering answering = [write, is_stale = wish.is_stale](const CallPtr& read,
-                                                                  const Done& done) {
+    Answering answering = [write, is_stale = wish.is_stale](const CallPtr& read, const Done& done) {
         look_at_status(read, [write, is_stale, done](const CallPtr& back, const Status& status) {
             Response response = members_answer(*back, status, write);
             response.add("X-Consul-Effective-Consistency", is_stale ? "stale" : "leader");
@@ -81,7 +75,8 @@ void answer_catalog(const CallPtr& call, const ReadWish& wish, const WriteMember
                              const auto index = index_of_members(state.globals().epochs);
                              return Indexes{index, index};
                          },
-                     .take = [answering](const statemachine::Machine&) { return answering; }});
+                     .take = [answering = std::move(answering)](
+                                 const statemachine::Machine&) { return Answering(answering); }});
 }
 
 void write_indexes(JsonWriter& json, const Status& status) {
@@ -101,6 +96,12 @@ void answer_from_status(const CallPtr& call, WriteStatus write) {
 }
 
 }  // namespace
+
+bool is_alive(const Status& status, const MemberView& view) {
+    constexpr std::chrono::seconds dead_after{5};
+    return view.member.id == status.member_id ||
+           (view.last_contact && *view.last_contact <= dead_after);
+}
 
 void show_leader(const CallPtr& call) {
     answer_from_status(call, [](JsonWriter& json, const Call&, const Status& status) {

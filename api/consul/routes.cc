@@ -71,6 +71,8 @@ constexpr auto served_routes = [] {
         served(put, "/v1/agent/check/update/", "id", update_check, uses_sessions),
         served(get, "/v1/acl/", "rest", refuse_acl, anybody),
         served(put, "/v1/acl/", "rest", refuse_acl, anybody),
+        served(Method::post, "/v1/acl/", "rest", refuse_acl, anybody),
+        served(Method::remove, "/v1/acl/", "rest", refuse_acl, anybody),
         served(get, "/v1/snapshot", "", refuse_snapshot, anybody),
         served(put, "/v1/snapshot", "", refuse_snapshot, anybody),
         served(get, "/", "", greet, anybody)};
@@ -163,6 +165,11 @@ void dispatch(const CallPtr& call) {
         call->route = api::routes().size() + 1 + i;
         call->name = path->substr(route.path.size());
         if (const auto refusal = names_a_namespace(request, wishes)) return refuse(call, *refusal);
+        // Consul ignores them at keys and sessions. Elsewhere a whole list must not pass for a
+        // part.
+        const bool filters = !wishes.value("filter").empty() || !wishes.value("node-meta").empty();
+        if (filters && !path->starts_with("/v1/kv/") && !path->starts_with("/v1/session/"))
+            return refuse(call, {400, "Gavel has neither filter nor node-meta"});
         const auto index = parse_go_number(wishes.value("index"));
         call->asks_to_wait = route.method == Method::get && index && *index != 0;
         return admit(call, route);

@@ -1,5 +1,6 @@
 // /v1/agent/service and /v1/agent/check
 #include "api/consul/agent.h"
+#include "api/consul/blocking.h"
 #include "api/consul/go_json.h"
 #include "api/consul/go_text.h"
 #include "api/consul/handlers.h"
@@ -16,9 +17,9 @@ std::string text_in(GoObject& object, std::string_view name) {
 }
 
 GoObject registration_in(const Call& call) {
-    const bool fits = call.request.body.size() <= Agent::entry_bytes_max;
+    const bool fits = written_bytes(call.request.body) <= Agent::entry_bytes_max;
     GoObject body(fits ? std::string_view(call.request.body) : "{}", "struct", "");
-    if (!fits) body.fail("a registration has at most 16 KiB");
+    if (!fits) body.fail("a registration has at most 8 KiB; quotes and markup count six times");
     return body;
 }
 
@@ -30,7 +31,7 @@ bool refuses_fault(const CallPtr& call, const GoObject& body) {
 
 void answer_registered(const CallPtr& call, bool had_room) {
     had_room ? call->respond({})
-             : refuse(call, {500, "a member keeps at most 1024 services and 1024 checks"});
+             : refuse(call, {500, "a member keeps at most 256 services and 256 checks"});
 }
 
 bool is_check_status(std::string_view status) {
@@ -86,6 +87,12 @@ Agent::Service service_in(GoObject& body) {
     if (const auto meta = parse_json_object(body.object("Meta"))) {
         for (const JsonField& field : *meta) service.meta[field.name] = field.text;
     }
+    if (const auto given = body.object("Weights"); !given.empty()) {
+        GoObject weights(given, "structs.Weights", "Weights");
+        service.passing_weight = weights.number("Passing");
+        service.warning_weight = weights.number("Warning");
+        if (weights.fault()) body.fail(*weights.fault());
+    }
     return service;
 }
 
@@ -113,7 +120,11 @@ void write_service(JsonWriter& json, const std::string& id, const Agent::Service
                 .close('}');
         json.close('}');
     }
-    json.raw("Weights", R"({"Passing":1,"Warning":1})")
+    json.key("Weights")
+        .open('{')
+        .number("Passing", service.passing_weight)
+        .number("Warning", service.warning_weight)
+        .close('}')
         .flag("EnableTagOverride", service.overrides_tags)
         .close('}');
 }
@@ -124,9 +135,21 @@ bool sees_services(const Call& call) {
            call.pass.who.rights->allows({.kind = statemachine::Need::Kind::sessions});
 }
 
+// A check tells of its service, too.
+void answer_of_agent(const CallPtr& call, Response (*render)(const Call&, const Status&)) {
+    look_at_status(call, [render](const CallPtr& known, const Status& status) {
+        const std::size_t bytes = known->services.agent.size() * 2 * Agent::entry_bytes_max;
+        const auto answer =
+            rendered(bytes, [render, status](const Call& back) { return render(back, status); });
+        answer(known, [known](Response response) { known->respond(std::move(response)); });
+    });
+}
+
 void report_check(const CallPtr& call, std::string status, std::string_view output) {
-    if (!valid_utf8(output) || output.size() > Agent::entry_bytes_max)
-        return refuse(call, {400, "the note is not UTF-8 of at most 16 KiB"});
+    if (!valid_utf8(output)) return refuse(call, {400, "the note is not UTF-8"});
+    constexpr std::size_t output_bytes_max = 1'024;
+    output = output.substr(0, output_bytes_max);
+    while (!valid_utf8(output)) output.remove_suffix(1);
     if (call->services.agent.report(call->name, std::move(status), std::string(output)))
         return call->respond({});
     refuse(call, {500, "CheckID " + go_quoted(call->name) + " does not have associated TTL"});
@@ -135,17 +158,19 @@ void report_check(const CallPtr& call, std::string status, std::string_view outp
 }  // namespace
 
 void show_services(const CallPtr& call) {
-    JsonWriter json;
-    json.open('{');
-    if (sees_services(*call)) {
-        for (const auto& [id, service] : call->services.agent.services())
-            write_service(json, id, service);
-    }
-    call->respond(filtered_if(!sees_services(*call), json_answer(*call, json.close('}').take())));
+    answer_of_agent(call, [](const Call& back, const Status&) {
+        JsonWriter json;
+        json.open('{');
+        if (sees_services(back)) {
+            for (const auto& [id, service] : back.services.agent.services())
+                write_service(json, id, service);
+        }
+        return filtered_if(!sees_services(back), json_answer(back, json.close('}').take()));
+    });
 }
 
 void show_checks(const CallPtr& call) {
-    with_status(call, [](const Call& back, const Status& status) {
+    answer_of_agent(call, [](const Call& back, const Status& status) {
         auto services = back.services.agent.services();
         JsonWriter json;
         json.open('{');
@@ -182,6 +207,9 @@ void register_service(const CallPtr& call) {
     const Agent::Checks checks = checks_of_service(body, id, service.name);
     if (refuses_fault(call, body)) return;
     if (service.name.empty()) return refuse(call, {400, "Missing service name"});
+    if (const Wishes wishes(call->request.query());
+        wishes.has("replace-existing-checks") && wishes.value("replace-existing-checks") != "false")
+        call->services.agent.remove_service(id);
     answer_registered(call, call->services.agent.add(id, std::move(service), checks));
 }
 
@@ -193,13 +221,15 @@ void deregister_service(const CallPtr& call) {
 void register_check(const CallPtr& call) {
     GoObject body = registration_in(*call);
     Agent::Check check = check_in(body);
-    check.service = text_in(body, "ServiceID");
+    check.service = body.text("ServiceID").value_or(text_in(body, "service_id"));
     std::string id = text_in(body, "ID");
     if (id.empty()) id = check.name;
     if (refuses_fault(call, body)) return;
     if (check.name.empty()) return refuse(call, {400, "Missing check name"});
     if (check.type.empty())
         return refuse(call, {400, "Invalid check: TTL must be > 0 for TTL checks"});
+    if (!check.service.empty() && !call->services.agent.services().contains(check.service))
+        return refuse(call, {500, "ServiceID " + go_quoted(check.service) + " does not exist"});
     answer_registered(call, call->services.agent.add(id, std::move(check)));
 }
 
@@ -221,7 +251,7 @@ void fail_check(const CallPtr& call) {
 }
 
 void update_check(const CallPtr& call) {
-    GoObject body = registration_in(*call);
+    GoObject body(call->request.body, "struct", "");
     const std::string status = text_in(body, "Status");
     const std::string output = text_in(body, "Output");
     if (refuses_fault(call, body)) return;

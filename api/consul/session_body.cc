@@ -6,6 +6,7 @@
 
 #include "api/consul/go_json.h"
 #include "api/consul/go_text.h"
+#include "api/consul/nodes.h"
 #include "api/consul/wishes.h"
 
 namespace gavel::api::consul {
@@ -79,6 +80,8 @@ std::optional<Refusal> tie_to_node(statemachine::ConsulTerms& terms,
     for (const std::string& check : checks) {
         if (check != "serfHealth")
             return Refusal{500, "Missing check '" + check + "' registration"};
+        if (!is_alive(status, *node))
+            return Refusal{500, "Check 'serfHealth' is in critical state"};
         terms.member = node->member.id;
     }
     return std::nullopt;

@@ -3,6 +3,7 @@
 
 #include "api/consul/blocking.h"
 #include "api/consul/entries.h"
+#include "api/consul/go_json.h"
 #include "api/consul/handlers.h"
 #include "api/consul/ids.h"
 #include "api/resources/resources.h"
@@ -33,7 +34,9 @@ Answering take_visible(const statemachine::Machine& state, const Call& call, Ses
         return !session || !session->consul ||
                (is_partial && state.denial_of_keep_alive(who.caller, session->id));
     });
-    const std::size_t bytes = sessions.size() * 2 * item_bytes;
+    std::size_t bytes = 0;
+    for (const auto& session : sessions)
+        bytes += 2 * item_bytes + written_bytes(session->name) + session->consul->ttl.size();
     return rendered(bytes, [sessions = std::move(sessions), is_partial](const Call& back) {
         return filtered_if(is_partial, sessions_answer(back, sessions));
     });

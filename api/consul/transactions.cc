@@ -110,8 +110,6 @@ Response transacted(const Call& call, const Asked& asked, const ConsulTransacted
         const bool is_tree = operations[i].verb == ConsulOperation::Verb::get_tree;
         constexpr auto config = statemachine::Realm::config;
         constexpr statemachine::Verbs reads = statemachine::verb::read;
-        if (is_tree && !(rights && rights->allows_all(config, reads, operations[i].key)))
-            is_partial = true;
         for (const auto& key : told.first(count)) {
             if (!rights || !rights->allows(config, reads, key->key)) {
                 is_partial = true;

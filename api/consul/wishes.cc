@@ -25,7 +25,7 @@ std::string encode_form(std::string_view text) {
 
 // Takes the next part of a query: its name, and what follows the '='.
 std::pair<std::string_view, std::string_view> take_part(std::string_view& query) {
-    const auto part = query.substr(0, query.find('&'));
+    const auto part = query.substr(0, query.find_first_of("&;"));
     query.remove_prefix(std::min(part.size() + 1, query.size()));
     const auto name = part.substr(0, part.find('='));
     return {name, part.substr(std::min(name.size() + 1, part.size()))};
@@ -128,7 +128,7 @@ std::string without_token(std::string_view target) {
     std::string told(target.substr(0, target.find('?')));
     std::string_view query = target.substr(std::min(told.size() + 1, target.size()));
     for (char before = '?'; !query.empty(); before = '&') {
-        const auto part = query.substr(0, query.find('&'));
+        const auto part = query.substr(0, query.find_first_of("&;"));
         const bool is_token = decode_form(take_part(query).first) == "token";
         told.append(1, before).append(is_token ? "token=hidden" : part);
     }

@@ -250,7 +250,9 @@ Result<Page, Problem> page_of_names(const Call& call, std::string_view prefix) {
     auto& after = asked->after;
     const bool is_marked = after.ends_with(name_mark);
     if (is_marked) after.resize(after.size() - name_mark.size());
-    if (is_marked != needs_mark(after) || after.empty() || check_prefix(after) ||
+    // The place of a folder has one byte more than its name.
+    const std::string_view name(after.data(), after.size() - (after.ends_with("/~") ? 1 : 0));
+    if (is_marked != needs_mark(after) || after.empty() || check_prefix(name) ||
         !after.starts_with(prefix)) {
         return foreign_cursor();
     }

@@ -7,7 +7,8 @@
 namespace gavel::cli {
 namespace {
 
-constexpr std::size_t export_bytes_max = 1U << 30U;
+// Its parsed form takes some eight times as much.
+constexpr std::size_t export_bytes_max = 512U << 20U;
 
 Result<nlohmann::json, Complaint> read_export(const std::string& file) {
     Complaint complaint;

@@ -20,6 +20,7 @@ struct ImportOptions {
     std::string consul_endpoint{};
     bool overwrites{};
     bool skips_unfit{};
+    bool copies_ephemeral{};
     bool is_dry{};
     Note note{};
 };
@@ -45,11 +46,16 @@ Result<ImportOverlap, Failure> take_out_present(const Context& context, Imported
             const std::string flags =
                 item.value("consul", nlohmann::json::object()).value("flags", "0");
             const bool has_flags = flags == std::to_string(key->second.flags);
-            if (has_flags && text_of(item, "value") == base64(key->second.value)) {
+            key->second.clears_flags = flags != "0" && key->second.flags == 0;
+            if (item.contains("session")) {
+                overlap.different.push_back(key->first +
+                                            ": the cluster has it as an ephemeral key");
+            } else if (has_flags && text_of(item, "value") == base64(key->second.value)) {
                 keys.erase(key);
                 ++overlap.same;
             } else {
-                overlap.different.push_back(key->first + ": the cluster has another value");
+                overlap.different.push_back(key->first + ": the cluster has " +
+                                            (has_flags ? "another value" : "other flags"));
             }
         }
     };
@@ -74,13 +80,14 @@ void print_imported(const Context& context, const ImportPlan& plan, const Import
     } else if (context.format == Format::table) {
         context.out << (is_dry ? "would copy " : "copied ") << plan.keys.size()
                     << (plan.keys.size() == 1 ? " key" : " keys");
-        context.out << "; there already: " << overlap.same << ", ephemeral: " << plan.ephemeral
-                    << ", unfit: " << plan.unfit.size() << '\n';
+        context.out << "; there already: " << overlap.same
+                    << ", ephemeral: " << plan.ephemeral.size() << ", unfit: " << plan.unfit.size()
+                    << '\n';
     } else {
         print_json(context, {{"copied", plan.keys.size()},
                              {"replaced", overlap.different.size()},
                              {"same", overlap.same},
-                             {"ephemeral", plan.ephemeral},
+                             {"ephemeral", plan.ephemeral.size()},
                              {"unfit", plan.unfit.size()},
                              {"dry_run", is_dry}});
     }
@@ -89,12 +96,12 @@ void print_imported(const Context& context, const ImportPlan& plan, const Import
 ForeignKeys read_foreign(const ImportOptions& options) {
     if (options.service == "consul") return read_consul_export(options.source);
     if (options.service == "etcd") return read_etcd_export(options.source);
-    return read_zookeeper(options.source, options.from.empty() ? "/" : options.from);
+    return read_zookeeper(options.source, '/' + options.from);
 }
 
 int import_keys(const Context& context, ImportOptions options) {
-    if (options.service == "zookeeper" && !options.from.empty() && !options.from.starts_with('/'))
-        options.from.insert(0, 1, '/');
+    const bool drops_first_slash = options.service != "consul";
+    options.from = tree_named(options.from, drops_first_slash);
     std::optional<Endpoint> consul;
     if (!options.consul_endpoint.empty()) {
         const auto endpoint =
@@ -104,14 +111,22 @@ int import_keys(const Context& context, ImportOptions options) {
         consul = *endpoint;
         consul->credentials = context.endpoints.front().credentials;
     }
-    ImportWriter writer(context, options.note, consul);
+    ImportWriter writer(context, options.note, consul, options.overwrites);
     if (const auto failure = writer.check_consul_endpoint()) return context.fail(*failure);
 
     auto found = read_foreign(options);
     if (!found) return context.fail(found.error().text);
-    ImportPlan plan =
-        plan_import(*std::move(found),
-                    {options.from, options.to, options.service != "consul", consul.has_value()});
+    ImportPlan plan = plan_import(*std::move(found),
+                                  {options.from, tree_named(options.to, true), drops_first_slash,
+                                   consul.has_value(), options.copies_ephemeral});
+    if (plan.found == 0 && !options.from.empty())
+        return context.fail("there is no key at or below " + options.from, exit_not_found);
+    say_some(context, plan.ephemeral);
+    if (!plan.ephemeral.empty())
+        context.say("these are left out; --with-ephemeral copies them as ordinary keys");
+    const auto is_empty = [](const auto& key) { return key.second.value.empty(); };
+    if (options.service == "etcd" && !plan.keys.empty() && std::ranges::all_of(plan.keys, is_empty))
+        context.say("all values are empty, as in an export with --keys-only", Tone::warning);
     say_some(context, plan.unfit);
     if (!plan.unfit.empty() && !options.skips_unfit)
         return context.fail("nothing was written; --skip-unfit leaves these keys out",
@@ -123,10 +138,16 @@ int import_keys(const Context& context, ImportOptions options) {
         say_some(context, overlap->different);
         return context.fail("nothing was written; --overwrite replaces these keys", exit_conflict);
     }
+    for (const auto& [name, key] : plan.keys) {
+        if (key.clears_flags && !consul)
+            return context.fail(
+                "nothing was written; to clear the flags of " + name + " takes --consul-endpoint",
+                exit_invalid);
+    }
     if (const auto failure = options.is_dry ? std::nullopt : writer.write(plan.keys)) {
         context.say("copied " + std::to_string(writer.written()) + " of " +
                     std::to_string(plan.keys.size()) +
-                    " keys; the same command goes on from there");
+                    " keys; once the cause is gone, the same command goes on from there");
         return context.fail(*failure);
     }
     print_imported(context, plan, *overlap, options.is_dry);
@@ -139,14 +160,16 @@ void add_import_of(CLI::App& group, Action& action, const char* service, const c
     auto* command = group.add_subcommand(service, help);
     command->add_option(source, options->source, source_help)->required();
     add_name(*command, "--from", options->from,
-             "Only the keys with this prefix, which is taken off");
-    add_name(*command, "--to", options->to, "Put this prefix before each name");
+             "Only this key and the keys below it, with that part of their names taken off");
+    add_name(*command, "--to", options->to, "Put the keys below this name");
     add_name(*command, "--consul-endpoint", options->consul_endpoint,
              "The --consul-listen of a member, for keys with flags or with an empty segment")
         ->type_name("URL");
     command->add_flag("--overwrite", options->overwrites, "Replace keys that have another value");
     command->add_flag("--skip-unfit", options->skips_unfit,
                       "Leave out the keys that cannot be copied");
+    command->add_flag("--with-ephemeral", options->copies_ephemeral,
+                      "Copy the keys of sessions and leases, too, as ordinary keys");
     command->add_flag("--dry-run", options->is_dry, "Show what would be copied, and write nothing");
     add_note_options(*command, options->note);
     command->callback([&action, options] {

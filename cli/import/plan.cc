@@ -1,5 +1,6 @@
 #include "cli/import/plan.h"
 
+#include <optional>
 #include "base/utf8.h"
 #include "cli/odd_names.h"
 
@@ -11,7 +12,9 @@ std::string why_not_imported(const std::string& name, const ImportedKey& key,
                              const ImportRules& rules) {
     if (name.empty()) return "its name would be empty";
     if (name.size() > 400) return "its name is longer than 400 bytes";
-    if (!valid_utf8(name)) return "its name is not UTF-8";
+    // Consul writes this character for each byte that is not.
+    if (!valid_utf8(name) || name.find("\xEF\xBF\xBD") != std::string::npos)
+        return "its name is not UTF-8";
     for (std::string_view rest = name; !rest.empty(); rest.remove_prefix(1)) {
         if (begins_with_control(rest)) return "its name has a control character";
     }
@@ -25,28 +28,46 @@ std::string why_not_imported(const std::string& name, const ImportedKey& key,
     return key.value.size() > most ? "its value is too large for Consul's API" : "";
 }
 
+// None: it is not in the tree.
+std::optional<std::string> new_name_of(std::string_view name, const ImportRules& rules) {
+    if (rules.drops_first_slash && name.starts_with('/')) name.remove_prefix(1);
+    if (name == rules.from) return rules.to;
+    if (!rules.from.empty()) {
+        if (!name.starts_with(rules.from + '/')) return std::nullopt;
+        name.remove_prefix(rules.from.size() + 1);
+    }
+    return (rules.to.empty() ? "" : rules.to + '/') + std::string(name);
+}
+
 }  // namespace
 
+std::string tree_named(std::string_view given, bool drops_first_slash) {
+    if (drops_first_slash && given.starts_with('/')) given.remove_prefix(1);
+    if (given.ends_with('/')) given.remove_suffix(1);
+    return std::string(given);
+}
+
 bool needs_consul_api(const std::string& name, const ImportedKey& key) {
-    return key.flags != 0 || is_odd_name(name);
+    return key.flags != 0 || key.clears_flags || is_odd_name(name);
 }
 
 ImportPlan plan_import(std::vector<ForeignKey> found, const ImportRules& rules) {
     ImportPlan plan;
     for (ForeignKey& one : found) {
-        if (one.is_denied) plan.unfit.push_back(one.name + ": it may not be read");
-        if (one.is_denied || !one.name.starts_with(rules.from)) continue;
-        if (one.is_ephemeral) {
-            ++plan.ephemeral;
+        const auto renamed = new_name_of(one.name, rules);
+        if (!renamed) continue;
+        ++plan.found;
+        if (one.is_denied) {
+            plan.unfit.push_back(one.name + ": it may not be read");
             continue;
         }
-        std::string name = rules.to + one.name.substr(rules.from.size());
+        if (one.is_ephemeral && !rules.copies_ephemeral) {
+            plan.ephemeral.push_back(one.name + ": it belongs to a session or a lease");
+            continue;
+        }
+        const std::string& name = *renamed;
         // The folder that is copied is no key of the new tree.
         if (name.empty() && one.value.empty() && one.flags == 0) continue;
-        const bool is_at_a_start = rules.to.empty() || rules.to.ends_with('/');
-        if (rules.drops_first_slash && is_at_a_start && name.size() > rules.to.size() &&
-            name[rules.to.size()] == '/')
-            name.erase(rules.to.size(), 1);
         ImportedKey key{std::move(one.value), one.flags};
         std::string why = why_not_imported(name, key, rules);
         if (why.empty() && !plan.keys.try_emplace(name, std::move(key)).second)

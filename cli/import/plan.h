@@ -10,24 +10,30 @@
 namespace gavel::cli {
 
 struct ImportRules {
-    std::string from{};  // Only names that begin with it; it is taken off.
-    std::string to{};    // Is put before them.
+    std::string from{};  // The tree that is copied; empty: all.
+    std::string to{};    // What it becomes.
     bool drops_first_slash{};
     bool has_consul_endpoint{};
+    bool copies_ephemeral{};
 };
 
 struct ImportedKey {
     std::string value{};
     std::uint64_t flags{};
+    bool clears_flags{};  // The cluster has the key with some.
     bool operator==(const ImportedKey&) const = default;
 };
 using ImportedKeys = std::map<std::string, ImportedKey>;
 
 struct ImportPlan {
     ImportedKeys keys{};
-    std::size_t ephemeral{};
-    std::vector<std::string> unfit{};  // Each with its reason.
+    std::size_t found{};                   // In the tree.
+    std::vector<std::string> ephemeral{};  // Left out.
+    std::vector<std::string> unfit{};      // Each with its reason.
 };
+
+// Without a slash at its end, nor one at its start if that is dropped.
+std::string tree_named(std::string_view given, bool drops_first_slash);
 
 ImportPlan plan_import(std::vector<ForeignKey> found, const ImportRules& rules);
 

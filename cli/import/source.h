@@ -23,7 +23,7 @@ using ForeignKeys = Result<std::vector<ForeignKey>, Complaint>;
 ForeignKeys read_consul_export(const std::string& file);
 // Of `etcdctl get --prefix "" -w json`.
 ForeignKeys read_etcd_export(const std::string& file);
-// The znodes whose paths begin with `prefix`, but for empty ones that only hold others.
-ForeignKeys read_zookeeper(const std::string& address, const std::string& prefix);
+// The znode at `root` and all below it, but for empty ones that only hold others.
+ForeignKeys read_zookeeper(const std::string& address, const std::string& root);
 
 }  // namespace gavel::cli

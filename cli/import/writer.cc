@@ -2,28 +2,63 @@
 
 #include "base/base64.h"
 #include "base/hex.h"
+#include "cli/api_call.h"
 #include "cli/content_type.h"
+#include "cli/import/refusals.h"
+#include "cli/json.h"
+#include "cli/render.h"
 
 namespace gavel::cli {
 
-ImportWriter::ImportWriter(const Context& context, Note note, const std::optional<Endpoint>& consul)
-    : context_(context), note_(std::move(note)), own_(context.endpoints) {
+ImportWriter::ImportWriter(const Context& context, Note note, const std::optional<Endpoint>& consul,
+                           bool overwrites)
+    : context_(context), note_(std::move(note)), overwrites_(overwrites), own_(context.endpoints) {
     if (consul) consul_.emplace(std::vector{*consul});
 }
 
 // Before anything is written: the old Consul may still listen at that address.
 std::optional<Failure> ImportWriter::check_consul_endpoint() {
     if (!consul_) return std::nullopt;
-    const auto answer = consul_->call({.target = "/"});
+    const auto refuse = [this](const std::string& why) {
+        return Failure{.code = "wrong-endpoint", .detail = consul_->present().url() + ' ' + why};
+    };
+    const auto greeting = consul_->call({.target = "/"});
+    if (!greeting) return in_own_terms(greeting.error(), {});
+    if (greeting->body != "Consul Agent") return refuse("is not the --consul-listen of a gaveld");
+
+    // These reads need no right. In one cluster none is at an earlier revision than the one before.
+    std::uint64_t latest = 0;
+    for (const bool by_consul : {false, true, false}) {
+        const auto read = by_consul ? consul_->call({.target = "/v1/session/node/-"})
+                                    : own_.call({.target = "/v1/config?keys_only=true&limit=1"});
+        if (!read) return by_consul ? in_own_terms(read.error(), {}) : read.error();
+        const std::uint64_t revision =
+            std::strtoull(std::string(read->header("gavel-revision")).c_str(), nullptr, 10);
+        if (revision < std::exchange(latest, revision)) return refuse("belongs to another cluster");
+    }
+    return std::nullopt;
+}
+
+std::optional<Failure> ImportWriter::learn_schemas() {
+    const auto answer = call_json(own_, {.target = "/v1/schemas"});
     if (!answer) return answer.error();
-    if (answer->body == "Consul Agent") return std::nullopt;
-    return Failure{.code = "not-gavel",
-                   .detail = consul_->present().url() + " is not the --consul-listen of a gaveld"};
+    for (const auto& schema : answer->value("schemas", nlohmann::json::array()))
+        prefixes_with_schemas_.push_back(text_of(schema, "prefix"));
+    return std::nullopt;
+}
+
+// A schema takes only JSON, so there a bare number is that, too.
+std::string ImportWriter::type_of(const std::string& name, const std::string& value) const {
+    const bool has_schema =
+        std::ranges::any_of(prefixes_with_schemas_,
+                            [&](const std::string& prefix) { return name.starts_with(prefix); });
+    return has_schema && !find_json_error(value) ? "application/json" : default_content_type(value);
 }
 
 std::optional<Failure> ImportWriter::write(const ImportedKeys& keys) {
     constexpr std::size_t operations_max = 64;
     constexpr std::size_t operation_bytes = 100;
+    if (auto failure = learn_schemas()) return failure;
     for (const auto& [name, key] : keys) {
         if (key.value.size() > batched_bytes_max) {
             if (auto failure = write_alone(name, key)) return failure;
@@ -31,21 +66,24 @@ std::optional<Failure> ImportWriter::write(const ImportedKeys& keys) {
         }
         const bool by_consul = needs_consul_api(name, key);
         Batch& batch = by_consul ? consul_batch_ : own_batch_;
-        const std::size_t bytes = key.value.size() + 2 * name.size() + operation_bytes;
+        const std::size_t bytes = key.value.size() + 4 * name.size() + operation_bytes;
         if (batch.operations.size() == operations_max || batch.bytes + bytes > batched_bytes_max) {
             if (auto failure = send(batch)) return failure;
         }
         batch.bytes += bytes;
         const std::string value = base64(key.value);
         if (by_consul) {
-            batch.operations.push_back(
-                {{"KV", {{"Verb", "set"}, {"Key", name}, {"Value", value}, {"Flags", key.flags}}}});
+            batch.operations.push_back({{"KV",
+                                         {{"Verb", overwrites_ ? "set" : "cas"},
+                                          {"Key", name},
+                                          {"Value", value},
+                                          {"Flags", key.flags}}}});
         } else {
             batch.operations.push_back({{"put",
                                          {{"key", name},
                                           {"value", value},
                                           {"encoding", "base64"},
-                                          {"content_type", default_content_type(key.value)}}}});
+                                          {"content_type", type_of(name, key.value)}}}});
         }
     }
     if (auto failure = send(own_batch_)) return failure;
@@ -54,41 +92,50 @@ std::optional<Failure> ImportWriter::write(const ImportedKeys& keys) {
 
 std::optional<Failure> ImportWriter::write_alone(const std::string& name, const ImportedKey& key) {
     const bool by_consul = needs_consul_api(name, key);
-    const std::string target =
-        by_consul ? "/v1/kv/" + percent_encode(name) + "?flags=" + std::to_string(key.flags)
-                  : "/v1/config/" + percent_encode(name);
-    return send({.method = "PUT",
-                 .target = target,
-                 .body = key.value,
-                 .content_type = default_content_type(key.value)},
-                by_consul, 1);
+    Call call{.method = "PUT",
+              .target = (by_consul ? "/v1/kv/" : "/v1/config/") + percent_encode(name),
+              .body = key.value,
+              .content_type = type_of(name, key.value)};
+    if (by_consul)
+        call.target += "?flags=" + std::to_string(key.flags) + (overwrites_ ? "" : "&cas=0");
+    if (!by_consul && !overwrites_) call.headers.emplace_back("If-None-Match", "*");
+    const auto answer = send(std::move(call), by_consul, {});
+    if (!answer) return answer.error();
+    if (*answer == false) return made_meanwhile(name);
+    ++written_;
+    return std::nullopt;
 }
 
+// Without --overwrite each write has its condition: the list may have hidden the key.
 std::optional<Failure> ImportWriter::send(Batch& batch) {
     const bool by_consul = &batch == &consul_batch_;
     const nlohmann::json operations = std::exchange(batch, {}).operations;
     if (operations.empty()) return std::nullopt;
-    if (by_consul)
-        return send({.method = "PUT", .target = "/v1/txn", .body = operations.dump()}, true,
-                    operations.size());
-    return send({.method = "POST",
-                 .target = "/v1/transactions",
-                 .body = nlohmann::json{{"then", operations}}.dump()},
-                false, operations.size());
+    auto conditions = nlohmann::json::array();
+    for (const auto& operation : operations) {
+        if (!by_consul && !overwrites_)
+            conditions.push_back({{"key", operation.at("put").at("key")}, {"exists", false}});
+    }
+    Call call = by_consul
+                    ? Call{.method = "PUT", .target = "/v1/txn", .body = operations.dump()}
+                    : Call{.method = "POST",
+                           .target = "/v1/transactions",
+                           .body = nlohmann::json{{"if", conditions}, {"then", operations}}.dump()};
+    const auto answer = send(std::move(call), by_consul, operations);
+    if (!answer) return answer.error();
+    if (answer->contains("failed"))
+        return made_meanwhile(text_of(conditions.at(answer->value("failed", 0U)), "key"));
+    written_ += operations.size();
+    return std::nullopt;
 }
 
-std::optional<Failure> ImportWriter::send(Call call, bool by_consul, std::size_t keys) {
+Result<nlohmann::json, Failure> ImportWriter::send(Call call, bool by_consul,
+                                                   const nlohmann::json& operations) {
     call.needs_key = !by_consul;
     add_note(call, context_, note_);
     const auto answer = (by_consul ? consul_.value() : own_).call(call);
-    if (!answer) {
-        Failure failure = answer.error();
-        // Consul's API explains itself in plain text.
-        if (by_consul && failure.detail.empty()) failure.detail = failure.body;
-        return failure;
-    }
-    written_ += keys;
-    return std::nullopt;
+    if (!answer) return by_consul ? in_own_terms(answer.error(), operations) : answer.error();
+    return {boost::system::in_place_value, parse_json(answer->body)};
 }
 
 }  // namespace gavel::cli

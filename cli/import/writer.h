@@ -10,12 +10,13 @@
 
 namespace gavel::cli {
 
-// Writes keys in batches, each through the API that can hold it. A repeat of a batch does no harm.
+// Writes keys in batches, each through the API that can hold it.
 class ImportWriter {
 public:
-    ImportWriter(const Context& context, Note note, const std::optional<Endpoint>& consul);
+    ImportWriter(const Context& context, Note note, const std::optional<Endpoint>& consul,
+                 bool overwrites);
 
-    // Whether a gaveld serves Consul's API there.
+    // Whether a member of the same cluster serves Consul's API there.
     std::optional<Failure> check_consul_endpoint();
     std::optional<Failure> write(const ImportedKeys& keys);
     std::size_t written() const { return written_; }
@@ -28,10 +29,15 @@ private:
 
     std::optional<Failure> write_alone(const std::string& name, const ImportedKey& key);
     std::optional<Failure> send(Batch& batch);
-    std::optional<Failure> send(Call call, bool by_consul, std::size_t keys);
+    Result<nlohmann::json, Failure> send(Call call, bool by_consul,
+                                         const nlohmann::json& operations);
+    std::optional<Failure> learn_schemas();
+    std::string type_of(const std::string& name, const std::string& value) const;
 
     const Context& context_;
     const Note note_;
+    const bool overwrites_;
+    std::vector<std::string> prefixes_with_schemas_;
     Client own_;
     std::optional<Client> consul_;
     Batch own_batch_;

@@ -150,20 +150,18 @@ std::vector<std::string> read_znode(ZooSession& session, const std::string& path
 
 }  // namespace
 
-ForeignKeys read_zookeeper(const std::string& address, const std::string& prefix) {
+ForeignKeys read_zookeeper(const std::string& address, const std::string& root) {
     const auto parsed = parse_address(address);
     if (!parsed) return Complaint{address + ": " + parsed.error().what};
     ZooSession session;
     session.open(*parsed);
     std::vector<ForeignKey> keys;
-    // It begins as deep as it can: what stands above may be closed to everybody.
-    std::vector<std::string> paths{prefix.substr(0, std::max<std::size_t>(prefix.rfind('/'), 1))};
+    std::vector<std::string> paths{root};
     while (!paths.empty() && session.trouble().empty()) {
         const std::string path = std::move(paths.back());
         paths.pop_back();
         for (std::string& child : read_znode(session, path, keys)) {
-            if (child != "/zookeeper" && child.starts_with(prefix))
-                paths.push_back(std::move(child));
+            if (child != "/zookeeper") paths.push_back(std::move(child));
         }
     }
     if (!session.trouble().empty())

@@ -1,5 +1,6 @@
 #include "daemon/wires/tls_settings.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "api/durations.h"

@@ -65,12 +65,11 @@ struct NeedsOfCommand {
     void operator()(const ConsulTransact& command) const {
         for (const ConsulOperation& operation : command.operations) (*this)(operation);
     }
-    // What a tree holds beyond the caller's rights is left out of the answer.
     void operator()(const ConsulOperation& operation) const {
         using Verb = ConsulOperation::Verb;
         const bool is_tree = operation.names_a_tree();
         if (!operation.writes())
-            return key(verb::read, operation.key, is_tree ? Kind::some : Kind::name);
+            return key(verb::read, operation.key, is_tree ? Kind::prefix : Kind::name);
         key(verb::write, operation.key, is_tree ? Kind::prefix : Kind::name);
         if (operation.verb == Verb::cas || operation.verb == Verb::remove_cas)
             key(verb::read, operation.key);
@@ -111,7 +110,7 @@ struct NeedsOfCommand {
 
     // The cluster does these by itself, and no route leads to them.
     template <OneOf<LeaderStart, ExpireSession, ExpireSessions, LeaveQueue, EndLockDelay,
-                    PinMembers, RaiseLevel, NoteTokenUses>
+                    EndKeyDelays, PinMembers, RaiseLevel, NoteTokenUses>
                   Own>
     void operator()(const Own&) const {}
 };

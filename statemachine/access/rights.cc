@@ -88,6 +88,12 @@ std::optional<Rights::Grant> Rights::find(Fits fits) const {
     return std::nullopt;
 }
 
+Revision Rights::revision() const {
+    Revision latest = identity_->revision;
+    for (const auto& policy : policies_) latest = std::max(latest, policy->revision);
+    return latest;
+}
+
 bool Rights::has_everything() const {
     for (const Realm realm : {Realm::config, Realm::locks, Realm::members}) {
         for (unsigned one = 1; one <= verb::backup; one *= 2) {

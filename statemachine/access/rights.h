@@ -59,6 +59,7 @@ public:
     bool is_operator() const { return is_operator_; }
     // Every verb on every name, as before access control.
     bool has_everything() const;
+    Revision revision() const;  // Of the latest change of the identity or of one of its policies.
 
     struct Grant {
         const Policy* policy{};

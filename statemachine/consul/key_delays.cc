@@ -7,41 +7,32 @@
 namespace gavel::statemachine {
 
 void KeyDelays::begin(Step& step, const std::string& key, DurationMs delay) {
-    if (delay <= 0) return;
-    const TimeMs ends = step.age_clock + delay;
-    if (const auto present = by_key_.find(key); present != by_key_.end()) {
-        if (present->second->ends >= ends) return;
-        forget(step, present);
-    }
-    auto row = std::make_shared<const KeyDelay>(KeyDelay{key, ends});
+    if (delay <= 0 || covers(key)) return;
+    auto row = std::make_shared<const KeyDelay>(KeyDelay{key, step.revision, delay});
     step.rows.put(delay_row(key), row);
     load(std::move(row));
 }
 
-void KeyDelays::expire(Step& step) {
-    for (std::size_t i = 0; i < 2 * consul_operations_max && !by_end_.empty(); ++i) {
-        const auto [ends, key] = *by_end_.begin();
-        if (ends > step.age_clock) return;
-        forget(step, by_key_.find(key));
+void KeyDelays::end(Step& step, const EndKeyDelays& command) {
+    const auto over = by_end_.extract(command);
+    if (over.empty()) return;
+    for (const Ptr<KeyDelay>& delay : over.mapped()) {
+        step.rows.erase(delay_row(delay->key), row_hash(delay_row(delay->key), delay));
+        by_key_.erase(delay->key);
     }
 }
 
-void KeyDelays::forget(Step& step, ByKey::iterator at) {
-    const Ptr<KeyDelay> delay = at->second;
-    step.rows.erase(delay_row(delay->key), row_hash(delay_row(delay->key), delay));
-    by_end_.erase({delay->ends, delay->key});
-    by_key_.erase(at);
-}
-
-bool KeyDelays::covers(std::string_view key, TimeMs age_clock) const {
-    const auto at = by_key_.find(key);
-    return at != by_key_.end() && at->second->ends > age_clock;
+std::vector<EndKeyDelays> KeyDelays::ends() const {
+    std::vector<EndKeyDelays> all;
+    all.reserve(by_end_.size());
+    for (const auto& [end, delays] : by_end_) all.push_back(end);
+    return all;
 }
 
 void KeyDelays::load(Ptr<KeyDelay> delay) {
-    const std::string_view key = delay->key;
-    const TimeMs ends = delay->ends;
-    if (by_key_.emplace(key, std::move(delay)).second) by_end_.emplace(ends, key);
+    if (!by_key_.emplace(delay->key, delay).second) return;
+    const EndKeyDelays end{delay->begun, delay->delay};
+    by_end_[end].push_back(std::move(delay));
 }
 
 void KeyDelays::append_rows(std::vector<Row>& rows) const {
@@ -49,7 +40,9 @@ void KeyDelays::append_rows(std::vector<Row>& rows) const {
 }
 
 void KeyDelays::check_invariants() const {
-    invariant(by_key_.size() == by_end_.size(), "each delay of a key has its turn to expire");
+    std::size_t count = 0;
+    for (const auto& [end, delays] : by_end_) count += delays.size();
+    invariant(count == by_key_.size(), "each delay of a key has its end");
 }
 
 }  // namespace gavel::statemachine

@@ -45,8 +45,7 @@ private:
     Verdict first_look(const ConsulOperation& one) const {
         if (one.key.empty() && one.verb != Verb::remove_tree && one.verb != Verb::prune)
             return Verdict::no_key;
-        const bool is_delayed =
-            one.verb == Verb::lock && tables_.delays.covers(one.key, step_.age_clock);
+        const bool is_delayed = one.verb == Verb::lock && tables_.delays.covers(one.key);
         return is_delayed ? Verdict::delayed : Verdict::done;
     }
 
@@ -63,7 +62,8 @@ private:
             case Verb::lock:
                 return lock(one, key);
             case Verb::unlock:
-                if (holder == 0 || holder != one.session) return {Verdict::not_holder, holder};
+                if (holder != one.session || !tables_.sessions.contains(holder))
+                    return {Verdict::not_holder, holder};
                 return put(one, key, {.flags = one.flags, .lock_index = key->marks.lock_index});
             case Verb::remove_cas:
                 if (key && revision != one.index) return {Verdict::stale, revision};
@@ -90,10 +90,9 @@ private:
 
     // A put that changes nothing wakes nobody.
     Judged put(const ConsulOperation& one, const Ptr<KeyValue>& key, const KeyMarks& marks) {
-        if (key && key->marks == marks && key->value == one.value) return tell(key);
-        const SessionId ephemeral_with = key && marks.holder == 0 ? key->session : 0;
-        return tell(
-            draft_.put({one.key, one.value, one.content_type, ephemeral_with, one.schema}, marks));
+        if (key && key->marks == marks && key->value == one.value && key->session == 0)
+            return tell(key);
+        return tell(draft_.put({one.key, one.value, one.content_type, 0, one.schema}, marks));
     }
 
     Judged lock(const ConsulOperation& one, const Ptr<KeyValue>& key) {
@@ -109,8 +108,11 @@ private:
     Judged check(const ConsulOperation& one, const Ptr<KeyValue>& key) {
         if (one.verb == Verb::check_index && key->modified != one.index)
             return {Verdict::stale, key->modified};
-        if (one.verb == Verb::check_session && key->marks.holder != one.session)
-            return {Verdict::not_holder, key->marks.holder};
+        // The keys of a session that has ended may take several commands to be freed.
+        const SessionId holder =
+            tables_.sessions.contains(key->marks.holder) ? key->marks.holder : 0;
+        if (one.verb == Verb::check_session && holder != one.session)
+            return {Verdict::not_holder, holder};
         if (one.verb == Verb::get) bytes_got_ += key->value.size();
         return tell(key);
     }

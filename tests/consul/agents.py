@@ -39,7 +39,8 @@ class Agent:
         return self.call('GET', f'kv/{key}')[0]
 
     def open_session(self, **fields: object) -> str:
-        return str(self.call('PUT', 'session/create', {'LockDelay': 0, **fields})['ID'])
+        fields.setdefault('LockDelay', 0)
+        return str(self.call('PUT', 'session/create', fields)['ID'])
 
 
 def index_of(answer: Answer) -> int:
@@ -75,7 +76,7 @@ class Agents(Guarded):
         return Agent(self.ports[self.members[number].name], token)
 
     def lose_leader(self, spares_first: bool = False) -> None:
-        """Kills it, and starts it again once another leads. A client that knows one address is at the first."""
+        """Kills it, and starts it again once another leads. Clients are at the first member."""
         def leads_elsewhere() -> bool:
             if self.leader() is not self.members[0]:
                 return True
@@ -124,5 +125,6 @@ def losing_leaders(cluster: Agents, pause: float = 0.5) -> Iterator[list[None]]:
 def output_of(command: Sequence[str | Path], seconds: float = 120, **more: Any) -> str:
     ran = subprocess.run(command, text=True, stdin=subprocess.DEVNULL, capture_output=True, timeout=seconds,
                          **more)
-    assert ran.returncode == 0, f'{command} ended with {ran.returncode}: {ran.stdout[-4000:]}{ran.stderr[-4000:]}'
+    said = ran.stdout[-4000:] + ran.stderr[-4000:]
+    assert ran.returncode == 0, f'{command} ended with {ran.returncode}: {said}'
     return str(ran.stdout)

@@ -22,7 +22,8 @@ class Side:
     indexes: list[str] = field(default_factory=list)
 
     def filled(self, text: str) -> str:
-        return re.sub(r'<([si])(\d+)>', lambda m: (self.sessions if m[1] == 's' else self.indexes)[int(m[2])], text)
+        told = {'s': self.sessions, 'i': self.indexes}
+        return re.sub(r'<([si])(\d+)>', lambda found: told[found[1]][int(found[2])], text)
 
     def numbered(self, index: re.Match[str]) -> str:
         if index[2] not in self.indexes:
@@ -42,7 +43,8 @@ class Side:
             assert ids == sorted(ids)
             text = str(sorted(re.findall(r'\{.*?\}', text)))
         fields = [answer.headers.get(name) for name in FIELDS]
-        return answer, f'{answer.status} {fields} {"X-Consul-Index" in answer.headers} {re.sub(INDEX, self.numbered, text)}'
+        has_index = 'X-Consul-Index' in answer.headers
+        return answer, f'{answer.status} {fields} {has_index} {re.sub(INDEX, self.numbered, text)}'
 
     def clear(self) -> None:
         for session in self.sessions:

@@ -9,9 +9,11 @@ NAMES = ['a', 'a/', 'a/b', 'a/b/c', 'a/c', 'ab', 'b', 'b c+d', 'ü/<&>']
 ONLY_IN_TRANSACTIONS = ['a//b', 'a/./b', 'a/..']
 PREFIXES = ['', 'a', 'a/', 'a/b', 'b', 'none']
 VALUES = [b'', b'v', b'w', b'{"a": 1}', b'\0\xff<']
-VERBS = ['set', 'cas', 'lock', 'unlock', 'get', 'get-tree', 'check-index', 'check-session', 'check-not-exists',
-         'delete', 'delete-tree', 'delete-cas']
-NO_SESSIONS = ['11111111-1111-1111-1111-111111111111', 'nonsense', '', '1111111111111111111111111111111111111']
+VERBS = [
+    'set', 'cas', 'lock', 'unlock', 'get', 'get-tree', 'check-index', 'check-session', 'check-not-exists',
+    'delete', 'delete-tree', 'delete-cas']
+NO_SESSIONS = [
+    '11111111-1111-1111-1111-111111111111', 'nonsense', '', '1111111111111111111111111111111111111']
 
 
 @dataclass
@@ -45,16 +47,19 @@ class Drawing:
         return f'<s{self.chance.randrange(max(self.sessions - 3, 0), self.sessions)}>'
 
     def index(self, key: str) -> str:
-        return self.chance.choice([self.indexes.get(key, '0')] * 4 + ['0', '1', *list(self.indexes.values())[:1]])
+        return self.chance.choice([self.indexes.get(key, '0')] * 4 +
+                                  ['0', '1', *list(self.indexes.values())[:1]])
 
     def flags(self) -> int:
         return self.chance.choice([0, 0, 7, 16210313421097356768, 2**64 - 1])
 
     def at_key(self, method: str, key: str, query: list[str], body: bytes = b'') -> Drawn:
         if self.rarely():
-            query.append(self.chance.choice([
-                'pretty', 'dc=dc1', 'dc=other', 'dc=', 'ns=a', 'wait=5', 'wait=1m3.5s', 'index=-1', 'index=0', 'stale',
-                'stale&consistent', 'consistent=', 'flags=x', f'flags={2**64}', 'cas=', 'unknown=1', 'token=t']))
+            query.append(
+                self.chance.choice([
+                    'pretty', 'dc=dc1', 'dc=other', 'dc=', 'ns=a', 'wait=5', 'wait=1m3.5s', 'index=-1',
+                    'index=0', 'stale', 'stale&consistent', 'consistent=', 'flags=x', f'flags={2**64}',
+                    'cas=', 'unknown=1', 'token=t']))
         self.chance.shuffle(query)
         return Drawn(method, f'kv/{quote(key, safe=self.chance.choice(["/", ""]))}?{"&".join(query)}', body)
 
@@ -67,8 +72,9 @@ class Drawing:
         return self.at_key('PUT', key, query, self.chance.choice(VALUES))
 
     def get(self) -> Drawn:
-        way = self.chance.choice(['', '', '', 'raw', 'recurse', 'recurse=false&raw', 'keys', 'keys&recurse',
-                                  'keys&separator=/', 'keys&separator=b', 'keys&separator=/b', 'keys&separator='])
+        way = self.chance.choice([
+            '', '', '', 'raw', 'recurse', 'recurse=false&raw', 'keys', 'keys&recurse', 'keys&separator=/',
+            'keys&separator=b', 'keys&separator=/b', 'keys&separator='])
         return self.at_key('GET', self.key(NAMES if way in ('', 'raw') else PREFIXES), [way])
 
     def remove(self) -> Drawn:
@@ -81,8 +87,10 @@ class Drawing:
         key = self.key(PREFIXES if verb.endswith('tree') else NAMES + ONLY_IN_TRANSACTIONS)
         if self.rarely() and verb != 'delete-tree':
             key = ''
-        return {'KV': {'Verb': verb, 'Key': key, 'Value': base64.b64encode(self.chance.choice(VALUES)).decode(),
-                       'Flags': self.flags(), 'Index': f'#{self.index(key)}#', 'Session': self.session()}}
+        return {
+            'KV': {
+                'Verb': verb, 'Key': key, 'Value': base64.b64encode(self.chance.choice(VALUES)).decode(),
+                'Flags': self.flags(), 'Index': f'#{self.index(key)}#', 'Session': self.session()}}
 
     def transact(self) -> Drawn:
         operations = [self.operation() for _ in range(self.chance.choice([0, 1, 1, 1, 1, 2, 2, 2, 3, 5]))]
@@ -93,7 +101,8 @@ class Drawing:
             'Name': ['s', '<ü>'], 'Behavior': ['release', 'delete', ''], 'TTL': ['', '0s', '600.0s', '24h'],
             'Checks': [[], ['serfHealth']], 'Node': ['n1', 'N1'], 'Unknown': [1]}
         wrong: dict[str, list[object]] = {
-            'Behavior': ['foo'], 'TTL': ['5s', '25h', 'foo', '15'], 'Checks': [['nope']], 'Node': ['', 'nope']}
+            'Behavior': ['foo'], 'TTL': ['5s', '25h', 'foo', '15'], 'Checks': [['nope']],
+            'Node': ['', 'nope']}
         fields = {name: self.chance.choice(wrong[name] if name in wrong and self.rarely() else values)
                   for name, values in usual.items() if self.chance.random() < 0.6}
         fields['LockDelay'] = self.chance.choice([0, 0, '0s', 60, '1m', 60_000_000_000])
@@ -101,6 +110,7 @@ class Drawing:
         return Drawn('PUT', 'session/create', json.dumps(spelled).encode())
 
     def use_session(self) -> Drawn:
-        method, target = self.chance.choice([('PUT', 'destroy/'), ('PUT', 'destroy/'), ('PUT', 'renew/'), ('GET', 'info/'),
-                                             ('GET', 'renew/'), ('GET', 'list'), ('GET', 'node/n1')])
+        method, target = self.chance.choice([('PUT', 'destroy/'), ('PUT', 'destroy/'), ('PUT', 'renew/'),
+                                             ('GET', 'info/'), ('GET', 'renew/'), ('GET', 'list'),
+                                             ('GET', 'node/n1')])
         return Drawn(method, f'session/{target}{self.session() if target.endswith("/") else ""}')

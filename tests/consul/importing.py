@@ -28,8 +28,10 @@ def keys_of(agent: Agent) -> dict[str, tuple[bytes, int]]:
 def test_from_consul_everything_is_kept(run: Run) -> None:
     with Agents(run) as cluster, consul(cluster.folder) as real:
         for at in range(0, 3_200, 64):
-            real.call('PUT', 'txn', [{'KV': {'Verb': 'set', 'Key': f'many/{n}', 'Flags': n % 2}} for n in range(at, at + 64)])
-        real.call('PUT', 'txn', [{'KV': {'Verb': 'set', 'Key': key, 'Value': 'AP8='}} for key in ('a/', 'a//b', 'ü ?#%')])
+            real.call('PUT', 'txn', [{'KV': {'Verb': 'set', 'Key': f'many/{n}', 'Flags': n % 2}}
+                                     for n in range(at, at + 64)])
+        real.call('PUT', 'txn',
+                  [{'KV': {'Verb': 'set', 'Key': key, 'Value': 'AP8='}} for key in ('a/', 'a//b', 'ü ?#%')])
         for key in 'large', 'flagged?flags=18446744073709551615':
             real.call('PUT', f'kv/{key}', os.urandom(512 << 10))
         export = output_of([unpacked('usr/bin/consul'), 'kv', 'export', f'-http-addr=127.0.0.1:{real.port}'])
@@ -65,9 +67,11 @@ def test_from_etcd_keys_of_leases_stay_behind(run: Run) -> None:
         told = cluster.gavel('import etcd - --skip-unfit -o json', typed=export)
         assert json.loads(told[told.index('{'):])['ephemeral'] == 1
         cluster.gavel('import etcd - --from /app/ --to copy/', typed=export)
-        assert {key: value for key, (value, _) in keys_of(cluster.agent()).items()} == {
-            'app/a': b'{"n": 1}', 'app/b': 'ü'.encode(), 'app/empty': b'', 'copy/a': b'{"n": 1}', 'copy/empty': b''}
-        assert 'cut it short' in cluster.gavel('import etcd -', 125, etcdctl('get', '--prefix', '', '-w', 'json', '--limit=1'))
+        copied = {'a': b'{"n": 1}', 'b': 'ü'.encode(), 'empty': b''}
+        assert keys_of(cluster.agent()) == {f'{tree}/{name}': (value, 0) for name, value in copied.items()
+                                            for tree in ('app', 'copy')}
+        assert 'cut it short' in cluster.gavel('import etcd -', 125,
+                                               etcdctl('get', '--prefix', '', '-w', 'json', '--limit=1'))
         assert 'consul kv export' in cluster.gavel('import consul -', 125, export)
 
 
@@ -81,3 +85,51 @@ def test_from_zookeeper_znodes_become_keys(run: Run) -> None:
         assert {key: value for key, (value, _) in keys_of(cluster.agent()).items()} == {
             'app': b'top', 'app/db/host': b'db1', 'app/empty': b'', 'app/bytes': b'\0\xff', 'db/host': b'db1'}
         assert 'ZooKeeper at' in cluster.gavel(f'import zookeeper 127.0.0.1:{cluster.agent().port}', 125)
+
+
+def export_of(**entries: tuple[str, int]) -> str:
+    """An underscore in a name stands for a slash."""
+    return json.dumps([{'key': name.replace('_', '/'), 'flags': flags,
+                        'value': base64.b64encode(value.encode()).decode()}
+                       for name, (value, flags) in entries.items()])
+
+
+def test_names_flags_and_types_come_out_as_meant(run: Run) -> None:
+    with Agents(run) as cluster:
+        agent = cluster.agent()
+        command = f'import consul - --consul-endpoint 127.0.0.1:{agent.port}'
+        export = export_of(app=('1', 0), app_a=('2', 0), apple=('3', 0))
+        cluster.anonymous.call('PUT', 'schemas/new/', {'type': 'integer'})
+        assert agent.call('PUT', 'kv/new/a?flags=7', b'2')
+        assert 'no key at or below ap' in cluster.gavel(f'{command} --from ap', 121, export)
+        assert 'other flags' in cluster.gavel(f'{command} --from app --to new/', 120, export)
+        cluster.gavel('import consul - --from app --to new --overwrite', 115, export)
+        cluster.gavel(f'{command} --from app --to new/ --overwrite', typed=export)
+        cluster.gavel('import consul - --from apple --to new/b', typed=export)
+        assert keys_of(agent) == {'new': (b'1', 0), 'new/a': (b'2', 0), 'new/b': (b'3', 0)}
+
+        held = json.dumps([{'Key': 'held', 'Value': 'eA==', 'Session': 'any'}])
+        assert 'held: it belongs to a session' in cluster.gavel(command, typed=held)
+        assert 'copied 1 key' in cluster.gavel(f'{command} --with-ephemeral', typed=held)
+
+
+def test_nothing_is_replaced_unseen_or_elsewhere(run: Run) -> None:
+    with Agents(run) as cluster, Agents(run) as other:
+        command = 'import consul - --consul-endpoint 127.0.0.1:'
+        for ours, theirs in (cluster, other), (other, cluster):
+            assert 'another cluster' in ours.gavel(f'{command}{theirs.agent().port}', 125,
+                                                   export_of(a=('', 1)))
+
+        command += str(cluster.agent().port)
+        cluster.close()
+        cluster.root.call('PUT', 'config/w/k', 1)
+        cluster.root.call('PUT', 'quotas/full/', {'keys': 0})
+        token = cluster.enrol('ann', {'config': 'w/', 'allow': ['write']},
+                              {'config': 'full/', 'allow': ['read', 'write']}).token
+        (cluster.folder / 'token').write_text(token)
+        for flags in 0, 1:
+            said = cluster.gavel(command, 117, export_of(w_k=('2', flags)), GAVEL_TOKEN_FILE='token')
+            assert 'w/k' in said, said
+            assert 'quota-exceeded' in cluster.gavel(command, 116, export_of(full_k=('', flags)),
+                                                     GAVEL_TOKEN_FILE='token')
+        assert cluster.root.call('GET', 'config/w/k') == 1

@@ -19,7 +19,8 @@ def repeat_through_losses(run: Run, work: Callable[[Agents, int], object]) -> No
 
 
 def test_python3_consul(run: Run) -> None:
-    repeat_through_losses(run, lambda _, port: output_of(['/usr/bin/python3', CLIENTS / 'in_python.py', str(port)]))
+    command = ['/usr/bin/python3', str(CLIENTS / 'in_python.py')]
+    repeat_through_losses(run, lambda _, port: output_of([*command, str(port)]))
 
 
 def test_consul_of_npm(run: Run) -> None:
@@ -27,16 +28,20 @@ def test_consul_of_npm(run: Run) -> None:
 
 
 def test_ansible(run: Run) -> None:
-    repeat_through_losses(run, lambda cluster, port: output_of(
-        ['ansible-playbook', CLIENTS / 'playbook.yml', '-e', f'agent_port={port} ansible_python_interpreter=/usr/bin/python3'],
-        300, env={**os.environ, 'HOME': str(cluster.folder), 'LC_ALL': 'C.UTF-8'}))
+    def work(cluster: Agents, port: int) -> None:
+        variables = f'agent_port={port} ansible_python_interpreter=/usr/bin/python3'
+        output_of(['ansible-playbook', CLIENTS / 'playbook.yml', '-e', variables], 300,
+                  env={**os.environ, 'HOME': str(cluster.folder), 'LC_ALL': 'C.UTF-8'})
+
+    repeat_through_losses(run, work)
 
 
 def test_crypt(run: Run) -> None:
     def work(cluster: Agents, port: int) -> None:
         def crypt(verb: str, *words: str) -> str:
-            return output_of(['crypt-xordataexchange', verb, '-backend', 'consul', '-endpoint', f'127.0.0.1:{port}',
-                              '-plaintext', *words])
+            return output_of([
+                'crypt-xordataexchange', verb, '-backend', 'consul', '-endpoint', f'127.0.0.1:{port}',
+                '-plaintext', *words])
 
         value = os.urandom(8).hex()
         (cluster.folder / 'value').write_text(value)

@@ -26,8 +26,8 @@ def unpacked(path: str) -> Path:
 @contextlib.contextmanager
 def serving(command: Sequence[str | Path], log: Path, serves: Callable[[], object],
             **more: Any) -> Iterator[subprocess.Popen[bytes]]:
-    with open(log, 'ab') as into, subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=into, stderr=into,
-                                                   **more) as process:
+    with open(log, 'ab') as into, subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=into,
+                                                   stderr=into, **more) as process:
         try:
             await_that(f'{log.stem} serves', lambda: process.poll() is not None or serves(), 120)
             assert process.poll() is None
@@ -53,7 +53,8 @@ def consul(folder: Path) -> Iterator[Agent]:
         'ports': {'http': port, 'dns': -1, 'server': raft, 'serf_lan': gossip, 'serf_wan': -1},
         'performance': {'raft_multiplier': 1}}))
     command: list[str | Path] = [unpacked('usr/bin/consul'), 'agent', '-config-file', folder / 'consul.json']
-    with serving(command, folder / 'consul.log', lambda: b'passing' in Agent(port).ask('GET', 'health/node/n1').body):
+    with serving(command, folder / 'consul.log',
+                 lambda: b'passing' in Agent(port).ask('GET', 'health/node/n1').body):
         yield Agent(port)
 
 
@@ -61,9 +62,10 @@ def consul(folder: Path) -> Iterator[Agent]:
 def etcd(folder: Path) -> Iterator[int]:
     port, peer = free_ports(2)
     clients, peers = f'http://127.0.0.1:{port}', f'http://127.0.0.1:{peer}'
-    command = [str(unpacked('usr/bin/etcd')), f'--data-dir={folder}/etcd', f'--initial-cluster=default={peers}',
-               f'--listen-client-urls={clients}', f'--advertise-client-urls={clients}',
-               f'--listen-peer-urls={peers}', f'--initial-advertise-peer-urls={peers}']
+    command = [
+        str(unpacked('usr/bin/etcd')), f'--data-dir={folder}/etcd', f'--initial-cluster=default={peers}',
+        f'--listen-client-urls={clients}', f'--advertise-client-urls={clients}',
+        f'--listen-peer-urls={peers}', f'--initial-advertise-peer-urls={peers}']
     with serving(command, folder / 'etcd.log',
                  lambda: ask(http.client.HTTPConnection('127.0.0.1', port, timeout=9), 'GET', '/health').ok):
         yield port
@@ -72,8 +74,9 @@ def etcd(folder: Path) -> Iterator[int]:
 @contextlib.contextmanager
 def zookeeper(folder: Path) -> Iterator[int]:
     port, = free_ports(1)
-    (folder / 'zoo.cfg').write_text(f'dataDir={folder}/zookeeper\nclientPortAddress=127.0.0.1\nclientPort={port}\n'
-                                    'admin.enableServer=false\n')
+    (folder / 'zoo.cfg').write_text(
+        f'dataDir={folder}/zookeeper\nclientPortAddress=127.0.0.1\nclientPort={port}\n'
+        'admin.enableServer=false\n')
     command = ['java', '-Xmx256m', '-cp', '/usr/share/java/zookeeper.jar',
                'org.apache.zookeeper.server.ZooKeeperServerMain', f'{folder}/zoo.cfg']
     with serving(command, folder / 'zookeeper.log', lambda: is_listened_on(port)):

@@ -21,7 +21,7 @@ from ports import free_ports
 
 PROGRAMS = '/usr/lib/postgresql/15/bin'
 # initdb refuses root.
-USER: dict[str, Any] = {'user': 'postgres', 'group': 'postgres', 'extra_groups': []} if os.geteuid() == 0 else {}
+USER: dict[str, Any] = {} if os.geteuid() else {'user': 'postgres', 'group': 'postgres', 'extra_groups': []}
 
 
 @contextlib.contextmanager
@@ -33,8 +33,8 @@ def haproxy(cluster: Agents) -> Iterator[int]:
         settings = settings.replace(f'10.0.0.{number + 1}:8500 port 7400',
                                     f'127.0.0.1:{cluster.agent(number).port} port {member.port}')
     (cluster.folder / 'haproxy.cfg').write_text(settings)
-    with serving(['/usr/sbin/haproxy', '-db', '-f', cluster.folder / 'haproxy.cfg'], cluster.folder / 'haproxy.log',
-                 lambda: Agent(port).ask('GET', 'kv/?keys').ok):
+    with serving(['/usr/sbin/haproxy', '-db', '-f', cluster.folder / 'haproxy.cfg'],
+                 cluster.folder / 'haproxy.log', lambda: Agent(port).ask('GET', 'kv/?keys').ok):
         yield port
 
 
@@ -56,12 +56,14 @@ class Patroni:
                 'pg_hba': ['host all all 127.0.0.1/32 trust', 'host replication all 127.0.0.1/32 trust']},
             'postgresql': {
                 'listen': address, 'connect_address': address, 'data_dir': 'data', 'bin_dir': PROGRAMS,
-                'pgpass': str(self.folder / 'pgpass'), 'parameters': {'unix_socket_directories': '.', 'fsync': 'off'},
+                'pgpass': str(self.folder / 'pgpass'),
+                'parameters': {'unix_socket_directories': '.', 'fsync': 'off'},
                 'authentication': {'superuser': {'username': 'postgres', 'password': 'x'},
                                    'replication': {'username': 'copier', 'password': 'x'}}}}))
 
     def alone(self) -> contextlib.AbstractContextManager[subprocess.Popen[bytes]]:
-        return serving(['patroni', self.settings], self.log, lambda: self.state('/liveness') is not None, cwd=self.folder, **USER)
+        return serving(['patroni', self.settings], self.log, lambda: self.state('/liveness') is not None,
+                       cwd=self.folder, **USER)
 
     @contextlib.contextmanager
     def running(self) -> Iterator[subprocess.Popen[bytes]]:
@@ -86,7 +88,9 @@ class Patroni:
         return output_of(['patronictl', '-c', self.settings, *words])
 
     def sql(self, statement: str) -> str:
-        return output_of([f'{PROGRAMS}/psql', '-XAt', '-h127.0.0.1', f'-p{self.port}', '-Upostgres', '-c', statement]).strip()
+        return output_of([
+            f'{PROGRAMS}/psql', '-XAt', '-h127.0.0.1', f'-p{self.port}', '-Upostgres', '-c',
+            statement]).strip()
 
     def await_rounds(self, count: int) -> None:
         enough = self.log.read_text().count('no action') + count
@@ -94,7 +98,8 @@ class Patroni:
 
 
 def test_patroni_keeps_postgresql_available(run: Run) -> None:
-    with Agents(run) as cluster, haproxy(cluster) as port, contextlib.ExitStack() as stays, contextlib.ExitStack() as dies:
+    with Agents(run) as cluster, haproxy(cluster) as port, \
+            contextlib.ExitStack() as stays, contextlib.ExitStack() as dies:
         cluster.folder.chmod(0o755)
         first, second = (Patroni(name, cluster.folder, port) for name in ('p1', 'p2'))
         stays.enter_context(first.running())
@@ -116,7 +121,8 @@ def test_patroni_keeps_postgresql_available(run: Run) -> None:
 
         first.control('edit-config', '--force', '--pg', 'work_mem=7MB')
         cluster.lose_leader()
-        await_that('both have the setting', lambda: first.sql('show work_mem') == second.sql('show work_mem') == '7MB')
+        await_that('both have the setting',
+                   lambda: first.sql('show work_mem') == second.sql('show work_mem') == '7MB')
         first.control('pause', '--wait')
         cluster.lose_leader()
         assert first.state()['pause'] and second.state()['pause']

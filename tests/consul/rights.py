@@ -49,7 +49,8 @@ def test_a_token_reaches_what_its_policy_covers(run: Run) -> None:
         assert listed.json() == ['app/a'] and listed.headers['X-Consul-Results-Filtered-By-ACLs'] == 'true'
         assert ann.ask('GET', 'kv/s?recurse').status == 404
         refused = ann.ask('PUT', 'txn', [{'KV': {'Verb': 'set', 'Key': key}} for key in ('app/b', 'b')])
-        assert refused.status == 409 and refused.json()['Errors'] == [{'OpIndex': 1, 'What': 'Permission denied'}]
+        assert refused.status == 409
+        assert refused.json()['Errors'] == [{'OpIndex': 1, 'What': 'Permission denied'}]
 
         session = ann.open_session()
         assert ann.call('PUT', f'kv/app/a?acquire={session}') and bob.call('GET', 'session/list') == []
@@ -64,8 +65,22 @@ def test_a_blocking_query_ends_with_its_token(run: Run) -> None:
         cluster.narrow()
         caller = cluster.enrol('ann', APP)
         ann = cluster.agent(token=caller.token)
-        index = index_of(ann.ask('GET', 'kv/app/a'))
-        waits = [pool.submit(ann.ask, 'GET', f'kv/{what}index={index}') for what in ('app/a?', '?recurse&')]
+        waits = [pool.submit(ann.ask, 'GET', f'{target}&index={index_of(ann.ask("GET", target))}')
+                 for target in ('kv/app/a?raw', 'kv/?recurse')]
         await_that('both wait', lambda: b'\ngavel_http_waiting 2' in cluster.root.ask('GET', '/metrics').body)
         cluster.revoke(caller)
         assert [wait.result(30).status for wait in waits] == [403, 403]
+
+
+def test_other_rights_raise_the_index_of_a_tree(run: Run) -> None:
+    with Agents(run) as cluster, ThreadPoolExecutor() as pool:
+        cluster.close()
+        ann = cluster.agent(token=cluster.enrol('ann', APP).token)
+        for key in 'other/a', 'app/a':
+            cluster.root.call('PUT', f'config/{key}', 1)
+        index = index_of(ann.ask('GET', 'kv/?keys'))
+        wait = pool.submit(ann.ask, 'GET', f'kv/?keys&index={index}')
+        await_that('it waits', lambda: b'\ngavel_http_waiting 1' in cluster.root.ask('GET', '/metrics').body)
+        cluster.allow('ann', {'config': 'other/', 'allow': ['read']})
+        assert wait.result(30).json() == ['other/a'] and index_of(wait.result()) > index
+        assert ann.ask('PUT', 'txn', [{'KV': {'Verb': 'get-tree', 'Key': 'other'}}]).status == 409

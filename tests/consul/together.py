@@ -21,7 +21,9 @@ def test_a_key_is_the_same_through_both(run: Run) -> None:
         assert own.call('GET', 'config/app/a?meta=true')['consul']['flags'] == '18446744073709551615'
 
         with ThreadPoolExecutor() as pool:
-            waits = [pool.submit(agent.call, 'GET', f'kv/{what}index={first}') for what in ('app/a?', 'app/?recurse&')]
+            waits = [
+                pool.submit(agent.call, 'GET', f'kv/{what}index={first}')
+                for what in ('app/a?', 'app/?recurse&')]
             second = own.call('PUT', 'config/app/a', 2, If_Match=f'"{first}"')['revision']
             for wait in waits:
                 entry, = wait.result(30)
@@ -29,7 +31,8 @@ def test_a_key_is_the_same_through_both(run: Run) -> None:
         assert agent.call('PUT', f'kv/app/a?cas={second}', b'3')
         assert [each['version'] for each in own.call('GET', 'history?key=app/a')['changes']] == [3, 2, 1]
         own.call('POST', 'rollback', {'key': 'app/a', 'to_revision': first})
-        assert agent.ask('GET', 'kv/app/a?raw').body == b'{"n": 1}' and agent.entry('app/a')['Flags'] == 2**64 - 1
+        assert agent.ask('GET', 'kv/app/a?raw').body == b'{"n": 1}'
+        assert agent.entry('app/a')['Flags'] == 2**64 - 1
 
 
 def test_the_lock_of_a_key_stands_apart_from_a_lock_of_that_name(run: Run) -> None:
@@ -44,7 +47,8 @@ def test_the_lock_of_a_key_stands_apart_from_a_lock_of_that_name(run: Run) -> No
         assert own.call('GET', 'locks/deploy')['held']
         cluster.stop(signal.SIGKILL)
         cluster.start()
-        assert agent.call('PUT', f'kv/deploy?acquire={agent.open_session()}') is False, 'the lock-delay is stored'
+        late = agent.open_session()
+        assert agent.call('PUT', f'kv/deploy?acquire={late}') is False, 'the lock-delay is stored'
 
 
 def test_quotas_and_schemas_hold(run: Run) -> None:
@@ -55,7 +59,8 @@ def test_quotas_and_schemas_hold(run: Run) -> None:
         assert agent.call('PUT', 'kv/few/a') and agent.call('PUT', 'kv/numbers/a', b'7')
         session = agent.open_session()
         for key, status, code in ('few/b', 500, b'quota-exceeded'), ('numbers/', 400, b'schema-violation'):
-            for answer in (agent.ask('PUT', f'kv/{key}', b'x'), agent.ask('PUT', f'kv/{key}?acquire={session}', b'x'),
+            for answer in (agent.ask('PUT', f'kv/{key}', b'x'),
+                           agent.ask('PUT', f'kv/{key}?acquire={session}', b'x'),
                            agent.ask('PUT', 'txn', [{'KV': {'Verb': 'set', 'Key': key, 'Value': 'eA=='}}])):
                 assert answer.status == status and answer.body.startswith(code), answer
 
@@ -64,11 +69,13 @@ def test_names_that_only_consul_has_collide_with_nothing(run: Run) -> None:
     with Agents(run) as cluster:
         agent, own = cluster.agent(), cluster.anonymous
         names = ['/t/a', 't/', 't/../a', 't//a', 't/a', 't/a/']
-        agent.call('PUT', 'txn', [{'KV': {'Verb': 'set', 'Key': name, 'Value': base64.b64encode(name.encode()).decode()}}
-                                  for name in names])
+        agent.call('PUT', 'txn',
+                   [{'KV': {'Verb': 'set', 'Key': name, 'Value': base64.b64encode(name.encode()).decode()}}
+                    for name in names])
         cluster.stop(signal.SIGKILL)
         cluster.start()
-        assert [base64.b64decode(each['Value']).decode() for each in agent.call('GET', 'kv/?recurse')] == names
+        assert [base64.b64decode(each['Value']).decode()
+                for each in agent.call('GET', 'kv/?recurse')] == names
         assert own.ask('GET', 'config/t/a').body == b't/a'
         listed, cursor = [], ''
         for _ in names:
@@ -96,7 +103,8 @@ def test_a_session_ends_after_twice_its_ttl_or_with_its_member(run: Run) -> None
         agent, began = cluster.agent(), time.monotonic()
         brief = agent.open_session(TTL='2s', Behavior='delete')
         assert agent.call('PUT', f'kv/brief?acquire={brief}')
-        assert agent.ask('GET', f'kv/brief?index={agent.entry("brief")["ModifyIndex"]}&wait=50s').status == 404
+        index = agent.entry('brief')['ModifyIndex']
+        assert agent.ask('GET', f'kv/brief?index={index}&wait=50s').status == 404
         assert time.monotonic() - began >= 4
 
         other = cluster.agent(1)
@@ -104,7 +112,10 @@ def test_a_session_ends_after_twice_its_ttl_or_with_its_member(run: Run) -> None
         kept = {other.open_session(Checks=[]), other.open_session(TTL='10m'), agent.open_session()}
         assert other.call('PUT', f'kv/held?acquire={checked}')
         cluster.members[1].kill()
-        await_that('the key is free', lambda: (answer := agent.ask('GET', 'kv/held')).ok and b'Session' not in answer.body)
+        await_that('the key is free',
+                   lambda: (answer := agent.ask('GET', 'kv/held')).ok and b'Session' not in answer.body)
+        await_that('its check fails', lambda: b'critical' in agent.ask('GET', 'health/node/n2').body)
+        assert b'critical state' in agent.ask('PUT', 'session/create', {'Node': 'n2'}).body
         assert {each['ID'] for each in agent.call('GET', 'session/list')} == kept
 
 
@@ -123,3 +134,34 @@ def test_a_query_outlasts_the_leader_and_no_leader_is_told_in_time(run: Run) -> 
         assert (answer.status, answer.body) == (500, b'No cluster leader') and time.monotonic() - began < 4.5
         stale = agent.ask('GET', 'kv/k?stale&raw')
         assert (stale.body, stale.headers['X-Consul-Knownleader']) == (b'2', 'false')
+
+
+def test_a_lock_delay_counts_from_its_execution(run: Run) -> None:
+    with Agents(run, ['--election-timeout=8s']) as cluster, ThreadPoolExecutor() as pool:
+        leader = cluster.leader()
+        agent = cluster.agent(cluster.members.index(leader))
+        holder, other = agent.open_session(LockDelay='1s'), agent.open_session(Checks=[])
+        assert agent.call('PUT', f'kv/k?acquire={holder}')
+        followers = [each for each in cluster.members if each is not leader]
+        for follower in followers:
+            follower.send(signal.SIGSTOP)
+        destroyed = pool.submit(agent.ask, 'PUT', f'session/destroy/{holder}')
+        time.sleep(1.5)  # What is tested: the command takes longer than the delay.
+        began = time.monotonic()
+        for follower in followers:
+            follower.send(signal.SIGCONT)
+        destroyed.result()
+        await_that('it is acquired', lambda: agent.call('PUT', f'kv/k?acquire={other}'))
+        assert time.monotonic() - began >= 0.95
+
+
+def test_all_that_wait_for_a_large_tree_are_told(run: Run) -> None:
+    with Agents(run) as cluster, ThreadPoolExecutor(400) as pool:
+        agent = cluster.agent()
+        for at in range(0, 1_280, 64):
+            agent.call('PUT', 'txn', [{'KV': {'Verb': 'set', 'Key': f'big/{n}'}} for n in range(at, at + 64)])
+        index = index_of(agent.ask('GET', 'kv/big/?keys'))
+        waits = [pool.submit(agent.ask, 'GET', f'kv/big/?keys&index={index}&wait=50s') for _ in range(400)]
+        await_that('all wait', lambda: cluster.members[0].metric('gavel_http_waiting') == 400)
+        assert agent.call('PUT', 'kv/big/new')
+        assert all(b'big/new' in wait.result().body for wait in waits)

@@ -175,19 +175,19 @@ Inputs extreme_stories() {
 Inputs consul_stories() {
     const std::string id = api::consul::uuid_of(2);
     const Inputs stories{
-        one_after_the_other({"PUT /v1/session/create\n\n"
-                             R"({"ttl":"10.5s","LockDelay":1e3,"Checks":[],"Behavior":"delete"})",
+        one_after_the_other({("PUT /v1/session/create\n\n"
+                              R"({"ttl":"10.5s","LockDelay":1e3,"Checks":[],"Behavior":"delete"})"),
                              "PUT /v1/kv/a%2Fb?flags=7&acquire=" + id + "\n\nv",
                              "PUT /v1/session/renew/" + id, "GET /v1/kv/a?keys&separator=/&pretty",
                              "PUT /v1/session/destroy/" + id, "GET /v1/session/list?stale",
                              "DELETE /v1/kv/a?recurse"}),
         one_after_the_other(
-            {"PUT /v1/txn\n\n"
-             R"([{"KV":{"Verb":"cas","Key":"a//","Value":"AA==","Index":0}},{"KV":{"Verb":"get-tree","Key":"a"}}])",
+            {("PUT /v1/txn\n\n"
+              R"([{"KV":{"Verb":"cas","Key":"a//","Value":"AA==","Index":0}},{"KV":{"Verb":"get-tree","Key":"a"}}])"),
              "GET /v1/kv/a/../b?token=t", "GET /v1/kv/?recurse&wait=1m3s",
              "DELETE /v1/kv/a?cas=2"}),
-        one_after_the_other({"PUT /v1/agent/service/register\n\n"
-                             R"({"Name":"w","Port":80,"Meta":{"a":"b"},"Check":{"TTL":"1s"}})",
+        one_after_the_other({("PUT /v1/agent/service/register\n\n"
+                              R"({"Name":"w","Port":80,"Meta":{"a":"b"},"Check":{"TTL":"1s"}})"),
                              "PUT /v1/agent/check/pass/service:w", "GET /v1/agent/checks",
                              "GET /v1/agent/self", "GET /v1/health/node/n1"})};
     Inputs both = stories;

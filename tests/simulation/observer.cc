@@ -259,7 +259,7 @@ void Observer::tell(Revision slot, const statemachine::Entry& entry,
         "ReleaseLock",   "LeaveQueue",    "EndLockDelay", "PutKey",         "DeleteKey",
         "ChangeMembers", "PinMembers",    "AcquireLocks", "Transact",       "DeletePrefix",
         "RollBack",      "SetQuota",      "SetSchema",    "ExpireSessions", "RaiseLevel",
-        "ChangeAccess",  "NoteTokenUses", "ErasePast",    "ConsulTransact"};
+        "ChangeAccess",  "NoteTokenUses", "ErasePast",    "ConsulTransact", "EndKeyDelays"};
 
     trace_.line(schedule_.now(), "chosen", slot, commands.at(entry.command.index()), "of",
                 entry.request.member, entry.request.boot, entry.request.number, "outcome",

@@ -209,7 +209,7 @@ struct Permits::Asking {
     bool operator()(const ConsulTransact&) const { return false; }  // No client here sends one.
     bool operator()(const ErasePast&) const { return actor.is_operator; }
     template <OneOf<LeaderStart, ExpireSession, ExpireSessions, LeaveQueue, EndLockDelay,
-                    PinMembers, RaiseLevel, NoteTokenUses>
+                    EndKeyDelays, PinMembers, RaiseLevel, NoteTokenUses>
                   Own>
     bool operator()(const Own&) const {
         return true;

@@ -517,6 +517,7 @@ statemachine::Command Requests::own_command(const Machine& state) {
     const Revision started = state.globals().leader_start;
     const auto waiters = state.waiters();
     const auto delayed = state.delayed_locks();
+    if (const auto ends = state.ends_of_key_delays(); !ends.empty()) return ends.front();
     switch (prng_.below(state.globals().level < access_level ? 7 : 8)) {
         case 7:
             return NoteTokenUses{std::vector<TokenId>(noted_tokens_max, ~TokenId{0})};

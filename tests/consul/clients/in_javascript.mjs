@@ -20,7 +20,7 @@ watch.end();
 assert.deepEqual([first.Value, second.Value, second.Flags], ["1", "2", 7]);
 
 const { ID: holder } = await session.create({ ttl: "30s", lockdelay: "0s" });
-const { ID: other } = await session.create();
+const { ID: other } = await session.create({ lockdelay: "0s" });
 assert.equal(await kv.set({ key: "js/lock", value: "held", acquire: holder }), true);
 assert.equal(await kv.set({ key: "js/lock", value: "taken", acquire: other }), refused);
 assert.equal((await session.renew(holder))[0].ID, (await kv.get("js/lock")).Session);

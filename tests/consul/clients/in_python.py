@@ -9,13 +9,15 @@ kv, sessions = client.kv, client.session
 
 index, absent = kv.get('py/a')
 assert absent is None
-threading.Timer(0.2, consul.Consul(port=int(sys.argv[1])).kv.put, ['py/a', 'ü'.encode()], {'flags': 2**63 + 1}).start()
+other = consul.Consul(port=int(sys.argv[1]))
+threading.Timer(0.2, lambda: other.kv.put('py/a', 'ü'.encode(), flags=2**63 + 1)).start()
 index, entry = kv.get('py/a', index=index, wait='30s')
 assert (entry['Value'].decode(), entry['Flags']) == ('ü', 2**63 + 1)
 assert not kv.put('py/a', 'late', cas=0) and kv.put('py/a', b'\0\xff', cas=entry['ModifyIndex'])
 assert kv.put('py/folder/', None) and kv.put('py/folder/b', 'b')
 assert kv.get('py/', keys=True, separator='/')[1] == ['py/a', 'py/folder/']
-assert [each['Value'] for each in kv.get('py/', recurse=True, consistency='consistent')[1]] == [b'\0\xff', None, b'b']
+index, entries = kv.get('py/', recurse=True, consistency='consistent')
+assert [each['Value'] for each in entries] == [b'\0\xff', None, b'b']
 
 first, second = (sessions.create(name='py', ttl=30, lock_delay=0, behavior='delete') for _ in range(2))
 assert kv.put('py/lock', 'first', acquire=first) and not kv.put('py/lock', 'second', acquire=second)

@@ -234,22 +234,30 @@ void print_what_level_6_changed(FormatLevel level) {
         script.run(OpenSession{.consul = ConsulTerms{.node = std::string(256 + more, 'x')}});
         script.run(OpenSession{.consul = ConsulTerms{.ttl = std::string(256 + more, 'x')}});
     }
-    DurationMs clock = 1;
     for (const bool deletes_keys : {false, true}) {
         const Revision before = run({.key = "a/held", .value = "0", .flags = 5});
         const SessionId holder = open(deletes_keys);
         run({.verb = Verb::lock, .key = "a/held", .value = "1", .flags = ~0ULL, .session = holder});
         script.run(PutKey{.key = "a/held", .value = "2"});
         script.run(RollBack{.target = "a/", .is_prefix = true, .to = before});
-        script.run(EndSession{holder});
+        const Revision ended = script.run(EndSession{holder});
         Script::restart();
         const SessionId next = open(false);
         for (const char* key : {"a/held", "other"})
             run({.verb = Verb::lock, .key = key, .session = next});
-        for (const DurationMs step : {1, 1'000})
-            script.run({.command = PutKey{.key = "k"}, .reading = Reading{1, clock += step}});
+        script.run(EndKeyDelays{ended, 900});
         script.run(RollBack{.target = "a/", .is_prefix = true, .to = before});
     }
+    const SessionId heavy = open(false);
+    script.run(AcquireLock{.name = "l", .session = heavy});
+    for (const char* key : {"h1", "h2", "h3"})
+        run({.verb = Verb::lock,
+             .key = key,
+             .value = std::string(1U << 20U, 'x'),
+             .session = heavy});
+    script.run(EndSession{heavy});
+    for (const Verb verb : {Verb::check_session, Verb::unlock})
+        run({.verb = verb, .key = "h3", .session = heavy});
     for (const char* key : {"a/", "a//b", "ab"}) run({.key = key});
     for (const Verb verb : {Verb::get_tree, Verb::remove_tree, Verb::prune, Verb::prune})
         run({.verb = verb, .key = "a"});

@@ -80,6 +80,42 @@ TEST_F(ConsulApi, WakesAQueryOfSessions) {
     EXPECT_EQ(call->json().size(), 1U);
 }
 
+TEST_F(ConsulApi, CountsNamesAsTheyAreWritten) {
+    for (int i = 0; i < 15'000; ++i) gateway.put(std::string(390, '&') + std::to_string(i), "");
+
+    EXPECT_EQ(get("/v1/kv/?keys")->status(), 400U);
+    EXPECT_EQ(get("/v1/kv/?keys&seperator=%26")->json(), nlohmann::json{"&"});
+}
+
+TEST_F(ConsulApi, KeepsOfServicesWhatItCanTellAgain) {
+    const auto service = [this](const std::string& fields) {
+        return put("/v1/agent/service/register?replace-existing-checks",
+                   R"({"Name":"s",)" + fields + '}')
+            ->status();
+    };
+
+    EXPECT_EQ(service(R"("Tags":[")" + std::string(2'000, '<') + R"("])"), 400U);
+    EXPECT_EQ(service(R"("Check":{"TTL":"1m"})"), 200U);
+    EXPECT_EQ(service(R"("Weights":{"Passing":3})"), 200U);
+    EXPECT_EQ(
+        put("/v1/agent/check/register", R"({"Name":"c","TTL":"1m","service_id":"none"})")->status(),
+        500U);
+    EXPECT_EQ(get("/v1/agent/checks")->json(), nlohmann::json::object());
+    EXPECT_EQ(get("/v1/agent/services")->json()["s"]["Weights"]["Passing"], 3);
+    EXPECT_EQ(get("/v1/agent/services?filter=Port==1")->status(), 400U);
+}
+
+TEST_F(ConsulApi, LeavesTheLongestFolderListable) {
+    put("/v1/kv/f/" + std::string(397, 'x') + '/');
+    put("/v1/kv/f/z");
+    speaks_consul = false;
+
+    const std::string list = "/v1/config?prefix=f/&delimiter=/&limit=1";
+    EXPECT_EQ(get(list + "&cursor=" + get(list)->json().value("next_cursor", ""))
+                  ->json()["items"][0]["key"],
+              "f/z");
+}
+
 TEST(ConsulIds, NameOnlyWhatThisClusterGaveOut) {
     std::string uuid = consul::uuid_of(7);
     EXPECT_EQ(*consul::session_in(uuid), 7U);

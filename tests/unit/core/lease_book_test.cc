@@ -60,6 +60,15 @@ TEST(LeaseBook, EndsASessionWithoutATtlOnlyWithItsMember) {
     EXPECT_FALSE(book.renew(2, 0, Tick{8'000}));
 }
 
+TEST(LeaseBook, EndsTheDelaysOfKeysByOneCommand) {
+    LeaseBook book;
+    const statemachine::EndKeyDelays end{7, 1'000};
+    for (int key = 0; key < 2; ++key) book.add_delays(end, Tick{50});
+
+    EXPECT_THAT(book.due(Tick{1'049}, pace, leader_start), IsEmpty());
+    EXPECT_THAT(book.due(Tick{1'050}, pace, leader_start), ElementsAre(Command(end)));
+}
+
 TEST(LeaseBook, GivesARenewedSessionItsFullTime) {
     LeaseBook book;
     book.renew(1, 1'000, Tick{0});

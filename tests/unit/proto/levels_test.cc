@@ -69,7 +69,7 @@ TEST(CodecAtLevelFour, NeitherWritesNorReadsWhatLevelFiveBrought) {
 }
 
 TEST(CodecAtLevelFive, NeitherWritesNorReadsWhatLevelSixBrought) {
-    for (const Entry& entry : {Entry{.command = ConsulTransact{}},
+    for (const Entry& entry : {Entry{.command = ConsulTransact{}}, Entry{.command = EndKeyDelays{}},
                                Entry{.command = OpenSession{.consul = ConsulTerms{}}}}) {
         EXPECT_FALSE(encode_at(5, entry));
         const std::string bytes = encode_at(6, entry).value();

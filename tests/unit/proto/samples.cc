@@ -196,6 +196,7 @@ std::vector<Command> command_samples() {
         ErasePast{"k"},
         OpenSession{.consul = ConsulTerms{}},
         OpenSession{.name = "s", .ttl = 2, .consul = ConsulTerms{"n1", 1, true, "1ms", -1}},
+        EndKeyDelays{7, 8},
         ConsulTransact{},
         ConsulTransact{
             {{ConsulOperation::Verb::lock, "a//", "v", "a/b", ~0ULL, 3, unknown_session, 5},
@@ -439,7 +440,7 @@ std::vector<std::pair<Table, RowValue>> row_samples() {
                                          .prefix = "app/", .bounds = {.bytes = 1, .keys = 0}}));
     rows.emplace_back(Table::quotas,
                       std::make_shared<const Quota>(Quota{.bounds = {.sessions = 2}}));
-    rows.emplace_back(Table::delays, std::make_shared<const KeyDelay>(KeyDelay{"k", 7}));
+    rows.emplace_back(Table::delays, std::make_shared<const KeyDelay>(KeyDelay{"k", 7, 8}));
     rows.emplace_back(Table::keys, std::make_shared<const KeyValue>(
                                        KeyValue{.key = "k/", .marks = {~0ULL, 2, 3}}));
     rows.emplace_back(Table::sessions,

@@ -83,6 +83,8 @@ void Chance::add_level_6(const Machine& machine, Entry& entry) {
             ConsulTerms{"n1", static_cast<MemberNumber>(prng_.below(2)), percent(40), "1s", 7};
         open->lock_delay *= 5;
         if (percent(30)) open->ttl = 0;
+    } else if (const auto ends = machine.ends_of_key_delays(); percent(ends.empty() ? 1 : 8)) {
+        entry.command = ends.empty() ? EndKeyDelays{1, 1} : ends[prng_.below(ends.size())];
     } else if (!std::holds_alternative<RaiseLevel>(entry.command) && percent(25)) {
         ConsulTransact command{{consul_operation(machine)}};
         while (percent(25)) command.operations.push_back(consul_operation(machine));

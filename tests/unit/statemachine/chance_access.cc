@@ -25,7 +25,7 @@ SessionId session_named_by(const Command& command) {
 bool is_the_clusters_own(const Command& command) {
     const auto is_own = []<class Kind>(const Kind&) {
         return OneOf<Kind, LeaderStart, ExpireSession, ExpireSessions, LeaveQueue, EndLockDelay,
-                     PinMembers, RaiseLevel>;
+                     EndKeyDelays, PinMembers, RaiseLevel>;
     };
     return std::visit(is_own, command);
 }

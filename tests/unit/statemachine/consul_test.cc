@@ -1,6 +1,7 @@
 #include <gmock/gmock.h>
 
 #include "driver.h"
+#include "statemachine/refounding.h"
 
 namespace gavel::statemachine {
 namespace {
@@ -32,10 +33,6 @@ protected:
     }
     Verdict lock(const std::string& name, SessionId session) {
         return run({.verb = Verb::lock, .key = name, .value = "v", .session = session});
-    }
-    void pass(DurationMs time) {
-        for (const DurationMs at : {DurationMs{1}, 1 + time})
-            driver_.run(Entry{.command = PutKey{.key = "clock"}, .reading = Reading{1, at}});
     }
 
 private:
@@ -74,6 +71,56 @@ TEST_F(ConsulKeys, AreReleasedOrDeletedAtTheEndOfTheirSession) {
     EXPECT_EQ(key("released").value, Bytes("v"));
 }
 
+TEST_F(ConsulKeys, AreReleasedInPiecesThatFitASnapshot) {
+    const SessionId holder = open();
+    for (const char* name : {"a", "b", "c"})
+        run({.verb = Verb::lock,
+             .key = name,
+             .value = std::string(1U << 20U, 'v'),
+             .session = holder});
+
+    EXPECT_THAT(lines(driver().run(EndSession{holder}).events), ElementsAre("0 put a", "1! put b"));
+    for (const Verb verb : {Verb::check_session, Verb::unlock})
+        EXPECT_EQ(run({.verb = verb, .key = "c", .session = holder}), Verdict::not_holder);
+    EXPECT_THAT(lines(driver().run(EndSession{holder}).events), ElementsAre("0! put c"));
+}
+
+TEST_F(ConsulKeys, AreNotEphemeralOnceTheyAreWritten) {
+    driver().run(PutKey{.key = "k", .value = "v", .session = driver().open()});
+
+    run({.key = "k", .value = "v"});
+
+    EXPECT_EQ(key("k").session, 0U);
+}
+
+TEST_F(ConsulKeys, AreAllThatConsulsSessionsCanHold) {
+    const SessionId session = open();
+
+    EXPECT_EQ(driver().outcome(AcquireLock{.name = "l", .session = session}),
+              Outcome(SessionNotFound{session}));
+}
+
+TEST_F(ConsulKeys, WaitTwoMinutesAtMostForTheHoldersOfALostCluster) {
+    for (const DurationMs ttl : {0, 30'000, 86'400'000}) {
+        const SessionId holder =
+            driver().run(OpenSession{.ttl = ttl, .consul = ConsulTerms{}}).revision;
+        run({.verb = Verb::lock,
+             .key = std::to_string(ttl),
+             .value = std::string(1U << 20U, 'v'),
+             .session = holder});
+    }
+
+    std::vector<DurationMs> delays;
+    for (const Row& row :
+         refound(driver().machine(), 100, {.id = 9, .name = "n9"}, OldAccess::kept).rows) {
+        if (const auto* delay = std::get_if<Ptr<KeyDelay>>(&row.value))
+            delays.push_back((*delay)->delay);
+    }
+
+    EXPECT_THAT(delays, ElementsAre(120'000, 30'000, 120'000));
+    EXPECT_EQ(left_behind(driver().machine()).keys, 0U);
+}
+
 TEST_F(ConsulKeys, AreHeldOnlyByConsulsSessions) {
     EXPECT_EQ(lock("k", driver().open()), Verdict::no_session);
 }
@@ -88,15 +135,16 @@ TEST_F(ConsulKeys, KeepFlagsAndHolderThroughAPutOfOurOwn) {
 }
 
 TEST_F(ConsulKeys, WaitOutTheLockDelayThoughTheyAreGone) {
-    const SessionId holder = open(true, 1'000), next = open();
+    const SessionId holder = open(true, 1'000);
     lock("k", holder);
-    driver().run(EndSession{holder});
+    const Revision ended = driver().run(EndSession{holder}).revision;
     driver().restart();
+    EXPECT_THAT(driver().machine().ends_of_key_delays(), ElementsAre(EndKeyDelays{ended, 1'000}));
 
-    pass(999);
-    EXPECT_EQ(lock("k", next), Verdict::delayed);
-    pass(1);
-    EXPECT_EQ(lock("k", next), Verdict::done);
+    driver().run(EndKeyDelays{ended, 999});
+    EXPECT_EQ(lock("k", open()), Verdict::delayed);
+    driver().run(EndKeyDelays{ended, 1'000});
+    EXPECT_EQ(lock("k", open()), Verdict::done);
     for (const auto& [row, value] : driver().stored()) EXPECT_NE(row.table, Table::delays);
 }
 

@@ -1,0 +1,10 @@
+#pragma once
+
+#include "api/gateway.h"
+
+namespace gavel::api::consul {
+
+// Whether the member's check serfHealth passes.
+bool is_alive(const Status& status, const MemberView& view);
+
+}  // namespace gavel::api::consul

@@ -1,0 +1,40 @@
+#include "cli/import/refusals.h"
+
+#include <map>
+
+#include "cli/json.h"
+#include "cli/render.h"
+
+namespace gavel::cli {
+
+Failure made_meanwhile(const std::string& key) {
+    return {
+        .status = 412, .code = "precondition-failed", .detail = key + " has been made meanwhile"};
+}
+
+Failure in_own_terms(Failure failure, const nlohmann::json& operations) {
+    if (failure.status == 0 || failure.is_foreign || failure.leaves_doubt) return failure;
+    if (const auto answer = parse_json(failure.body); answer.contains("Errors")) {
+        const auto& first = answer.at("Errors").at(0);
+        const std::string key = text_of(operations.at(first.value("OpIndex", 0U)).at("KV"), "Key");
+        if (text_of(first, "What") != "Permission denied") return made_meanwhile(key);
+        return {.status = 403, .code = "forbidden", .detail = "you may not read and write " + key};
+    }
+    // Its statuses are only those that Consul's clients expect.
+    const std::map<std::string, int> statuses{{"quota-exceeded", 507},
+                                              {"storage-limit-reached", 507},
+                                              {"storage-full", 507},
+                                              {"limit-reached", 429}};
+    failure.detail = failure.body;
+    const std::size_t end = failure.body.find_first_not_of("abcdefghijklmnopqrstuvwxyz-");
+    if (end != std::string::npos && failure.body.substr(end, 2) == ": ") {
+        failure.code = failure.body.substr(0, end);
+        failure.detail.erase(0, end + 2);
+        if (statuses.contains(failure.code)) failure.status = statuses.at(failure.code);
+    }
+    if (failure.body == "No cluster leader") failure.retryable = true;
+    if (failure.body.starts_with("leadership lost")) failure.leaves_doubt = true;
+    return failure;
+}
+
+}  // namespace gavel::cli

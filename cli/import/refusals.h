@@ -1,0 +1,15 @@
+#pragma once
+
+#include <nlohmann/json.hpp>
+
+#include "cli/failure.h"
+
+namespace gavel::cli {
+
+// A key was made between the import's look and its write.
+Failure made_meanwhile(const std::string& key);
+
+// What Consul's API has refused, in the terms of Gavel's own. `operations`: of a transaction.
+Failure in_own_terms(Failure failure, const nlohmann::json& operations);
+
+}  // namespace gavel::cli
