@@ -128,7 +128,8 @@ def test_nothing_is_replaced_unseen_or_elsewhere(run: Run) -> None:
                               {'config': 'full/', 'allow': ['read', 'write']}).token
         (cluster.folder / 'token').write_text(token)
         for flags in 0, 1:
-            said = cluster.gavel(command, 117, export_of(w_k=('2', flags)), GAVEL_TOKEN_FILE='token')
+            said = cluster.gavel(command, 117, export_of(w_k=('2', flags), full_k=('', flags)),
+                                 GAVEL_TOKEN_FILE='token')
             assert 'w/k' in said, said
             assert 'quota-exceeded' in cluster.gavel(command, 116, export_of(full_k=('', flags)),
                                                      GAVEL_TOKEN_FILE='token')
