@@ -24,7 +24,8 @@ class Ledger;
 class SecondLook;
 namespace consul {
 class Agent;
-}
+class Turns;
+}  // namespace consul
 
 using Task = std::function<void()>;
 
@@ -62,6 +63,7 @@ struct Services {
     Ledger& ledger;
     SecondLook& second_look;
     consul::Agent& agent;
+    consul::Turns& turns;
 };
 
 // One request on its way to its answer. Kept alive by whoever owes the answer; touched on its HTTP

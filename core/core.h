@@ -509,6 +509,8 @@ private:
     paxos::Tick led_since_{};
     statemachine::TimeMs time_at_start_{};  // The logged time that its start left.
     paxos::Tick start_executed_at_{};
+    paxos::Tick timers_run_at_{};
+    paxos::Tick awake_since_{};  // A leader that stalled has not listened.
     paxos::Tick left_leading_at_{};
     std::optional<statemachine::RequestId> leader_start_;  // Proposed at this ballot.
     bool leader_started_ = false;  // ... and executed, no other one behind it.

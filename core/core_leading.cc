@@ -193,12 +193,14 @@ void Core::run_leader_timers() {
     propose_rise();
     age_tokens();
     leases_.on_tick(now_);
+    constexpr std::uint64_t stall_ms = 1'000;
+    if (now_ - std::exchange(timers_run_at_, now_) > stall_ms) awake_since_ = now_;
     leases_.end_those_of([this](statemachine::MemberNumber member) {
         constexpr std::uint64_t dead_after_ms = 5'000;  // As in Consul.
         const auto contact = contact_.find({member});
         const paxos::Tick heard = contact != contact_.end() ? contact->second : paxos::Tick{};
         return member != config_.self.number &&
-               now_ - std::max(heard, start_executed_at_) > dead_after_ms;
+               now_ - std::max({heard, start_executed_at_, awake_since_}) > dead_after_ms;
     });
     // A timer gives its command out once: only what finds room is taken now.
     LeaseBook::Pace pace = config_.limits.pace;

@@ -15,6 +15,7 @@ void LeaseBook::clear() {
     leases_.clear();
     with_members_.clear();
     renewals_.clear();
+    new_delays_.clear();
     alarms_.clear();
     unfinished_.clear();
     batches_ = 0;
@@ -135,12 +136,14 @@ void LeaseBook::add_delay(const statemachine::Lock& lock, statemachine::Duration
     const auto present = timers_.find(lock.name);
     if (present != timers_.end()) end = std::max(end, present->second.at);
     set_timer(lock.name, {end, statemachine::EndLockDelay{lock.name, lock.delayed_at}});
+    new_delays_.emplace_back(lock.name, delay);
 }
 
 void LeaseBook::end_delay(const std::string& lock) { end_timer(lock); }
 
 void LeaseBook::add_delays(const statemachine::EndKeyDelays& end, Tick now) {
     set_timer(end, {now + static_cast<std::uint64_t>(end.delay), end});
+    new_delays_.emplace_back(end, end.delay);
 }
 
 void LeaseBook::set_timer(Timed what, Timer timer) {
@@ -204,6 +207,12 @@ void LeaseBook::on_tick(Tick now) {
         lease->second.deadline = std::max(lease->second.deadline, now + ttl_ms);
     }
     renewals_.clear();
+    for (const auto& [what, delay] : std::exchange(new_delays_, {})) {
+        const auto timer = timers_.find(what);
+        if (timer == timers_.end()) continue;
+        const Tick end = std::max(timer->second.at, now + static_cast<std::uint64_t>(delay));
+        set_timer(what, {end, timer->second.command});
+    }
 }
 
 std::optional<statemachine::DurationMs> LeaseBook::expires_in(SessionId session, Tick now) const {

@@ -63,7 +63,7 @@ public:
     // Delays of keys began just now. A new leader gives those that run their full time.
     void add_delays(const statemachine::EndKeyDelays& end, paxos::Tick now);
 
-    // Time passed: what was renewed since the last tick counts from now.
+    // Time passed: what was renewed or delayed since the last tick counts from now.
     void on_tick(paxos::Tick now);
 
     // Commands that are due, as many as the pace allows; each is given out once.
@@ -103,7 +103,8 @@ private:
 
     std::map<statemachine::SessionId, Lease> leases_;
     std::set<std::pair<statemachine::MemberNumber, statemachine::SessionId>> with_members_;
-    std::vector<Renewal> renewals_;  // Since the last tick.
+    std::vector<Renewal> renewals_;                                       // Since the last tick.
+    std::vector<std::pair<Timed, statemachine::DurationMs>> new_delays_;  // Likewise.
     // A session has one alarm, and none once its expiry is proposed; when it goes off early,
     // because of renewals, it is set anew.
     std::set<std::pair<paxos::Tick, statemachine::SessionId>> alarms_;

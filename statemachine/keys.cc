@@ -135,7 +135,8 @@ std::vector<Ptr<KeyValue>> Keys::end_session(Step& step, const Session& session,
     if (of == ephemeral_.end()) return tied;
     const bool releases = session.consul && !session.consul->deletes_keys;
     // A new cluster ends all sessions at once, and keeps no history of that.
-    const bool is_bounded = limits_.ended_per_command != std::numeric_limits<std::size_t>::max();
+    const bool is_bounded =
+        releases && limits_.ended_per_command != std::numeric_limits<std::size_t>::max();
     for (const KeptKey* entry : of->second) {
         if (tied.size() == most || (is_bounded && step.released_bytes >= released_bytes_max)) break;
         tied.push_back(entry->copy());

@@ -117,12 +117,20 @@ Refounding refound(const Machine& old, Revision base, Member founder, OldAccess 
 
 LeftBehind left_behind(const Machine& old) {
     LeftBehind left;
+    std::set<SessionId> releasing;
     for (const auto* sessions : {&old.sessions(), &old.ending_sessions()}) {
         for (const auto& [id, session] : *sessions) {
             left.locks += old.held_count_of(id);
-            const bool keeps_keys = session->consul && !session->consul->deletes_keys;
-            if (!keeps_keys) left.keys += old.key_count_of(id);
+            left.keys += old.key_count_of(id);
+            if (session->consul && !session->consul->deletes_keys) releasing.insert(id);
         }
+    }
+    // What those hold is kept.
+    for (std::string after; !releasing.empty();) {
+        const auto keys = old.keys("", after, 1'000);
+        if (keys.empty()) break;
+        for (const auto& key : keys) left.keys -= releasing.count(key->marks.holder);
+        after = keys.back()->key;
     }
     left.sessions = old.sessions().size();
     left.places = old.waiters().size();

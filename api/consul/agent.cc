@@ -4,22 +4,36 @@
 
 namespace gavel::api::consul {
 
-bool Agent::add(const std::string& id, Service service, const Checks& checks) {
+bool Agent::add(const std::string& id, Service service, const Checks& checks,
+                bool replaces_checks) {
     const std::lock_guard guard(mutex_);
     const auto new_checks = std::ranges::count_if(
         checks, [this](const auto& one) { return !checks_.contains(one.first); });
     if (!services_.contains(id) && services_.size() == entries_max) return false;
     if (checks_.size() + static_cast<std::size_t>(new_checks) > entries_max) return false;
     services_.insert_or_assign(id, std::move(service));
-    for (const auto& [check_id, check] : checks) checks_.insert_or_assign(check_id, check);
+    if (replaces_checks)
+        std::erase_if(checks_, [&](const auto& one) {
+            return one.second.service == id && !checks.contains(one.first);
+        });
+    for (const auto& [check_id, check] : checks) keep(check_id, check);
     return true;
 }
 
 bool Agent::add(const std::string& id, Check check) {
     const std::lock_guard guard(mutex_);
     if (!checks_.contains(id) && checks_.size() == entries_max) return false;
-    checks_.insert_or_assign(id, std::move(check));
+    keep(id, std::move(check));
     return true;
+}
+
+// A check that is registered again stands as it was last reported.
+void Agent::keep(const std::string& id, Check check) {
+    if (const auto before = checks_.find(id); before != checks_.end()) {
+        check.status = before->second.status;
+        check.output = before->second.output;
+    }
+    checks_.insert_or_assign(id, std::move(check));
 }
 
 void Agent::remove_service(const std::string& id) {

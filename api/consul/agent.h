@@ -42,7 +42,8 @@ public:
     using Checks = std::map<std::string, Check>;
 
     // False: there is no room, and nothing was done.
-    [[nodiscard]] bool add(const std::string& id, Service service, const Checks& checks);
+    [[nodiscard]] bool add(const std::string& id, Service service, const Checks& checks,
+                           bool replaces_checks);
     [[nodiscard]] bool add(const std::string& id, Check check);
     void remove_service(const std::string& id);  // With its checks.
     void remove_check(const std::string& id);
@@ -57,6 +58,8 @@ public:
     std::chrono::milliseconds silence(bool knows_leader, Time now);
 
 private:
+    void keep(const std::string& id, Check check);
+
     mutable std::mutex mutex_;
     Services services_;
     Checks checks_;

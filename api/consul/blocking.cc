@@ -1,6 +1,7 @@
 #include "api/consul/blocking.h"
 
 #include "api/access/gate.h"
+#include "api/consul/turns.h"
 #include "api/resources/resources.h"
 #include "api/watch/watch_hub.h"
 
@@ -16,15 +17,18 @@ public:
 
     void begin() {
         if (call_->is_gone()) return;
+        const auto bound = std::make_shared<Bound>();
+        bound_ = bound;
+        call_->watching = {this, [bound, weak = weak_from_this()](void*) {
+                               *bound = {};
+                               if (const auto self = weak.lock()) self->leave_hub();
+                           }};
         if (wish_.index != 0) {
-            place_ = call_->services.waits.take();
-            if (!place_)
+            bound->place = call_->services.waits.take();
+            if (!bound->place)
                 return respond(call_,
                                {ProblemCode::overloaded, "as many requests wait here as may"});
-            call_->watching = {this, [weak = weak_from_this()](void*) {
-                                   if (const auto self = weak.lock()) self->leave_hub();
-                               }};
-            end_ = after(wish_.wait, &HeldRead::on_time_up);
+            bound->end = after(wish_.wait, &HeldRead::on_time_up);
         }
         look({.is_stale = wish_.is_stale, .is_last = wish_.index == 0});
     }
@@ -39,9 +43,13 @@ public:
 
 private:
     static constexpr std::chrono::milliseconds glance_interval{250};
-    static constexpr std::chrono::milliseconds retry_interval{100};
-    static constexpr int last_tries_max = 30;
 
+    // The call keeps these until it is answered or gone: a read itself may end on the core thread.
+    struct Bound {
+        std::shared_ptr<void> place{};
+        Timer end{};
+        Turns::Turn turn{};
+    };
     struct Way {
         bool is_stale{};
         bool is_last{};
@@ -72,24 +80,24 @@ private:
             [self, way](const CallPtr&, const Seen& seen, std::uint64_t applied) {
                 self->on_seen(way, seen, applied);
             },
-            [self, way](const CallPtr&, Failure failure) { self->on_failure(way, failure); });
+            [](const CallPtr& back, Failure failure) {
+                respond(back, to_problem(failure, false));
+            });
     }
 
     statemachine::Ptr<statemachine::Rights> rights_now() const {
         return identify(*call_->services.gateway.access(), call_->pass.shown).rights;
     }
 
-    // One change wakes all that wait for a tree, and only some large reads may stand in line.
-    // Clients take an error for the loss of their lock, so the others try again.
-    void on_failure(Way way, const Failure& failure) {
-        const bool may_go_on = way.is_large && !call_->is_gone() &&
-                               !call_->services.hub.stopped() &&
-                               (!way.is_last || ++last_tries_ < last_tries_max);
-        if (!may_go_on) return respond(call_, to_problem(failure, false));
-        way.is_last = way.is_last || is_time_up_;
+    void look_in_turn(bool is_last) {
         attention_ = nullptr;
-        glance_ = call_->services.mailbox.after(
-            retry_interval, [self = shared_from_this(), way] { self->look(way); });
+        call_->services.turns.take(
+            call_->services.mailbox, [self = shared_from_this(), is_last](Turns::Turn turn) {
+                const auto bound = self->bound_.lock();
+                if (!bound || self->call_->is_gone()) return;
+                bound->turn = std::move(turn);
+                self->look({.is_stale = true, .is_last = is_last, .is_large = true});
+            });
     }
 
     // On the core thread.
@@ -97,23 +105,29 @@ private:
         if (state.globals().level < statemachine::consul_level) return {.lacks_level = true};
         if (!way.is_large && question_.is_large && question_.is_large(state))
             return {.takes_long = true};
-        const Indexes indexes = question_.indexes(state);
+        Indexes indexes = question_.indexes(state);
+        if (question_.is_a_list) {
+            const auto rights = rights_in(state, call_->pass)->revision();
+            indexes = {std::max(indexes.told, rights), std::max(indexes.changed, rights)};
+        }
         if (!way.is_last && indexes.changed <= wish_.index) return {};
         return {.index = indexes.told, .answer = question_.take(state)};
     }
 
     void on_seen(Way way, const Seen& seen, statemachine::Revision applied) {
-        if (call_->is_gone()) return;
+        const auto bound = bound_.lock();
+        if (!bound || call_->is_gone()) return;
         if (seen.lacks_level)
             return respond(call_, to_problem(Failure{Failure::Kind::needs_level}, false));
-        if (seen.takes_long)
-            return look({.is_stale = true, .is_last = way.is_last, .is_large = true});
+        if (seen.takes_long) return look_in_turn(way.is_last);
         if (seen.answer) {
-            return seen.answer(call_, [call = call_, index = seen.index,
+            return seen.answer(call_, [call = call_, weak = bound_, index = seen.index,
                                        is_stale = wish_.is_stale](Response response) {
+                if (const auto held = weak.lock()) *held = {};
                 call->respond(with_index(std::move(response), index, contact_of(*call, is_stale)));
             });
         }
+        bound->turn = nullptr;
         WatchHub& hub = call_->services.hub;
         if (hub.stopped()) return look_again();
         if (is_time_up_) return look_last();
@@ -152,16 +166,29 @@ private:
     const CallPtr call_;
     const ReadWish wish_;
     const Question question_;
-    std::shared_ptr<void> place_;
+    std::weak_ptr<Bound> bound_;
     WatchHub::Attention attention_;
-    Timer end_;
     Timer glance_;
     statemachine::Ptr<statemachine::Rights> rights_;
-    int last_tries_{};
     bool is_held_{};
     bool is_time_up_{};
     statemachine::Revision seen_at_{};
 };
+
+// Clients take an error for the loss of their lock, so an answer waits some 30 s for its room.
+void render_in_turn(const CallPtr& call, std::size_t bytes, const std::function<void()>& answer,
+                    int tries_left = 300) {
+    call->services.mailbox.in_turn(std::min(bytes, page_bytes_max), [=] {
+        if (call->is_gone()) return;
+        if (call->services.answers.has_room_for(bytes)) return answer();
+        if (tries_left == 0) return respond(call, no_room_for_answer());
+        const auto timer = std::make_shared<Timer>();  // Its own task keeps it.
+        *timer = call->services.mailbox.after(
+            std::chrono::milliseconds(100), [timer, call, bytes, answer, tries_left] {
+                render_in_turn(call, bytes, answer, tries_left - 1);
+            });
+    });
+}
 
 }  // namespace
 
@@ -169,13 +196,7 @@ Answering rendered(std::size_t bytes, std::function<Response(const Call&)> rende
     const auto shared = std::make_shared<decltype(render)>(std::move(render));
     return [bytes, shared](const CallPtr& call, const Done& done) {
         if (bytes <= Budget::small_bytes) return done((*shared)(*call));
-        call->services.mailbox.in_turn(std::min(bytes, page_bytes_max),
-                                       [call, bytes, shared, done] {
-                                           if (call->is_gone()) return;
-                                           if (!call->services.answers.has_room_for(bytes))
-                                               return respond(call, no_room_for_answer());
-                                           done((*shared)(*call));
-                                       });
+        render_in_turn(call, bytes, [call, shared, done] { done((*shared)(*call)); });
     };
 }
 

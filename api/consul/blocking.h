@@ -22,6 +22,7 @@ using Answering = std::function<void(const CallPtr& call, const Done& done)>;
 struct Question {
     // What can change the result. Without any name the state is looked at four times a second.
     WatchFilter filter{};
+    bool is_a_list = true;  // Other rights then show other entries, so they raise the index.
     std::function<bool(const statemachine::Machine&)> is_large{};  // None: never.
     std::function<Indexes(const statemachine::Machine&)> indexes{};
     std::function<Answering(const statemachine::Machine&)> take{};

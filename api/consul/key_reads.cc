@@ -21,6 +21,7 @@ using statemachine::Revision;
 constexpr std::size_t tree_keys_max = 100'000;
 constexpr std::uint64_t tree_bytes_max = 32U << 20U;
 constexpr std::size_t small_tree_keys = 1'000;
+constexpr std::uint64_t small_tree_bytes = 256U << 10U;
 
 // `last`: the latest change that is remembered of what was asked for.
 Indexes indexes_from(const Machine& state, Revision last) {
@@ -57,7 +58,7 @@ Question question_of_key(const std::string& name, bool is_raw) {
         return rendered(is_raw ? 0 : bytes_to_tell(key),
                         [key, is_raw](const Call& call) { return key_answer(call, key, is_raw); });
     };
-    return {.filter = {.keys = {name}}, .indexes = indexes, .take = take};
+    return {.filter = {.keys = {name}}, .is_a_list = false, .indexes = indexes, .take = take};
 }
 
 // The part of the keys with a prefix that the caller may read, in one state.
@@ -65,20 +66,12 @@ class VisibleTree {
 public:
     VisibleTree(const Machine& state, const Call& call) : state_(state), prefix_(call.name) {
         const auto rights = rights_in(state, call.pass);
-        rights_changed_ = rights->revision();
         scope_ = rights->scope(statemachine::Realm::config, statemachine::verb::read, prefix_);
         is_partial_ =
             !rights->allows_all(statemachine::Realm::config, statemachine::verb::read, prefix_);
     }
 
-    // Other rights show other keys.
     Indexes indexes() const {
-        const Indexes of_keys = indexes_of_keys();
-        return {std::max(of_keys.told, rights_changed_),
-                std::max(of_keys.changed, rights_changed_)};
-    }
-
-    Indexes indexes_of_keys() const {
         if (prefix_.empty() && !is_partial_)
             return {state_.globals().keys_changed, state_.globals().keys_changed};
         Revision last = 0;
@@ -161,7 +154,6 @@ private:
     const Machine& state_;
     const std::string& prefix_;
     std::vector<statemachine::NameRange> scope_;
-    Revision rights_changed_{};
     bool is_partial_{};
 };
 
@@ -174,7 +166,8 @@ Question question_of_tree(const CallPtr& call, const Wishes& wishes) {
     return {.filter = {.prefixes = {call->name}},
             .is_large =
                 [call](const Machine& state) {
-                    return state.name_count(call->name, small_tree_keys) == small_tree_keys;
+                    return state.name_count(call->name, small_tree_keys) == small_tree_keys ||
+                           state.key_bytes(call->name) > small_tree_bytes;
                 },
             .indexes = [call](const Machine& state) { return VisibleTree(state, *call).indexes(); },
             .take =

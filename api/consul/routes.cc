@@ -168,7 +168,8 @@ void dispatch(const CallPtr& call) {
         // Consul ignores them at keys and sessions. Elsewhere a whole list must not pass for a
         // part.
         const bool filters = !wishes.value("filter").empty() || !wishes.value("node-meta").empty();
-        if (filters && !path->starts_with("/v1/kv/") && !path->starts_with("/v1/session/"))
+        if (filters && route.method == Method::get && !path->starts_with("/v1/kv/") &&
+            !path->starts_with("/v1/session/"))
             return refuse(call, {400, "Gavel has neither filter nor node-meta"});
         const auto index = parse_go_number(wishes.value("index"));
         call->asks_to_wait = route.method == Method::get && index && *index != 0;

@@ -17,9 +17,10 @@ std::string text_in(GoObject& object, std::string_view name) {
 }
 
 GoObject registration_in(const Call& call) {
-    const bool fits = written_bytes(call.request.body) <= Agent::entry_bytes_max;
+    const auto quotes = static_cast<std::size_t>(std::ranges::count(call.request.body, '"'));
+    const bool fits = written_bytes(call.request.body) <= Agent::entry_bytes_max + 5 * quotes;
     GoObject body(fits ? std::string_view(call.request.body) : "{}", "struct", "");
-    if (!fits) body.fail("a registration has at most 8 KiB; quotes and markup count six times");
+    if (!fits) body.fail("a registration has at most 8 KiB; <, > and & count six times");
     return body;
 }
 
@@ -49,7 +50,9 @@ Agent::Check check_in(GoObject& given) {
         const JsonField* field = given.find(type);
         if (field != nullptr && field->raw != "\"\"") check.type = type;
     }
-    if (given.find("Args") != nullptr) check.type = "script";
+    if (!given.list("Args", JsonField::Kind::text, "string").empty()) check.type = "script";
+    if (!(text_in(given, "AliasService") + text_in(given, "AliasNode")).empty())
+        check.type = "alias";
     return check;
 }
 
@@ -58,6 +61,11 @@ Agent::Checks checks_of_service(GoObject& body, const std::string& id, const std
     if (const auto one = body.object("Check"); !one.empty()) texts.push_back(one);
     for (const JsonField& one : body.list("Checks", JsonField::Kind::object, "structs.CheckType"))
         texts.push_back(one.raw);
+    // Consul does not number an empty one.
+    std::erase_if(texts, [](std::string_view text) {
+        GoObject given(text, "structs.CheckType", "Check");
+        return check_in(given).type.empty() && !given.fault();
+    });
     constexpr std::size_t checks_max = 16;  // Each keeps the service's id and name.
     if (texts.size() > checks_max) body.fail("a service has at most 16 checks");
     Agent::Checks checks;
@@ -207,10 +215,10 @@ void register_service(const CallPtr& call) {
     const Agent::Checks checks = checks_of_service(body, id, service.name);
     if (refuses_fault(call, body)) return;
     if (service.name.empty()) return refuse(call, {400, "Missing service name"});
-    if (const Wishes wishes(call->request.query());
-        wishes.has("replace-existing-checks") && wishes.value("replace-existing-checks") != "false")
-        call->services.agent.remove_service(id);
-    answer_registered(call, call->services.agent.add(id, std::move(service), checks));
+    const Wishes wishes(call->request.query());
+    const bool replaces =
+        wishes.has("replace-existing-checks") && wishes.value("replace-existing-checks") != "false";
+    answer_registered(call, call->services.agent.add(id, std::move(service), checks, replaces));
 }
 
 void deregister_service(const CallPtr& call) {

@@ -83,7 +83,8 @@ Services Worker::services(const Arrival& arrival) {
             shared_->answers,
             shared_->ledger,
             second_look_,
-            shared_->agent};
+            shared_->agent,
+            turns_};
 }
 
 bool Worker::put_in(Mail mail) {

@@ -18,6 +18,7 @@
 #include "api/access/second_look.h"
 #include "api/call.h"
 #include "api/consul/agent.h"
+#include "api/consul/turns.h"
 #include "api/json/schema_book.h"
 #include "api/metrics.h"
 #include "api/server/arrival.h"
@@ -132,6 +133,7 @@ private:
     bool tells_watchers_{};
     std::size_t watchers_told_{};
     WatchHub hub_{};
+    consul::Turns turns_{};
     SecondLook second_look_{};
     std::shared_ptr<void> subscription_{};
     std::unordered_map<Connection*, std::shared_ptr<Connection>> connections_{};

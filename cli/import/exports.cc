@@ -27,6 +27,12 @@ const nlohmann::json* entry_field(const nlohmann::json& entry,
     return nullptr;
 }
 
+// A session or a lease.
+bool has_owner(const nlohmann::json& entry, const char* name) {
+    const auto* owner = entry_field(entry, {name});
+    return owner != nullptr && *owner != 0 && *owner != "0" && *owner != nlohmann::json("");
+}
+
 // Exports leave an empty value out. None: it is no base64.
 std::optional<std::string> bytes_in_export(const nlohmann::json* field) {
     if (field == nullptr) return "";
@@ -60,7 +66,7 @@ ForeignKeys read_consul_export(const std::string& file) {
         keys.push_back({.name = name->get<std::string>(),
                         .value = *std::move(value),
                         .flags = flags != nullptr ? flags->get<std::uint64_t>() : 0,
-                        .is_ephemeral = entry_field(entry, {"Session"}) != nullptr});
+                        .is_ephemeral = has_owner(entry, "Session")});
     }
     return keys;
 }
@@ -83,7 +89,7 @@ ForeignKeys read_etcd_export(const std::string& file) {
             return not_an_export(file, unfit_entry(keys.size()), command);
         keys.push_back({.name = *std::move(name),
                         .value = *std::move(value),
-                        .is_ephemeral = entry_field(entry, {"lease"}) != nullptr});
+                        .is_ephemeral = has_owner(entry, "lease")});
     }
     return keys;
 }

@@ -1,10 +1,8 @@
 // gavel import
 #include <CLI/CLI.hpp>
 
-#include "base/base64.h"
-#include "base/hex.h"
-#include "cli/api_call.h"
 #include "cli/commands.h"
+#include "cli/import/present.h"
 #include "cli/import/writer.h"
 #include "cli/options.h"
 #include "cli/render.h"
@@ -25,72 +23,51 @@ struct ImportOptions {
     Note note{};
 };
 
-// What the cluster has of the keys already.
-struct ImportOverlap {
-    std::size_t same{};
-    std::vector<std::string> different{};
-};
-
-// Takes the keys out that are there as they are.
-Result<ImportOverlap, Failure> take_out_present(const Context& context, ImportedKeys& keys) {
-    ImportOverlap overlap;
-    if (keys.empty()) return overlap;
-    const std::string& first = keys.begin()->first;
-    const std::string common(first.begin(), std::ranges::mismatch(first, keys.rbegin()->first).in1);
-    const std::string prefix = common.substr(0, common.rfind('/') + 1);
-    Client client(context.endpoints);
-    const auto compare = [&](const nlohmann::json& items) {
-        for (const auto& item : items) {
-            const auto key = keys.find(text_of(item, "key"));
-            if (key == keys.end()) continue;
-            const std::string flags =
-                item.value("consul", nlohmann::json::object()).value("flags", "0");
-            const bool has_flags = flags == std::to_string(key->second.flags);
-            key->second.clears_flags = flags != "0" && key->second.flags == 0;
-            if (item.contains("session")) {
-                overlap.different.push_back(key->first +
-                                            ": the cluster has it as an ephemeral key");
-            } else if (has_flags && text_of(item, "value") == base64(key->second.value)) {
-                keys.erase(key);
-                ++overlap.same;
-            } else {
-                overlap.different.push_back(key->first + ": the cluster has " +
-                                            (has_flags ? "another value" : "other flags"));
-            }
-        }
-    };
-    const auto failure = fetch_pages(
-        client, "/v1/config?values=base64&prefix=" + percent_encode(prefix), "items", compare);
-    if (failure) return *failure;
-    return overlap;
+// A dry run is there to name them all.
+void say_some(const Context& context, const std::vector<std::string>& lines, bool says_all) {
+    const std::size_t shown = says_all ? lines.size() : std::min<std::size_t>(lines.size(), 20);
+    for (std::size_t i = 0; i < shown; ++i) context.say(lines[i], Tone::warning);
+    if (lines.size() > shown)
+        context.say("and " + std::to_string(lines.size() - shown) + " more, which --dry-run names");
 }
 
-void say_some(const Context& context, const std::vector<std::string>& lines) {
-    constexpr std::size_t shown_max = 20;
-    for (std::size_t i = 0; i < std::min(lines.size(), shown_max); ++i)
-        context.say(lines[i], Tone::warning);
-    if (lines.size() > shown_max)
-        context.say("and " + std::to_string(lines.size() - shown_max) + " more");
-}
-
-void print_imported(const Context& context, const ImportPlan& plan, const ImportOverlap& overlap,
-                    bool is_dry) {
+void print_imported(const Context& context, const ImportPlan& plan, bool is_dry) {
     if (context.format == Format::value) {
         context.out << plan.keys.size() << '\n';
     } else if (context.format == Format::table) {
         context.out << (is_dry ? "would copy " : "copied ") << plan.keys.size()
                     << (plan.keys.size() == 1 ? " key" : " keys");
-        context.out << "; there already: " << overlap.same
+        context.out << "; there already: " << plan.same << ", replaced: " << plan.different.size()
                     << ", ephemeral: " << plan.ephemeral.size() << ", unfit: " << plan.unfit.size()
                     << '\n';
     } else {
         print_json(context, {{"copied", plan.keys.size()},
-                             {"replaced", overlap.different.size()},
-                             {"same", overlap.same},
+                             {"replaced", plan.different.size()},
+                             {"same", plan.same},
                              {"ephemeral", plan.ephemeral.size()},
                              {"unfit", plan.unfit.size()},
                              {"dry_run", is_dry}});
     }
+}
+
+// Tells what is left out or replaced. An exit code: that stops the import.
+std::optional<int> judge_plan(const Context& context, const ImportPlan& plan,
+                              const ImportOptions& options) {
+    say_some(context, plan.ephemeral, options.is_dry);
+    if (!plan.ephemeral.empty())
+        context.say("these are left out; --with-ephemeral copies them as ordinary keys");
+    const auto is_empty = [](const auto& key) { return key.second.value.empty(); };
+    if (options.service == "etcd" && !plan.keys.empty() && std::ranges::all_of(plan.keys, is_empty))
+        context.say("all values are empty, as in an export with --keys-only", Tone::warning);
+    say_some(context, plan.different, options.is_dry);
+    say_some(context, plan.unfit, options.is_dry);
+    if (!plan.unfit.empty() && !options.skips_unfit)
+        return context.fail("nothing was written; --skip-unfit leaves the unfit keys out",
+                            exit_invalid);
+    if (!plan.different.empty() && !options.overwrites)
+        return context.fail("nothing was written; --overwrite replaces the keys that differ",
+                            exit_conflict);
+    return std::nullopt;
 }
 
 ForeignKeys read_foreign(const ImportOptions& options) {
@@ -111,46 +88,25 @@ int import_keys(const Context& context, ImportOptions options) {
         consul = *endpoint;
         consul->credentials = context.endpoints.front().credentials;
     }
-    ImportWriter writer(context, options.note, consul, options.overwrites);
+    ImportWriter writer(context, options.note, consul);
     if (const auto failure = writer.check_consul_endpoint()) return context.fail(*failure);
 
     auto found = read_foreign(options);
     if (!found) return context.fail(found.error().text);
-    ImportPlan plan = plan_import(*std::move(found),
-                                  {options.from, tree_named(options.to, true), drops_first_slash,
-                                   consul.has_value(), options.copies_ephemeral});
+    const ImportRules rules{options.from, tree_named(options.to, true), drops_first_slash,
+                            consul.has_value(), options.copies_ephemeral};
+    ImportPlan plan = plan_import(*std::move(found), rules);
     if (plan.found == 0 && !options.from.empty())
         return context.fail("there is no key at or below " + options.from, exit_not_found);
-    say_some(context, plan.ephemeral);
-    if (!plan.ephemeral.empty())
-        context.say("these are left out; --with-ephemeral copies them as ordinary keys");
-    const auto is_empty = [](const auto& key) { return key.second.value.empty(); };
-    if (options.service == "etcd" && !plan.keys.empty() && std::ranges::all_of(plan.keys, is_empty))
-        context.say("all values are empty, as in an export with --keys-only", Tone::warning);
-    say_some(context, plan.unfit);
-    if (!plan.unfit.empty() && !options.skips_unfit)
-        return context.fail("nothing was written; --skip-unfit leaves these keys out",
-                            exit_invalid);
-
-    const auto overlap = take_out_present(context, plan.keys);
-    if (!overlap) return context.fail(overlap.error());
-    if (!overlap->different.empty() && !options.overwrites) {
-        say_some(context, overlap->different);
-        return context.fail("nothing was written; --overwrite replaces these keys", exit_conflict);
-    }
-    for (const auto& [name, key] : plan.keys) {
-        if (key.clears_flags && !consul)
-            return context.fail(
-                "nothing was written; to clear the flags of " + name + " takes --consul-endpoint",
-                exit_invalid);
-    }
+    if (const auto failure = take_out_present(context, plan, rules)) return context.fail(*failure);
+    if (const auto code = judge_plan(context, plan, options)) return *code;
     if (const auto failure = options.is_dry ? std::nullopt : writer.write(plan.keys)) {
         context.say("copied " + std::to_string(writer.written()) + " of " +
                     std::to_string(plan.keys.size()) +
                     " keys; once the cause is gone, the same command goes on from there");
         return context.fail(*failure);
     }
-    print_imported(context, plan, *overlap, options.is_dry);
+    print_imported(context, plan, options.is_dry);
     return exit_success;
 }
 

@@ -7,7 +7,19 @@
 namespace gavel::cli {
 namespace {
 
-// Empty: it can be written.
+// None: it is not in the tree.
+std::optional<std::string> new_name_of(std::string_view name, const ImportRules& rules) {
+    if (rules.drops_first_slash && name.starts_with('/')) name.remove_prefix(1);
+    if (name == rules.from) return rules.to;
+    if (!rules.from.empty()) {
+        if (!name.starts_with(rules.from + '/')) return std::nullopt;
+        name.remove_prefix(rules.from.size() + 1);
+    }
+    return (rules.to.empty() ? "" : rules.to + '/') + std::string(name);
+}
+
+}  // namespace
+
 std::string why_not_imported(const std::string& name, const ImportedKey& key,
                              const ImportRules& rules) {
     if (name.empty()) return "its name would be empty";
@@ -21,25 +33,14 @@ std::string why_not_imported(const std::string& name, const ImportedKey& key,
     if (key.value.size() > 1U << 20U) return "its value is larger than 1 MiB";
     if (!needs_consul_api(name, key)) return "";
     if (!rules.has_consul_endpoint)
-        return key.flags != 0
-                   ? "it has flags, which need --consul-endpoint"
+        return key.flags != 0 || key.clears_flags
+                   ? "it has flags, here or in the cluster, which need --consul-endpoint"
                    : "a segment of its name is empty, '.' or '..', which needs --consul-endpoint";
-    const std::size_t most = has_odd_segment(name) ? batched_bytes_max : 512U << 10U;
+    // Only a transaction takes every name: a path with an unprintable character is refused.
+    const bool is_ascii = std::ranges::all_of(name, [](unsigned char c) { return c < 0x80; });
+    const std::size_t most = has_odd_segment(name) || !is_ascii ? batched_bytes_max : 512U << 10U;
     return key.value.size() > most ? "its value is too large for Consul's API" : "";
 }
-
-// None: it is not in the tree.
-std::optional<std::string> new_name_of(std::string_view name, const ImportRules& rules) {
-    if (rules.drops_first_slash && name.starts_with('/')) name.remove_prefix(1);
-    if (name == rules.from) return rules.to;
-    if (!rules.from.empty()) {
-        if (!name.starts_with(rules.from + '/')) return std::nullopt;
-        name.remove_prefix(rules.from.size() + 1);
-    }
-    return (rules.to.empty() ? "" : rules.to + '/') + std::string(name);
-}
-
-}  // namespace
 
 std::string tree_named(std::string_view given, bool drops_first_slash) {
     if (drops_first_slash && given.starts_with('/')) given.remove_prefix(1);

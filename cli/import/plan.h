@@ -20,7 +20,8 @@ struct ImportRules {
 struct ImportedKey {
     std::string value{};
     std::uint64_t flags{};
-    bool clears_flags{};  // The cluster has the key with some.
+    std::uint64_t replaces{};  // The revision of the key in the cluster; 0: there is none.
+    bool clears_flags{};       // The cluster has the key with some.
     bool operator==(const ImportedKey&) const = default;
 };
 using ImportedKeys = std::map<std::string, ImportedKey>;
@@ -30,10 +31,16 @@ struct ImportPlan {
     std::size_t found{};                   // In the tree.
     std::vector<std::string> ephemeral{};  // Left out.
     std::vector<std::string> unfit{};      // Each with its reason.
+    std::size_t same{};                    // In the cluster already.
+    std::vector<std::string> different{};  // There with another value.
 };
 
 // Without a slash at its end, nor one at its start if that is dropped.
 std::string tree_named(std::string_view given, bool drops_first_slash);
+
+// Empty: it can be written.
+std::string why_not_imported(const std::string& name, const ImportedKey& key,
+                             const ImportRules& rules);
 
 ImportPlan plan_import(std::vector<ForeignKey> found, const ImportRules& rules);
 

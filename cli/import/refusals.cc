@@ -7,9 +7,8 @@
 
 namespace gavel::cli {
 
-Failure made_meanwhile(const std::string& key) {
-    return {
-        .status = 412, .code = "precondition-failed", .detail = key + " has been made meanwhile"};
+Failure changed_meanwhile(const std::string& key) {
+    return {.status = 412, .code = "precondition-failed", .detail = key + " has changed meanwhile"};
 }
 
 Failure in_own_terms(Failure failure, const nlohmann::json& operations) {
@@ -17,7 +16,7 @@ Failure in_own_terms(Failure failure, const nlohmann::json& operations) {
     if (const auto answer = parse_json(failure.body); answer.contains("Errors")) {
         const auto& first = answer.at("Errors").at(0);
         const std::string key = text_of(operations.at(first.value("OpIndex", 0U)).at("KV"), "Key");
-        if (text_of(first, "What") != "Permission denied") return made_meanwhile(key);
+        if (text_of(first, "What") != "Permission denied") return changed_meanwhile(key);
         return {.status = 403, .code = "forbidden", .detail = "you may not read and write " + key};
     }
     // Its statuses are only those that Consul's clients expect.
@@ -32,7 +31,8 @@ Failure in_own_terms(Failure failure, const nlohmann::json& operations) {
         failure.detail.erase(0, end + 2);
         if (statuses.contains(failure.code)) failure.status = statuses.at(failure.code);
     }
-    if (failure.body == "No cluster leader") failure.retryable = true;
+    failure.retryable = failure.body == "No cluster leader" || failure.code == "overloaded" ||
+                        failure.body.find("requests a second") != std::string::npos;
     if (failure.body.starts_with("leadership lost")) failure.leaves_doubt = true;
     return failure;
 }

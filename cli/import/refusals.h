@@ -6,8 +6,8 @@
 
 namespace gavel::cli {
 
-// A key was made between the import's look and its write.
-Failure made_meanwhile(const std::string& key);
+// A key was changed between the import's look and its write.
+Failure changed_meanwhile(const std::string& key);
 
 // What Consul's API has refused, in the terms of Gavel's own. `operations`: of a transaction.
 Failure in_own_terms(Failure failure, const nlohmann::json& operations);

@@ -1,5 +1,6 @@
 #include "cli/import/writer.h"
 
+#include <thread>
 #include "base/base64.h"
 #include "base/hex.h"
 #include "cli/api_call.h"
@@ -10,9 +11,8 @@
 
 namespace gavel::cli {
 
-ImportWriter::ImportWriter(const Context& context, Note note, const std::optional<Endpoint>& consul,
-                           bool overwrites)
-    : context_(context), note_(std::move(note)), overwrites_(overwrites), own_(context.endpoints) {
+ImportWriter::ImportWriter(const Context& context, Note note, const std::optional<Endpoint>& consul)
+    : context_(context), note_(std::move(note)), own_(context.endpoints) {
     if (consul) consul_.emplace(std::vector{*consul});
 }
 
@@ -22,21 +22,41 @@ std::optional<Failure> ImportWriter::check_consul_endpoint() {
     const auto refuse = [this](const std::string& why) {
         return Failure{.code = "wrong-endpoint", .detail = consul_->present().url() + ' ' + why};
     };
-    const auto greeting = consul_->call({.target = "/"});
-    if (!greeting) return in_own_terms(greeting.error(), {});
+    const auto greeting = call_consul({.target = "/"});
+    if (!greeting) return greeting.error();
     if (greeting->body != "Consul Agent") return refuse("is not the --consul-listen of a gaveld");
 
-    // These reads need no right. In one cluster none is at an earlier revision than the one before.
+    // In one cluster no read is at an earlier revision than the one before.
     std::uint64_t latest = 0;
     for (const bool by_consul : {false, true, false}) {
-        const auto read = by_consul ? consul_->call({.target = "/v1/session/node/-"})
+        const auto read = by_consul ? call_consul({.target = "/v1/session/node/-"})
                                     : own_.call({.target = "/v1/config?keys_only=true&limit=1"});
-        if (!read) return by_consul ? in_own_terms(read.error(), {}) : read.error();
+        if (!read) return read.error();
         const std::uint64_t revision =
             std::strtoull(std::string(read->header("gavel-revision")).c_str(), nullptr, 10);
+        if (revision == 0) {
+            return Failure{.status = 403,
+                           .code = "forbidden",
+                           .detail =
+                               "--consul-endpoint takes a token or a certificate; the rights of "
+                               "the socket do not count there"};
+        }
         if (revision < std::exchange(latest, revision)) return refuse("belongs to another cluster");
     }
     return std::nullopt;
+}
+
+// The client itself knows only Gavel's own words for what may pass.
+Result<HttpResponse, Failure> ImportWriter::call_consul(const Call& call,
+                                                        const nlohmann::json& operations) {
+    for (const auto end = std::chrono::steady_clock::now() + call.patience;;) {
+        auto answer = consul_.value().call(call);
+        if (answer) return answer;
+        Failure failure = in_own_terms(answer.error(), operations);
+        if (failure.status == 0 || !failure.retryable || std::chrono::steady_clock::now() >= end)
+            return failure;
+        std::this_thread::sleep_for(std::chrono::milliseconds(200));
+    }
 }
 
 std::optional<Failure> ImportWriter::learn_schemas() {
@@ -74,11 +94,13 @@ std::optional<Failure> ImportWriter::write(const ImportedKeys& keys) {
         const std::string value = base64(key.value);
         if (by_consul) {
             batch.operations.push_back({{"KV",
-                                         {{"Verb", overwrites_ ? "set" : "cas"},
+                                         {{"Verb", "cas"},
+                                          {"Index", key.replaces},
                                           {"Key", name},
                                           {"Value", value},
                                           {"Flags", key.flags}}}});
         } else {
+            batch.conditions.push_back({{"key", name}, {"revision", key.replaces}});
             batch.operations.push_back({{"put",
                                          {{"key", name},
                                           {"value", value},
@@ -96,26 +118,32 @@ std::optional<Failure> ImportWriter::write_alone(const std::string& name, const 
               .target = (by_consul ? "/v1/kv/" : "/v1/config/") + percent_encode(name),
               .body = key.value,
               .content_type = type_of(name, key.value)};
-    if (by_consul)
-        call.target += "?flags=" + std::to_string(key.flags) + (overwrites_ ? "" : "&cas=0");
-    if (!by_consul && !overwrites_) call.headers.emplace_back("If-None-Match", "*");
+    const std::string replaced = std::to_string(key.replaces);
+    if (by_consul) {
+        call.target += "?flags=" + std::to_string(key.flags) + "&cas=" + replaced;
+    } else if (key.replaces == 0) {
+        call.headers.emplace_back("If-None-Match", "*");
+    } else {
+        call.headers.emplace_back("If-Match", '"' + replaced + '"');
+    }
     const auto answer = send(std::move(call), by_consul, {});
-    if (!answer) return answer.error();
-    if (*answer == false) return made_meanwhile(name);
+    if (!answer) {
+        Failure failure = answer.error();
+        failure.detail = name + ": " + failure.detail;
+        return failure;
+    }
+    if (*answer == false) return changed_meanwhile(name);
     ++written_;
     return std::nullopt;
 }
 
-// Without --overwrite each write has its condition: the list may have hidden the key.
+// Each write replaces only what the list has shown, which may have hidden a key.
 std::optional<Failure> ImportWriter::send(Batch& batch) {
     const bool by_consul = &batch == &consul_batch_;
-    const nlohmann::json operations = std::exchange(batch, {}).operations;
+    const Batch taken = std::exchange(batch, {});
+    const nlohmann::json& operations = taken.operations;
+    const nlohmann::json& conditions = taken.conditions;
     if (operations.empty()) return std::nullopt;
-    auto conditions = nlohmann::json::array();
-    for (const auto& operation : operations) {
-        if (!by_consul && !overwrites_)
-            conditions.push_back({{"key", operation.at("put").at("key")}, {"exists", false}});
-    }
     Call call = by_consul
                     ? Call{.method = "PUT", .target = "/v1/txn", .body = operations.dump()}
                     : Call{.method = "POST",
@@ -124,7 +152,7 @@ std::optional<Failure> ImportWriter::send(Batch& batch) {
     const auto answer = send(std::move(call), by_consul, operations);
     if (!answer) return answer.error();
     if (answer->contains("failed"))
-        return made_meanwhile(text_of(conditions.at(answer->value("failed", 0U)), "key"));
+        return changed_meanwhile(text_of(conditions.at(answer->value("failed", 0U)), "key"));
     written_ += operations.size();
     return std::nullopt;
 }
@@ -133,8 +161,8 @@ Result<nlohmann::json, Failure> ImportWriter::send(Call call, bool by_consul,
                                                    const nlohmann::json& operations) {
     call.needs_key = !by_consul;
     add_note(call, context_, note_);
-    const auto answer = (by_consul ? consul_.value() : own_).call(call);
-    if (!answer) return by_consul ? in_own_terms(answer.error(), operations) : answer.error();
+    const auto answer = by_consul ? call_consul(call, operations) : own_.call(call);
+    if (!answer) return answer.error();
     return {boost::system::in_place_value, parse_json(answer->body)};
 }
 

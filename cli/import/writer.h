@@ -13,8 +13,7 @@ namespace gavel::cli {
 // Writes keys in batches, each through the API that can hold it.
 class ImportWriter {
 public:
-    ImportWriter(const Context& context, Note note, const std::optional<Endpoint>& consul,
-                 bool overwrites);
+    ImportWriter(const Context& context, Note note, const std::optional<Endpoint>& consul);
 
     // Whether a member of the same cluster serves Consul's API there.
     std::optional<Failure> check_consul_endpoint();
@@ -24,6 +23,7 @@ public:
 private:
     struct Batch {
         nlohmann::json operations = nlohmann::json::array();
+        nlohmann::json conditions = nlohmann::json::array();  // Of Gavel's own API.
         std::size_t bytes{};
     };
 
@@ -31,12 +31,13 @@ private:
     std::optional<Failure> send(Batch& batch);
     Result<nlohmann::json, Failure> send(Call call, bool by_consul,
                                          const nlohmann::json& operations);
+    Result<HttpResponse, Failure> call_consul(const Call& call,
+                                              const nlohmann::json& operations = {});
     std::optional<Failure> learn_schemas();
     std::string type_of(const std::string& name, const std::string& value) const;
 
     const Context& context_;
     const Note note_;
-    const bool overwrites_;
     std::vector<std::string> prefixes_with_schemas_;
     Client own_;
     std::optional<Client> consul_;

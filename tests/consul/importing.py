@@ -4,6 +4,7 @@ import json
 import os
 
 from agents import Agent, Agents, losing_leaders, output_of
+from guarded import ALL_KEYS
 from others import consul, etcd, unpacked, zookeeper
 from parts import Run
 
@@ -111,6 +112,12 @@ def test_names_flags_and_types_come_out_as_meant(run: Run) -> None:
         held = json.dumps([{'Key': 'held', 'Value': 'eA==', 'Session': 'any'}])
         assert 'held: it belongs to a session' in cluster.gavel(command, typed=held)
         assert 'copied 1 key' in cluster.gavel(f'{command} --with-ephemeral', typed=held)
+        assert agent.call('PUT', f'kv/held?acquire={agent.open_session()}', b'x')
+        assert 'holds it' in cluster.gavel(f'{command} --with-ephemeral --overwrite', 115, held)
+
+        assert agent.call('PUT', 'kv/large?flags=1')
+        said = cluster.gavel(f'{command} --overwrite --skip-unfit', typed=export_of(large=('x' * 600_000, 0)))
+        assert 'too large' in said and 'copied 0 keys' in said
 
 
 def test_nothing_is_replaced_unseen_or_elsewhere(run: Run) -> None:
@@ -133,4 +140,10 @@ def test_nothing_is_replaced_unseen_or_elsewhere(run: Run) -> None:
             assert 'w/k' in said, said
             assert 'quota-exceeded' in cluster.gavel(command, 116, export_of(full_k=('', flags)),
                                                      GAVEL_TOKEN_FILE='token')
+        cluster.gavel(f'{command} --overwrite', 117, export_of(w_k=('2', 0), full_k=('', 0)),
+                      GAVEL_TOKEN_FILE='token')
         assert cluster.root.call('GET', 'config/w/k') == 1
+        assert 'takes a token' in cluster.gavel(f'sudo {command}', 117, export_of(a=('', 1)))
+
+        (cluster.folder / 'token').write_text(cluster.enrol('bob', ALL_KEYS, rate=2).token)
+        cluster.gavel(command, typed=export_of(a=('', 1)), GAVEL_TOKEN_FILE='token')

@@ -81,6 +81,8 @@ def test_other_rights_raise_the_index_of_a_tree(run: Run) -> None:
         index = index_of(ann.ask('GET', 'kv/?keys'))
         wait = pool.submit(ann.ask, 'GET', f'kv/?keys&index={index}')
         await_that('it waits', lambda: b'\ngavel_http_waiting 1' in cluster.root.ask('GET', '/metrics').body)
-        cluster.allow('ann', {'config': 'other/', 'allow': ['read']})
+        nodes = index_of(ann.ask('GET', 'catalog/nodes'))
+        cluster.allow('ann', {'config': 'other/', 'allow': ['read']}, {'members': 'read'})
+        assert index_of(ann.ask('GET', 'catalog/nodes')) > nodes
         assert wait.result(30).json() == ['other/a'] and index_of(wait.result()) > index
         assert ann.ask('PUT', 'txn', [{'KV': {'Verb': 'get-tree', 'Key': 'other'}}]).status == 409

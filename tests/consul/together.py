@@ -165,3 +165,24 @@ def test_all_that_wait_for_a_large_tree_are_told(run: Run) -> None:
         await_that('all wait', lambda: cluster.members[0].metric('gavel_http_waiting') == 400)
         assert agent.call('PUT', 'kv/big/new')
         assert all(b'big/new' in wait.result().body for wait in waits)
+
+        for number in range(30):
+            assert agent.call('PUT', f'kv/big/heavy/{number}', bytes(500_000))
+        assert all(pool.map(lambda _: agent.ask('GET', 'kv/big/heavy/?recurse').ok, range(12)))
+
+        index = index_of(agent.ask('GET', 'kv/big/?keys'))
+        waits = [pool.submit(agent.ask, 'GET', f'kv/big/?keys&index={index}') for _ in range(400)]
+        await_that('all wait', lambda: cluster.members[0].metric('gavel_http_waiting') == 400)
+        assert cluster.members[0].stop() == 0 and all(wait.result().ok for wait in waits)
+
+
+def test_a_leader_that_stalls_ends_no_session(run: Run) -> None:
+    with Agents(run, ['--election-timeout=10s']) as cluster:
+        leader = cluster.leader()
+        sessions = {cluster.agent(number).open_session() for number in range(3)}
+        leader.send(signal.SIGSTOP)
+        time.sleep(5.5)  # What is tested: a member counts as dead after 5 s.
+        leader.send(signal.SIGCONT)
+        for _ in range(20):
+            cluster.write('led')
+        assert {each['ID'] for each in cluster.agent().call('GET', 'session/list')} == sessions

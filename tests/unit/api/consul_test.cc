@@ -105,6 +105,16 @@ TEST_F(ConsulApi, KeepsOfServicesWhatItCanTellAgain) {
     EXPECT_EQ(get("/v1/agent/services?filter=Port==1")->status(), 400U);
 }
 
+TEST_F(ConsulApi, KeepsTheReportOfACheckThatIsRegisteredAgain) {
+    const std::string service = R"({"Name":"w","Check":{},"Checks":[{"TTL":"10m","Args":[]}]})";
+    put("/v1/agent/service/register", service);
+
+    EXPECT_EQ(put("/v1/agent/check/warn/service:w")->status(), 200U);
+    put("/v1/agent/service/register?replace-existing-checks", service);
+
+    EXPECT_EQ(get("/v1/agent/checks")->json()["service:w"]["Status"], "warning");
+}
+
 TEST_F(ConsulApi, LeavesTheLongestFolderListable) {
     put("/v1/kv/f/" + std::string(397, 'x') + '/');
     put("/v1/kv/f/z");

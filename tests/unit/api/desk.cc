@@ -16,6 +16,7 @@ FakeCall::~FakeCall() = default;
 void FakeCall::respond(Response response) {
     if (answer) ++answers_too_many;
     waiting.reset();
+    if (speaks_consul) watching.reset();
     hold_to_contract(response, request.method != Method::head);
     if (!response.applied) response.applied = revision;
     answer = std::move(response);
@@ -116,7 +117,7 @@ Header Desk::enrol(const std::string& name, statemachine::Policy policy,
 std::shared_ptr<FakeCall> Desk::send(Method method, const std::string& target,
                                      const std::string& body, Headers headers) {
     const Services services{gateway, *this,   hub,     metrics, waits,       watches, backups,
-                            options, schemas, answers, ledger,  second_look, agent};
+                            options, schemas, answers, ledger,  second_look, agent,   turns};
     auto call = std::make_shared<FakeCall>(services);
     call->request.method = method;
     call->request.target = target;

@@ -10,6 +10,7 @@
 #include "api/access/ledger.h"
 #include "api/access/second_look.h"
 #include "api/consul/agent.h"
+#include "api/consul/turns.h"
 #include "api/json/schema_book.h"
 #include "api/metrics.h"
 #include "api/router.h"
@@ -103,6 +104,7 @@ public:
     Ledger ledger{};
     SecondLook second_look{};
     consul::Agent agent{};
+    consul::Turns turns{};
     Budget answers{options.answers_bytes_max};
 
 private:

@@ -69,6 +69,17 @@ TEST(LeaseBook, EndsTheDelaysOfKeysByOneCommand) {
     EXPECT_THAT(book.due(Tick{1'050}, pace, leader_start), ElementsAre(Command(end)));
 }
 
+TEST(LeaseBook, CountsDelaysFromTheTickAfterThem) {
+    // The leader stalled from its tick at 50 until it executed the command.
+    LeaseBook book;
+    book.add_delays({7, 1'000}, Tick{50});
+    book.add_delay({.name = "l"}, 1'000, Tick{50});
+    book.on_tick(Tick{3'000});
+
+    EXPECT_THAT(book.due(Tick{3'999}, pace, leader_start), IsEmpty());
+    EXPECT_THAT(book.due(Tick{4'000}, pace, leader_start), SizeIs(2));
+}
+
 TEST(LeaseBook, GivesARenewedSessionItsFullTime) {
     LeaseBook book;
     book.renew(1, 1'000, Tick{0});

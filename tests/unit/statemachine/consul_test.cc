@@ -85,6 +85,21 @@ TEST_F(ConsulKeys, AreReleasedInPiecesThatFitASnapshot) {
     EXPECT_THAT(lines(driver().run(EndSession{holder}).events), ElementsAre("0! put c"));
 }
 
+TEST_F(ConsulKeys, LeaveRoomForTheEphemeralKeysOfOthers) {
+    const SessionId heavy = open(), own = driver().open();
+    for (const char* name : {"a", "b"})
+        run({.verb = Verb::lock,
+             .key = name,
+             .value = std::string(1U << 20U, 'v'),
+             .session = heavy});
+    driver().run(PutKey{.key = "primary", .session = own});
+    driver().lock("l", own);
+
+    driver().run(ExpireSessions{{heavy, own}, driver().machine().globals().leader_start});
+
+    EXPECT_EQ(driver().machine().key("primary"), nullptr);
+}
+
 TEST_F(ConsulKeys, AreNotEphemeralOnceTheyAreWritten) {
     driver().run(PutKey{.key = "k", .value = "v", .session = driver().open()});
 
@@ -118,7 +133,8 @@ TEST_F(ConsulKeys, WaitTwoMinutesAtMostForTheHoldersOfALostCluster) {
     }
 
     EXPECT_THAT(delays, ElementsAre(120'000, 30'000, 120'000));
-    EXPECT_EQ(left_behind(driver().machine()).keys, 0U);
+    driver().run(PutKey{.key = "ephemeral", .session = open()});
+    EXPECT_EQ(left_behind(driver().machine()).keys, 1U);
 }
 
 TEST_F(ConsulKeys, AreHeldOnlyByConsulsSessions) {

@@ -1,0 +1,55 @@
+#include "cli/import/present.h"
+
+#include "base/base64.h"
+#include "base/hex.h"
+#include "cli/api_call.h"
+#include "cli/render.h"
+
+namespace gavel::cli {
+namespace {
+
+void compare_with_present(ImportPlan& plan, const ImportRules& rules, const nlohmann::json& item) {
+    const auto found = plan.keys.find(text_of(item, "key"));
+    if (found == plan.keys.end()) return;
+    auto& [name, key] = *found;
+    const auto marks = item.value("consul", nlohmann::json::object());
+    const std::string flags = marks.value("flags", "0");
+    key.clears_flags = flags != "0" && key.flags == 0;
+    key.replaces = item.value("revision", std::uint64_t{0});
+
+    // A write would leave it with its holder, whose end may delete it.
+    const std::string why = marks.contains("session")
+                                ? "a session of Consul's API holds it in the cluster"
+                                : why_not_imported(name, key, rules);
+    if (!why.empty()) {
+        plan.unfit.push_back(name + ": " + why);
+        plan.keys.erase(found);
+    } else if (item.contains("session")) {
+        plan.different.push_back(name + ": the cluster has it as an ephemeral key");
+    } else if (flags != std::to_string(key.flags)) {
+        plan.different.push_back(name + ": the cluster has other flags");
+    } else if (text_of(item, "value") != base64(key.value)) {
+        plan.different.push_back(name + ": the cluster has another value");
+    } else {
+        ++plan.same;
+        plan.keys.erase(found);
+    }
+}
+
+}  // namespace
+
+std::optional<Failure> take_out_present(const Context& context, ImportPlan& plan,
+                                        const ImportRules& rules) {
+    if (plan.keys.empty()) return std::nullopt;
+    const std::string& first = plan.keys.begin()->first;
+    const std::string common(first.begin(),
+                             std::ranges::mismatch(first, plan.keys.rbegin()->first).in1);
+    const std::string prefix = common.substr(0, common.rfind('/') + 1);
+    Client client(context.endpoints);
+    return fetch_pages(client, "/v1/config?values=base64&prefix=" + percent_encode(prefix), "items",
+                       [&](const nlohmann::json& items) {
+                           for (const auto& item : items) compare_with_present(plan, rules, item);
+                       });
+}
+
+}  // namespace gavel::cli

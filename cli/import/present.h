@@ -1,0 +1,15 @@
+#pragma once
+
+#include <optional>
+
+#include "cli/context.h"
+#include "cli/failure.h"
+#include "cli/import/plan.h"
+
+namespace gavel::cli {
+
+// Compares the plan with what the cluster has. Keys that are there as they are leave it.
+std::optional<Failure> take_out_present(const Context& context, ImportPlan& plan,
+                                        const ImportRules& rules);
+
+}  // namespace gavel::cli
