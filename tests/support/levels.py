@@ -13,7 +13,8 @@ COMMITS = {1: '705a2b5cf90c5fa4f82aabcfa76594997e2759d2',
            2: 'bbada881bbde20a6cc8826caa44227c2373f2f28',
            3: 'ca575f4a78c06de16f2c58ca7069dba600d7e998',
            4: '127f7b27c34d1841b254738d4c636ac563c32fd9',
-           5: 'f6a78507c0f758561b8f8f9985f16b972d1ea269'}
+           5: 'f6a78507c0f758561b8f8f9985f16b972d1ea269',
+           6: 'e1d40c1801279883bdab90ce89da18c2fd7d10f1'}
 # A level has no commit while it may still change.
 LEVELS = [1, 2, 3, 4, 5, 6]
 NEWEST = LEVELS[-1]
