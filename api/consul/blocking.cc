@@ -43,17 +43,21 @@ public:
 
 private:
     static constexpr std::chrono::milliseconds glance_interval{250};
+    static constexpr std::chrono::milliseconds retry_interval{100};
+    static constexpr int failures_max = 100;
 
     // The call keeps these until it is answered or gone: a read itself may end on the core thread.
     struct Bound {
         std::shared_ptr<void> place{};
         Timer end{};
         Turns::Turn turn{};
+        Timer retry{};
     };
     struct Way {
         bool is_stale{};
         bool is_last{};
         bool is_large{};
+        int failures{};
     };
     struct Seen {
         bool lacks_level{};
@@ -80,9 +84,16 @@ private:
             [self, way](const CallPtr&, const Seen& seen, std::uint64_t applied) {
                 self->on_seen(way, seen, applied);
             },
-            [](const CallPtr& back, Failure failure) {
-                respond(back, to_problem(failure, false));
-            });
+            [self, way](const CallPtr&, Failure failure) { self->on_failure(way, failure); });
+    }
+
+    // Other large reads may fill the core's line for a moment. The read keeps its turn meanwhile.
+    void on_failure(Way way, const Failure& failure) {
+        const auto bound = bound_.lock();
+        if (!bound || !way.is_large || ++way.failures == failures_max)
+            return respond(call_, to_problem(failure, false));
+        bound->retry = call_->services.mailbox.after(
+            retry_interval, [self = shared_from_this(), way] { self->look(way); });
     }
 
     statemachine::Ptr<statemachine::Rights> rights_now() const {
@@ -121,9 +132,8 @@ private:
             return respond(call_, to_problem(Failure{Failure::Kind::needs_level}, false));
         if (seen.takes_long) return look_in_turn(way.is_last);
         if (seen.answer) {
-            return seen.answer(call_, [call = call_, weak = bound_, index = seen.index,
+            return seen.answer(call_, [call = call_, index = seen.index,
                                        is_stale = wish_.is_stale](Response response) {
-                if (const auto held = weak.lock()) *held = {};
                 call->respond(with_index(std::move(response), index, contact_of(*call, is_stale)));
             });
         }
@@ -181,7 +191,8 @@ void render_in_turn(const CallPtr& call, std::size_t bytes, const std::function<
     call->services.mailbox.in_turn(std::min(bytes, page_bytes_max), [=] {
         if (call->is_gone()) return;
         if (call->services.answers.has_room_for(bytes)) return answer();
-        if (tries_left == 0) return respond(call, no_room_for_answer());
+        if (tries_left == 0 || call->services.hub.stopped())
+            return respond(call, no_room_for_answer());
         const auto timer = std::make_shared<Timer>();  // Its own task keeps it.
         *timer = call->services.mailbox.after(
             std::chrono::milliseconds(100), [timer, call, bytes, answer, tries_left] {

@@ -20,8 +20,9 @@ using statemachine::Revision;
 // Consul's lists have no pages, and one answer must not take a member's memory.
 constexpr std::size_t tree_keys_max = 100'000;
 constexpr std::uint64_t tree_bytes_max = 32U << 20U;
-constexpr std::size_t small_tree_keys = 1'000;
-constexpr std::uint64_t small_tree_bytes = 256U << 10U;
+// All who wait for a tree below these may copy it at once.
+constexpr std::size_t small_tree_keys = 64;
+constexpr std::uint64_t small_tree_bytes = 32U << 10U;
 
 // `last`: the latest change that is remembered of what was asked for.
 Indexes indexes_from(const Machine& state, Revision last) {
@@ -163,19 +164,19 @@ std::string_view separator_in(const Wishes& wishes) {
 }
 
 Question question_of_tree(const CallPtr& call, const Wishes& wishes) {
-    return {.filter = {.prefixes = {call->name}},
-            .is_large =
-                [call](const Machine& state) {
-                    return state.name_count(call->name, small_tree_keys) == small_tree_keys ||
-                           state.key_bytes(call->name) > small_tree_bytes;
-                },
-            .indexes = [call](const Machine& state) { return VisibleTree(state, *call).indexes(); },
-            .take =
-                [call, only_names = wishes.has("keys"),
-                 separator = std::string(separator_in(wishes))](const Machine& state) {
-                    const VisibleTree tree(state, *call);
-                    return only_names ? tree.names(separator) : tree.entries();
-                }};
+    const bool only_names = wishes.has("keys");
+    Question question{.filter = {.prefixes = {call->name}}};
+    question.is_large = [call, only_names](const Machine& state) {
+        return state.name_count(call->name, small_tree_keys) == small_tree_keys ||
+               (!only_names && state.key_bytes(call->name) > small_tree_bytes);
+    };
+    question.indexes = [call](const Machine& state) { return VisibleTree(state, *call).indexes(); };
+    question.take = [call, only_names,
+                     separator = std::string(separator_in(wishes))](const Machine& state) {
+        const VisibleTree tree(state, *call);
+        return only_names ? tree.names(separator) : tree.entries();
+    };
+    return question;
 }
 
 }  // namespace

@@ -45,7 +45,7 @@ Answering take_visible(const statemachine::Machine& state, const Call& call, Ses
 void answer_sessions(const CallPtr& call, const ReadWish& wish, bool walks_all,
                      const FindSessions& find) {
     if (const auto refusal = other_datacenter(*call)) return refuse_query(call, *refusal);
-    constexpr std::size_t few_sessions = 1'000;
+    constexpr std::size_t few_sessions = 64;
     answer_blocking(
         call, wish,
         {.is_large =

@@ -111,6 +111,8 @@ public:
         if (phase_ != Phase::handling) return tell_witness(response.status);
         phase_ = Phase::writing;
         waiting.reset();
+        // A query gives its turn back now, and not with the next request on this connection.
+        if (speaks_consul) watching.reset();
         pass.place.reset();
         note(response);
         let_go_of_body();

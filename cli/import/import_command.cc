@@ -56,9 +56,6 @@ std::optional<int> judge_plan(const Context& context, const ImportPlan& plan,
     say_some(context, plan.ephemeral, options.is_dry);
     if (!plan.ephemeral.empty())
         context.say("these are left out; --with-ephemeral copies them as ordinary keys");
-    const auto is_empty = [](const auto& key) { return key.second.value.empty(); };
-    if (options.service == "etcd" && !plan.keys.empty() && std::ranges::all_of(plan.keys, is_empty))
-        context.say("all values are empty, as in an export with --keys-only", Tone::warning);
     say_some(context, plan.different, options.is_dry);
     say_some(context, plan.unfit, options.is_dry);
     if (!plan.unfit.empty() && !options.skips_unfit)
@@ -98,6 +95,9 @@ int import_keys(const Context& context, ImportOptions options) {
     ImportPlan plan = plan_import(*std::move(found), rules);
     if (plan.found == 0 && !options.from.empty())
         return context.fail("there is no key at or below " + options.from, exit_not_found);
+    const auto is_empty = [](const auto& key) { return key.second.value.empty(); };
+    if (options.service == "etcd" && !plan.keys.empty() && std::ranges::all_of(plan.keys, is_empty))
+        context.say("all values are empty, as in an export with --keys-only", Tone::warning);
     if (const auto failure = take_out_present(context, plan, rules)) return context.fail(*failure);
     if (const auto code = judge_plan(context, plan, options)) return *code;
     if (const auto failure = options.is_dry ? std::nullopt : writer.write(plan.keys)) {

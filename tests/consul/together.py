@@ -1,11 +1,12 @@
 """One state behind both APIs, and what Consul's API does when members fail."""
 import base64
+import http.client
 import signal
 import time
 from concurrent.futures import ThreadPoolExecutor
 
 from agents import Agents, index_of
-from asking import await_that
+from asking import ask, await_that
 from guarded import next_event
 from parts import Run
 
@@ -174,6 +175,15 @@ def test_all_that_wait_for_a_large_tree_are_told(run: Run) -> None:
         waits = [pool.submit(agent.ask, 'GET', f'kv/big/?keys&index={index}') for _ in range(400)]
         await_that('all wait', lambda: cluster.members[0].metric('gavel_http_waiting') == 400)
         assert cluster.members[0].stop() == 0 and all(wait.result().ok for wait in waits)
+
+
+def test_a_refused_query_gives_its_turn_back(run: Run) -> None:
+    with Agents(run) as cluster:
+        agent = cluster.agent()
+        for number in range(68):
+            assert agent.call('PUT', f'kv/big/{number}', bytes(500_000))
+        kept_alive = [http.client.HTTPConnection('127.0.0.1', agent.port, timeout=20) for _ in range(6)]
+        assert [ask(each, 'GET', '/v1/kv/big/?recurse').status for each in kept_alive] == [400] * 6
 
 
 def test_a_leader_that_stalls_ends_no_session(run: Run) -> None:
