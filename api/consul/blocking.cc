@@ -44,7 +44,7 @@ public:
 private:
     static constexpr std::chrono::milliseconds glance_interval{250};
     static constexpr std::chrono::milliseconds retry_interval{100};
-    static constexpr int failures_max = 100;
+    static constexpr int failures_max = 50;
 
     // The call keeps these until it is answered or gone: a read itself may end on the core thread.
     struct Bound {
@@ -90,7 +90,9 @@ private:
     // Other large reads may fill the core's line for a moment. The read keeps its turn meanwhile.
     void on_failure(Way way, const Failure& failure) {
         const auto bound = bound_.lock();
-        if (!bound || !way.is_large || ++way.failures == failures_max)
+        const bool may_pass = way.is_large && failure.kind == Failure::Kind::overloaded &&
+                              !call_->services.hub.stopped();
+        if (!bound || !may_pass || ++way.failures == failures_max)
             return respond(call_, to_problem(failure, false));
         bound->retry = call_->services.mailbox.after(
             retry_interval, [self = shared_from_this(), way] { self->look(way); });

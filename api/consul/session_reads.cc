@@ -50,7 +50,7 @@ void answer_sessions(const CallPtr& call, const ReadWish& wish, bool walks_all,
         call, wish,
         {.is_large =
              [walks_all](const statemachine::Machine& state) {
-                 return walks_all && state.sessions().size() > few_sessions;
+                 return walks_all && state.sessions().size() >= few_sessions;
              },
          .indexes =
              [](const statemachine::Machine& state) {
