@@ -55,12 +55,14 @@ const std::map<std::string, std::vector<std::string>>& needs() {
 }
 
 // Those that print no data of the cluster: they run a command, go on until they are stopped, or
-// print what has a form of its own. Their own tests look at what they print.
+// print what has a form of its own or comes from another service. Their own tests look at what they
+// print.
 const std::vector<std::string>& others() {
     static const std::vector<std::string> all{
-        "lock",   "watch",   "playground",   "completion",  "edit",
-        "backup", "cert ca", "cert member",  "cert client", "cert show",
-        "login",  "restart", "wait cluster", "wait key",    "wait lock"};
+        "lock",          "watch",       "playground",      "completion",  "edit",
+        "backup",        "cert ca",     "cert member",     "cert client", "cert show",
+        "login",         "restart",     "wait cluster",    "wait key",    "wait lock",
+        "import consul", "import etcd", "import zookeeper"};
     return all;
 }
 

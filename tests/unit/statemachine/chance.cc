@@ -78,7 +78,17 @@ void Chance::add_level_5(Entry& entry) {
 }
 
 void Chance::add_level_6(const Machine& machine, Entry& entry) {
-    if (auto* open = std::get_if<OpenSession>(&entry.command); open != nullptr && percent(60)) {
+    // Consul's sessions take no locks, so they stay few, and mostly another one asks.
+    const auto consuls = std::ranges::count_if(
+        machine.sessions(), [](const auto& one) { return one.second->consul.has_value(); });
+    if (auto* acquire = std::get_if<AcquireLock>(&entry.command)) {
+        for (int tries = 0; tries < 4; ++tries) {
+            const auto asking = machine.session(acquire->session);
+            if (asking && asking->consul) acquire->session = session(machine);
+        }
+    }
+    if (auto* open = std::get_if<OpenSession>(&entry.command);
+        open != nullptr && consuls < 2 && percent(60)) {
         open->consul =
             ConsulTerms{"n1", static_cast<MemberNumber>(prng_.below(2)), percent(40), "1s", 7};
         open->lock_delay *= 5;
