@@ -78,7 +78,7 @@ void Chance::add_level_5(Entry& entry) {
 }
 
 void Chance::add_level_6(const Machine& machine, Entry& entry) {
-    // Consul's sessions take no locks, so they stay few, and mostly another one asks.
+    // Consul's sessions take no locks, so there is one at most, and mostly another one asks.
     const auto consuls = std::ranges::count_if(
         machine.sessions(), [](const auto& one) { return one.second->consul.has_value(); });
     if (auto* acquire = std::get_if<AcquireLock>(&entry.command)) {
@@ -87,15 +87,19 @@ void Chance::add_level_6(const Machine& machine, Entry& entry) {
             if (asking && asking->consul) acquire->session = session(machine);
         }
     }
+    // Only commands on keys give way, so that locks stay as busy as at other levels.
+    const bool is_of_keys = std::holds_alternative<PutKey>(entry.command) ||
+                            std::holds_alternative<Transact>(entry.command);
     if (auto* open = std::get_if<OpenSession>(&entry.command);
-        open != nullptr && consuls < 2 && percent(60)) {
+        open != nullptr && consuls == 0 && percent(60)) {
         open->consul =
             ConsulTerms{"n1", static_cast<MemberNumber>(prng_.below(2)), percent(40), "1s", 7};
         open->lock_delay *= 5;
         if (percent(30)) open->ttl = 0;
-    } else if (const auto ends = machine.ends_of_key_delays(); percent(ends.empty() ? 1 : 8)) {
+    } else if (const auto ends = machine.ends_of_key_delays();
+               is_of_keys && percent(ends.empty() ? 3 : 25)) {
         entry.command = ends.empty() ? EndKeyDelays{1, 1} : ends[prng_.below(ends.size())];
-    } else if (!std::holds_alternative<RaiseLevel>(entry.command) && percent(25)) {
+    } else if (is_of_keys && percent(60)) {
         ConsulTransact command{{consul_operation(machine)}};
         while (percent(25)) command.operations.push_back(consul_operation(machine));
         entry.command = command;
