@@ -1,6 +1,7 @@
 #include "tests/unit/api/contract.h"
 
 #include <algorithm>
+#include <map>
 #include <nlohmann/json.hpp>
 #include <regex>
 #include <set>
@@ -20,6 +21,12 @@ namespace testing {
 using nlohmann::json;
 
 namespace {
+
+// Compiling a pattern for each event took most of the time of the tests of watches.
+const std::regex& compiled(const std::string& pattern) {
+    thread_local std::map<std::string, std::regex> all;
+    return all.try_emplace(pattern, pattern).first->second;
+}
 
 // What is wrong with one answer, so far.
 class Inspection {
@@ -139,11 +146,11 @@ void Inspection::check_object(const json& schema, const json& value, const std::
 
 void Inspection::check_text(const json& schema, const std::string& value, const std::string& at) {
     if (schema.contains("pattern") &&
-        !std::regex_search(value, std::regex(schema.at("pattern").get<std::string>()))) {
+        !std::regex_search(value, compiled(schema.at("pattern").get<std::string>()))) {
         fault(at + ": '" + value + "' has not the documented form");
     }
     if (schema.value("format", "") == "date-time" &&
-        !std::regex_match(value, std::regex(R"(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z)"))) {
+        !std::regex_match(value, compiled(R"(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z)"))) {
         fault(at + ": '" + value + "' is not a time");
     }
     if (value.size() < schema.value("minLength", 0U)) fault(at + " is too short");
