@@ -859,7 +859,8 @@ TEST_F(Lock, GoesOnAfterControlZWhereNoShellCouldWakeIt) {
 
 // If the command went on while no keep-alive is sent, another would get the lock beside it.
 TEST_F(Lock, StopsWithTheCommandThoughItsInputIsNoTerminal) {
-    OnATerminal lock("touch " + file_ + "; sleep 1; exit 7",
+    // The shell starts nothing once the file is there: within vfork it could not be stopped.
+    OnATerminal lock("sleep 1 & : >" + file_ + "; wait; exit 7",
                      [] { ::dup2(::open("/dev/null", O_RDONLY | O_CLOEXEC), STDIN_FILENO); });
     wait_until_exists(file_);
 
