@@ -163,6 +163,8 @@ std::string_view separator_in(const Wishes& wishes) {
     return wishes.value(wishes.has("separator") ? "separator" : "seperator");
 }
 
+// The analyzer does not see that a std::function frees its closure.
+// NOLINTBEGIN(clang-analyzer-cplusplus.NewDeleteLeaks)
 Question question_of_tree(const CallPtr& call, const Wishes& wishes) {
     const bool only_names = wishes.has("keys");
     Question question{.filter = {.prefixes = {call->name}}};
@@ -178,6 +180,7 @@ Question question_of_tree(const CallPtr& call, const Wishes& wishes) {
     };
     return question;
 }
+// NOLINTEND(clang-analyzer-cplusplus.NewDeleteLeaks)
 
 }  // namespace
 
