@@ -82,7 +82,10 @@ class Patroni:
         return json.loads(answer.body or '{}') if answer.ok else None
 
     def await_role(self, role: str) -> None:
-        await_that(f'{self.name} is the {role}', lambda: self.state(f'/{role}'), 120)
+        # Patroni calls itself the primary as soon as it holds the key, and promotes PostgreSQL afterwards.
+        in_postgresql = {'primary': 'master', 'replica': 'replica'}[role]
+        await_that(f'{self.name} is the {role}',
+                   lambda: (self.state(f'/{role}') or {}).get('role') == in_postgresql, 120)
 
     def control(self, *words: str) -> str:
         return output_of(['patronictl', '-c', self.settings, *words])
