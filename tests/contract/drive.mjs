@@ -54,33 +54,20 @@ async function drive() {
     await askToLetGo(operations, judge);
     await resumeAhead(watches, judge);
     await hearAll(watches, judge);
+    const making = {requests, judge, memory, chance};
     for (let count = 0; count < wanted; ++count) {
         if (count === Math.floor(wanted / 2)) {
             await hearAll(watches, judge);
             await switchOn(members.socket);
         }
-        const operation = operations[count % operations.length];
-        const request = requests.make(operation);
-        const endpoint = chance.pick(members.endpoints);
-        const wire = {...request, target: targetOf(request)};
-        let answer;
-        try {
-            answer = await call(endpoint, wire);
-        } catch (error) {
-            found(request, `no answer: ${error.message}`, endpoint, wire);
-            continue;
-        }
-        if (verbose) console.log(count, request.kind, request.what, wire.method, wire.target.slice(0, 100), answer.status, answer.status >= 400 ? problem(answer) : '');
-        const seen = statuses.get(operation.id);
-        seen.set(answer.status, (seen.get(answer.status) ?? 0) + 1);
-        const {faults, schema} = judge.judge(request, answer);
-        for (const fault of faults) found(request, fault, endpoint, wire);
-        if (schema && faults.length === 0) {
-            memory.learn(schema.schema, schema.instance);
-            if (schema.instance.next_cursor && !schema.instance.folders) memory.addCursor(request, schema.instance.next_cursor);
-        }
-        memory.applied = Math.max(memory.applied, Number(answer.headers['gavel-revision'] ?? 0));
-        forget(memory, operation, request, answer.status);
+        await send(operations[count % operations.length], making);
+    }
+    // What an operation asks about may be gone by its turn. So one without a success gets a turn after every other.
+    for (let count = 0; count < wanted; ++count) {
+        const lacking = operations.filter(({id}) => !hasSucceeded(id));
+        if (lacking.length === 0) break;
+        await send(operations[count % operations.length], making);
+        await send(chance.pick(lacking), making);
     }
     await tryLimits(operations, judge);
     await hearAll(watches, judge);
@@ -89,6 +76,34 @@ async function drive() {
     for (const fault of judge.judge(revoked, answer).faults) found(revoked, fault, members.endpoints[1], revoked);
     const kinds = document.content.components.schemas.StreamEvent.discriminator.mapping;
     unseen = Object.keys(kinds).filter(kind => !events.has(kind));
+}
+
+async function send(operation, {requests, judge, memory, chance}) {
+    const request = requests.make(operation);
+    const endpoint = chance.pick(members.endpoints);
+    const wire = {...request, target: targetOf(request)};
+    let answer;
+    try {
+        answer = await call(endpoint, wire);
+    } catch (error) {
+        found(request, `no answer: ${error.message}`, endpoint, wire);
+        return;
+    }
+    if (verbose) console.log(request.kind, request.what, wire.method, wire.target.slice(0, 100), answer.status, answer.status >= 400 ? problem(answer) : '');
+    const seen = statuses.get(operation.id);
+    seen.set(answer.status, (seen.get(answer.status) ?? 0) + 1);
+    const {faults, schema} = judge.judge(request, answer);
+    for (const fault of faults) found(request, fault, endpoint, wire);
+    if (schema && faults.length === 0) {
+        memory.learn(schema.schema, schema.instance);
+        if (schema.instance.next_cursor && !schema.instance.folders) memory.addCursor(request, schema.instance.next_cursor);
+    }
+    memory.applied = Math.max(memory.applied, Number(answer.headers['gavel-revision'] ?? 0));
+    forget(memory, operation, request, answer.status);
+}
+
+function hasSucceeded(id) {
+    return [...statuses.get(id).keys()].some(status => status >= 200 && status < 300);
 }
 
 // Chance seldom asks one who holds a lock.
@@ -187,8 +202,8 @@ function report() {
         console.log(`${id.padEnd(22)} ${counts.join(', ')}`);
     }
     for (const [subject, {count, again}] of findings) console.log(`\n${subject} (${count} times)\n    ${again}`);
-    const never = [...statuses].filter(([, seen]) => ![...seen.keys()].some(status => status >= 200 && status < 300));
-    if (never.length > 0) console.log(`\nnever answered with success: ${never.map(([id]) => id).join(', ')}`);
+    const never = [...statuses.keys()].filter(id => !hasSucceeded(id));
+    if (never.length > 0) console.log(`\nnever answered with success: ${never.join(', ')}`);
     console.log(`\nevents: ${[...events].sort().map(([kind, count]) => `${kind} ${count}`).join(', ')}`);
     if (unseen.length > 0) console.log(`events that never came: ${unseen.join(', ')}`);
     const made = [...statuses.values()].flatMap(seen => [...seen.values()]).reduce((sum, each) => sum + each, 0);
