@@ -68,6 +68,8 @@ def test_from_etcd_keys_of_leases_stay_behind(run: Run) -> None:
         told = cluster.gavel('import etcd - --skip-unfit -o json', typed=export)
         assert json.loads(told[told.index('{'):])['ephemeral'] == 1
         assert cluster.gavel('import etcd - --from /app/ --to copy/ -o value', typed=export).endswith('\n3\n')
+        last = cluster.gavel('import etcd - --skip-unfit -o jsonl', typed=export).splitlines()[-1]
+        assert json.loads(last)['ephemeral'] == 1
         copied = {'a': b'{"n": 1}', 'b': 'ü'.encode(), 'empty': b''}
         assert keys_of(cluster.agent()) == {f'{tree}/{name}': (value, 0) for name, value in copied.items()
                                             for tree in ('app', 'copy')}
