@@ -75,6 +75,11 @@ def test_from_etcd_keys_of_leases_stay_behind(run: Run) -> None:
                                             for tree in ('app', 'copy')}
         assert 'cut it short' in cluster.gavel('import etcd -', 125,
                                                etcdctl('get', '--prefix', '', '-w', 'json', '--limit=1'))
+        names = etcdctl('get', '--prefix', 'app/', '-w', 'json', '--keys-only')
+        assert '--keys-only' in cluster.gavel('import etcd - --to names', typed=names)
+        only_empty_is_new = etcdctl('get', '--prefix', '/app/', '-w', 'json')
+        cluster.gavel('rm app/empty')
+        assert '--keys-only' not in cluster.gavel('import etcd -', typed=only_empty_is_new)
         assert 'consul kv export' in cluster.gavel('import consul -', 125, export)
 
 
