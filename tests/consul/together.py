@@ -148,6 +148,7 @@ def test_a_lock_delay_counts_from_its_execution(run: Run) -> None:
             follower.send(signal.SIGSTOP)
         destroyed = pool.submit(agent.ask, 'PUT', f'session/destroy/{holder}')
         time.sleep(1.5)  # What is tested: the command takes longer than the delay.
+        assert not destroyed.done()
         began = time.monotonic()
         for follower in followers:
             follower.send(signal.SIGCONT)

@@ -69,6 +69,9 @@ class Member:
     def send(self, number: int) -> None:
         if self.process:
             self.process.send_signal(number)
+        # Its other threads go on until the one that takes the signal has run.
+        if number == signal.SIGSTOP and self.process and self.runs():
+            os.waitid(os.P_PID, self.process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
 
     def wait(self) -> int:
         return self.process.wait(60) if self.process else 0
