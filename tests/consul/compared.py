@@ -71,6 +71,8 @@ def compare_a_round(drawing: Drawing, theirs: Side, ours: Side) -> int:
     while len(story) < 150 and time.monotonic() < end:
         drawn = drawing.next()
         expected, (answer, told) = theirs.ask(drawn)[1], ours.ask(drawn)
+        if 'Conflicting flags' in expected:  # A departure: the token is left out.
+            expected = expected.replace('&token=t', '')
         story.append(f'{drawn.method} {drawn.target} {drawn.body!r}\n    {told}')
         assert told == expected, '\n'.join([*story[-12:], f'Consul says:\n    {expected}'])
         expect_index_fits(drawn, answer, before)
