@@ -106,6 +106,8 @@ def test_patroni_keeps_postgresql_available(run: Run) -> None:
         cluster.folder.chmod(0o755)
         first, second = (Patroni(name, cluster.folder, port) for name in ('p1', 'p2'))
         stays.enter_context(first.running())
+        # Patroni waits for ever if the answer to its claim is lost with a member (docs/consul.md).
+        await_that('it has claimed the bootstrap', lambda: 'trying to bootstrap' in first.log.read_text())
         cluster.lose_leader()
         first.await_role('primary')
         first.sql('create table orders as select 1 as n')
