@@ -6,11 +6,10 @@
 #include "base/invariant.h"
 #include "proto/access_codec.h"
 #include "proto/bounds_codec.h"
-#include "proto/codec.h"
 #include "proto/consul_codec.h"
 #include "proto/entry.pb.h"
-#include "proto/levels.h"
 #include "proto/lock_details_codec.h"
+#include "proto/shortcuts.h"
 #include "proto/wire.h"
 #include "statemachine/limits.h"
 
@@ -767,7 +766,7 @@ Entry take(schema::Entry& from, Check& check) {
 
 }  // namespace
 
-std::string encode(const Entry& entry) {
+std::string encode_by_schema(const Entry& entry) {
     static_assert(fields_of<Entry> == 7);
     static_assert(fields_of<RequestId> == 3);
     static_assert(fields_of<IdempotencyKey> == 2);
@@ -788,44 +787,9 @@ std::string encode(const Entry& entry) {
     return serialized(*message);
 }
 
-std::optional<std::string> encode_at(FormatLevel level, const Entry& entry) {
-    if (level_of(entry) > level) return std::nullopt;
-    return encode(entry);
-}
-
-Result<Entry> decode_entry(std::string_view bytes, FormatLevel level) {
-    return decoded<schema::Entry, Entry>(bytes, [level](schema::Entry& message, Check& check) {
-        Entry entry = take(message, check);
-        check.that(level_of(entry) <= level);
-        return entry;
-    });
-}
-
-std::string with_stamp(std::string_view entry, TimeMs stamp, bool spares_room,
-                       const std::optional<Reading>& reading) {
-    // Field 2047 of eight fixed bytes, the last of every entry, least significant byte first;
-    // before it, if they are set at all, fields 2045 and 2046.
-    constexpr std::string_view tag = "\xF9\x7F";
-    constexpr std::string_view spares = "\xF0\x7F\x01";
-    constexpr std::size_t field_bytes = tag.size() + 8;
-
-    if (entry.size() >= field_bytes && entry.substr(entry.size() - field_bytes).starts_with(tag)) {
-        entry.remove_suffix(field_bytes);
-    }
-    std::string stamped;
-    stamped.reserve(entry.size() + stamp_bytes_max);
-    stamped += entry;
-    if (reading) {
-        Scratch<schema::Entry> message;
-        put(*reading, *message);
-        stamped += serialized(*message);
-    }
-    if (spares_room) stamped += spares;
-    stamped += tag;
-    for (int shift = 0; shift < 64; shift += 8) {
-        stamped += static_cast<char>(static_cast<std::uint64_t>(stamp) >> shift);
-    }
-    return stamped;
+Result<Entry> decode_entry_by_schema(std::string_view bytes) {
+    return decoded<schema::Entry, Entry>(
+        bytes, [](schema::Entry& message, Check& check) { return take(message, check); });
 }
 
 }  // namespace gavel::proto

@@ -1,6 +1,7 @@
 #include "base/complete.h"
 #include "proto/ballot.h"
 #include "proto/codec.h"
+#include "proto/fields_in_order.h"
 #include "proto/log.pb.h"
 #include "proto/wire.h"
 
@@ -10,12 +11,11 @@ std::string encode(const paxos::LogEntry& entry) {
     static_assert(fields_of<paxos::LogEntry> == 2);
     static_assert(fields_of<paxos::Proposal> == 2);
     static_assert(fields_of<paxos::Value> == 1);
-    Scratch<schema::LogEntry> message;
-    message->set_ballot(entry.proposal.ballot.number());
-    message->set_chosen(entry.chosen);
-    const std::string_view command = entry.proposal.value.command.view();
-    message->set_command(command.data(), command.size());
-    return serialized(*message);
+    return written([&entry](auto& to) {
+        to.number(schema::LogEntry::kBallotFieldNumber, entry.proposal.ballot.number());
+        to.number(schema::LogEntry::kChosenFieldNumber, entry.chosen ? 1 : 0);
+        to.text(schema::LogEntry::kCommandFieldNumber, entry.proposal.value.command);
+    });
 }
 
 Result<paxos::LogEntry> decode_log_entry(std::string_view bytes) {

@@ -8,6 +8,7 @@
 #include "proto/codec.h"
 #include "proto/peer.pb.h"
 #include "proto/row_order.h"
+#include "proto/shortcuts.h"
 #include "proto/wire.h"
 #include "statemachine/limits.h"
 
@@ -702,13 +703,13 @@ Hello take(schema::Hello& from, Check& check) {
 
 }  // namespace
 
-std::string encode(const PeerMessage& message) {
+std::string encode_by_schema(const PeerMessage& message) {
     Scratch<schema::PeerMessage> envelope;
     std::visit([&envelope](const auto& alternative) { put(alternative, *envelope); }, message);
     return serialized(*envelope);
 }
 
-Result<PeerMessage> decode_peer_message(std::string_view bytes) {
+Result<PeerMessage> decode_peer_message_by_schema(std::string_view bytes) {
     return decoded<schema::PeerMessage, PeerMessage>(
         bytes, [](schema::PeerMessage& message, Check& check) { return take(message, check); });
 }

@@ -5,10 +5,10 @@
 #include "base/invariant.h"
 #include "proto/access_codec.h"
 #include "proto/bounds_codec.h"
-#include "proto/codec.h"
 #include "proto/consul_codec.h"
 #include "proto/lock_details_codec.h"
 #include "proto/outcome_codec.h"
+#include "proto/shortcuts.h"
 #include "proto/state.pb.h"
 #include "proto/wire.h"
 #include "statemachine/limits.h"
@@ -546,11 +546,11 @@ std::string encode_present(const Ptr<OfAccess>& value) {
 
 }  // namespace
 
-std::string encode(const RowValue& value) {
+std::string encode_by_schema(const RowValue& value) {
     return std::visit([](const auto& present) { return encode_present(present); }, value);
 }
 
-Result<RowValue> decode_row(Table table, std::string_view bytes) {
+Result<RowValue> decode_row_by_schema(Table table, std::string_view bytes) {
     switch (table) {
         case Table::sessions:
             return row<schema::Session>(bytes);

@@ -40,6 +40,9 @@ std::string serialized(const M& message) {
     return bytes;
 }
 
+// Sums and differences of such times fit their type.
+inline constexpr std::int64_t time_ms_max = (std::int64_t{1} << 60) - 1;
+
 // Collects whether anything is wrong with a message while it is taken over into a room's own type.
 // The taker goes on with what it has, and the result is thrown away at the end.
 class Check {
@@ -71,9 +74,8 @@ public:
         that(ms >= 0);
         return ms;
     }
-    // Sums and differences of such times fit their type.
     std::int64_t time(std::int64_t ms) {
-        that(ms >= 0 && ms < std::int64_t{1} << 60);
+        that(ms >= 0 && ms <= time_ms_max);
         return ms;
     }
     std::uint16_t member(std::uint32_t number) {

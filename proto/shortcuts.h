@@ -1,0 +1,30 @@
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "proto/codec.h"
+
+// The two ways behind codec.h; not for other rooms. A shortcut takes only the commonest forms of
+// what every put and every lock needs, and gives none for the rest. It saves the objects of the
+// generated code, which cost five times as much. What it gives is what the schema's way gives.
+namespace gavel::proto {
+
+std::optional<std::string> encode_by_shortcut(const statemachine::Entry& entry);
+std::optional<std::string> encode_by_shortcut(const PeerMessage& message);
+std::optional<std::string> encode_by_shortcut(const statemachine::RowValue& value);
+// False: `into`, which was fresh, holds anything.
+bool decode_by_shortcut(std::string_view bytes, statemachine::Entry& into);
+bool decode_by_shortcut(std::string_view bytes, PeerMessage& into);
+bool decode_by_shortcut(std::string_view bytes, statemachine::PastVersion& into);
+
+std::string encode_by_schema(const statemachine::Entry& entry);
+std::string encode_by_schema(const PeerMessage& message);
+std::string encode_by_schema(const statemachine::RowValue& value);
+Result<statemachine::Entry> decode_entry_by_schema(std::string_view bytes);
+Result<PeerMessage> decode_peer_message_by_schema(std::string_view bytes);
+Result<statemachine::RowValue> decode_row_by_schema(statemachine::Table table,
+                                                    std::string_view bytes);
+
+}  // namespace gavel::proto
