@@ -7,7 +7,8 @@ namespace gavel::paxos {
 namespace {
 
 template <class T>
-void append(std::vector<T>& to, std::vector<T> more) {
+void append(std::vector<T>& to, std::vector<T>&& more) {
+    if (more.empty()) return;
     if (to.empty()) {
         to = std::move(more);
     } else {

@@ -180,6 +180,8 @@ void Proposer::prepare_missing(Slot slot, Tick now, Effects& effects) {
 void Proposer::send_accepts(Slot slot, Value value, Tick now, Effects& effects) {
     const Epoch& epoch = membership_.epoch_of(slot);
     const Accept accept{ballot_, slot, value, learner_.chosen_prefix(), learner_mode_};
+    if (effects.at_once.empty())
+        effects.at_once.reserve(epoch.voters.size() + epoch.learners.size());
     for (const auto* group : {&epoch.voters, &epoch.learners}) {
         for (const MemberId member : *group) effects.at_once.push_back({member, accept});
     }

@@ -63,7 +63,7 @@ private:
     void on_welcome(AcceptedPeer& peer, const proto::Hello& hello);
     void on_in_use(AcceptedPeer& peer);
     void on_gone(AcceptedPeer& peer);
-    const std::string& encoded(const proto::PeerMessage& message);
+    void turn_to(const proto::PeerMessage& message);
 
     boost::asio::io_context& io_;
     Options options_;
@@ -80,13 +80,10 @@ private:
     paxos::Ballot leading_{};
     std::uint64_t dropped_before_ = 0;  // By connections that are closed.
 
-    // An Accept goes to every member: it is encoded once per turn.
-    struct EncodedAccept {
-        paxos::Accept accept{};
-        std::string bytes{};
-    };
-    std::map<paxos::Slot, EncodedAccept> accepts_{};
-    std::string encoded_{};
+    // An Accept goes to all members in a row, and is encoded once.
+    std::optional<paxos::Accept> last_accept_{};
+    std::optional<Cargo> cargo_{};
+    std::string encoded_{};  // Empty: not yet.
 };
 
 Peers::Impl::Impl(boost::asio::io_context& io, Options options, Callbacks callbacks)
@@ -294,27 +291,26 @@ void Peers::Impl::close_connections() {
     accepted_.clear();
 }
 
-const std::string& Peers::Impl::encoded(const proto::PeerMessage& message) {
-    const auto* protocol = std::get_if<paxos::Message>(&message);
-    const auto* accept = protocol ? std::get_if<paxos::Accept>(protocol) : nullptr;
-    if (accept == nullptr) return encoded_ = proto::encode(message);
-
-    EncodedAccept& kept = accepts_[accept->slot];
-    if (kept.bytes.empty() || kept.accept != *accept) kept = {*accept, proto::encode(message)};
-    return kept.bytes;
+void Peers::Impl::turn_to(const proto::PeerMessage& message) {
+    const auto* accept = std::get_if<paxos::Accept>(std::get_if<paxos::Message>(&message));
+    if (accept != nullptr && last_accept_ == *accept) return;
+    last_accept_ = accept != nullptr ? std::optional(*accept) : std::nullopt;
+    cargo_ = cargo_of(message, leading_);
+    encoded_.clear();
 }
 
 bool Peers::Impl::send(paxos::MemberId to, const proto::PeerMessage& message) {
     const auto found = dialled_.find(to);
     if (found == dialled_.end() || !found->second->connected()) return false;
     if (proto::level_of(message) > found->second->newest_level()) return false;
-    const auto cargo = cargo_of(message, leading_);
-    if (cargo && found->second->carries(*cargo)) return false;
-    return found->second->send(urgency(message), encoded(message), cargo);
+    turn_to(message);
+    if (cargo_ && found->second->carries(*cargo_)) return false;
+    if (encoded_.empty()) encoded_ = proto::encode(message);
+    return found->second->send(urgency(message), encoded_, cargo_);
 }
 
 void Peers::Impl::flush() {
-    accepts_.clear();
+    last_accept_.reset();
     for (const auto& [member, peer] : dialled_) peer->flush();
 }
 

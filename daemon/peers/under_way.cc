@@ -25,13 +25,11 @@ void UnderWay::on_framed(std::vector<Cargo> cargoes, std::uint64_t end) {
 void UnderWay::on_arrived(std::uint64_t bytes, Time now) {
     for (; !frames_.empty() && frames_.front().end <= bytes; frames_.pop_front()) {
         for (const Cargo& cargo : frames_.front().cargoes) {
-            coming_back_.emplace(now + way_back(cargo, now - queued_at_.at(cargo)), cargo);
+            coming_back_.push({now + way_back(cargo, now - queued_at_.at(cargo)), cargo});
         }
     }
-    while (!coming_back_.empty() && coming_back_.begin()->first <= now) {
-        queued_at_.erase(coming_back_.begin()->second);
-        coming_back_.erase(coming_back_.begin());
-    }
+    for (; !coming_back_.empty() && coming_back_.top().until <= now; coming_back_.pop())
+        queued_at_.erase(coming_back_.top().cargo);
 }
 
 }  // namespace gavel::daemon

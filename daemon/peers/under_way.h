@@ -1,9 +1,10 @@
 #pragma once
 
+#include <boost/unordered/unordered_flat_map.hpp>
 #include <chrono>
 #include <cstdint>
 #include <deque>
-#include <map>
+#include <queue>
 #include <vector>
 
 #include "daemon/peers/cargo.h"
@@ -34,10 +35,22 @@ private:
         std::vector<Cargo> cargoes{};
         std::uint64_t end{};
     };
+    struct ComingBack {
+        Time until{};  // It counts as under way so long.
+        Cargo cargo{};
+        bool operator<(const ComingBack& other) const { return until > other.until; }
+    };
+    struct Hash {
+        // The table mixes it further.
+        std::size_t operator()(const Cargo& cargo) const {
+            return (cargo.numbers[0] << 32U) ^ cargo.numbers[1] ^ (cargo.numbers[2] << 16U) ^
+                   (cargo.numbers[0] >> 32U);
+        }
+    };
 
-    std::map<Cargo, Time> queued_at_;
+    boost::unordered_flat_map<Cargo, Time, Hash> queued_at_;
     std::deque<Framed> frames_;
-    std::multimap<Time, Cargo> coming_back_;  // They count as under way until then.
+    std::priority_queue<ComingBack> coming_back_;  // The earliest on top.
 };
 
 }  // namespace gavel::daemon
