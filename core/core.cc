@@ -77,6 +77,7 @@ Core::Core(Config config, statemachine::Machine machine, const paxos::Durable& d
         begin_executing_anew();
         execute_some();
     }
+    mark_changed_rows();
 }
 
 void Core::step(const paxos::Input& input) {
@@ -158,6 +159,7 @@ Turn Core::end_turn() {
         pump();
         step(paxos::Flush{});
     }
+    mark_changed_rows();
     serve_ready_reads();
     answer_hand_overs();
     hand_out_a_snapshot();
@@ -171,6 +173,7 @@ Turn Core::end_turn() {
 // ---- State on its way to the disk ---------------------------------------------------------------
 
 StateBatch Core::take_state_batch() {
+    mark_changed_rows();
     StateBatch batch{.globals = machine_.globals(), .bytes = dirty_.bytes()};
     batch.rows = dirty_.take();
     dirty_weight_ = 0;

@@ -3,6 +3,7 @@
 #include <boost/unordered/unordered_flat_set.hpp>
 #include <cstddef>
 #include <cstdint>
+#include <span>
 #include <vector>
 
 #include "statemachine/state.h"
@@ -17,7 +18,9 @@ public:
     DirtyRows(const DirtyRows&) = delete;
     DirtyRows& operator=(const DirtyRows&) = delete;
 
-    void mark(statemachine::Row row);
+    // In their order. Many at once are quicker, for their waits for memory overlap. The rows are
+    // moved from.
+    void mark_all(std::span<statemachine::Row> rows);
     // Each key once; not sorted.
     std::vector<statemachine::Row> take();
 
@@ -33,18 +36,23 @@ private:
     };
     struct Hash {
         using is_avalanching = void;
+        using is_transparent = void;
+        std::size_t operator()(std::uint64_t hash) const { return hash; }
         std::size_t operator()(const Place& place) const { return place.hash; }
     };
     struct HaveOneKey {
+        using is_transparent = void;
         const std::vector<statemachine::Row>* rows{};
+        bool operator()(std::uint64_t hash, const Place& place) const { return hash == place.hash; }
         bool operator()(const Place& one, const Place& other) const {
             return one.hash == other.hash && (*rows)[one.at].key == (*rows)[other.at].key;
         }
     };
     using Places = boost::unordered_flat_set<Place, Hash, HaveOneKey>;
 
+    void mark(statemachine::Row&& row, std::uint64_t hash);
     Places& places_of(statemachine::Table table);
-    std::uint32_t store(statemachine::Row row);
+    std::uint32_t store(statemachine::Row&& row);
     void free(std::uint32_t at);
 
     std::vector<statemachine::Row> rows_;

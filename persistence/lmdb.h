@@ -324,6 +324,15 @@ public:
     std::optional<Item> previous() { return move({}, MDB_PREV); }
     // The first item at or after `key`.
     std::optional<Item> seek(std::string_view key) { return move(key, MDB_SET_RANGE); }
+    // The next two search only the cursor's page if the key belongs there.
+    std::optional<Item> find(std::string_view key) { return move(key, MDB_SET_KEY); }
+    // As Transaction::put().
+    char* put(std::string_view key, std::size_t bytes) {
+        MDB_val at = value_of(key);
+        MDB_val room{bytes, nullptr};
+        check(mdb_cursor_put(cursor_.get(), &at, &room, MDB_RESERVE), "write");
+        return static_cast<char*>(room.mv_data);
+    }
     void erase() { check(mdb_cursor_del(cursor_.get(), 0), "delete"); }
 
 private:

@@ -1,6 +1,7 @@
 #include "persistence/record.h"
 
 #include <algorithm>
+#include <boost/endian/buffers.hpp>
 
 #include "base/complete.h"
 #include "base/crc32c.h"
@@ -62,7 +63,8 @@ private:
 }  // namespace
 
 void append_number(std::string& onto, std::uint64_t number, std::size_t bytes) {
-    for (std::size_t i = 0; i < bytes; ++i) onto += static_cast<char>(number >> (8 * i));
+    const boost::endian::little_uint64_buf_t little(number);
+    onto.append(reinterpret_cast<const char*>(little.data()), bytes);  // NOLINT
 }
 
 std::uint64_t number_at_front(std::string_view from, std::size_t bytes) {
@@ -87,11 +89,12 @@ std::uint32_t Seal::sum(std::string_view key, std::string_view payload) const {
 
 void Seal::put(lmdb::Transaction& transaction, MDB_dbi table, std::string_view key,
                std::string_view payload, unsigned flags) const {
-    std::string crc;
-    append_number(crc, sum(key, payload), bytes);
-    char* room = transaction.put(table, key, bytes + payload.size(), flags);
-    room = std::copy(crc.begin(), crc.end(), room);
-    std::copy(payload.begin(), payload.end(), room);
+    write(transaction.put(table, key, bytes + payload.size(), flags), key, payload);
+}
+
+void Seal::write(char* room, std::string_view key, std::string_view payload) const {
+    const boost::endian::little_uint32_buf_t crc(sum(key, payload));
+    std::copy(payload.begin(), payload.end(), std::copy_n(crc.data(), bytes, room));
 }
 
 std::optional<std::string_view> Seal::open(std::string_view key, std::string_view stored) const {

@@ -27,6 +27,8 @@ public:
 
     void put(lmdb::Transaction& transaction, MDB_dbi table, std::string_view key,
              std::string_view payload, unsigned flags = 0) const;
+    // `room` has `bytes` more than the payload.
+    void write(char* room, std::string_view key, std::string_view payload) const;
     // The payload, or nothing when the sum says otherwise.
     std::optional<std::string_view> open(std::string_view key, std::string_view stored) const;
 

@@ -14,6 +14,7 @@
 #include "persistence/owner.h"
 #include "persistence/record.h"
 #include "persistence/record_table.h"
+#include "persistence/row_prefetch.h"
 #include "persistence/row_relay.h"
 #include "persistence/search_check.h"
 #include "proto/codec.h"
@@ -344,19 +345,24 @@ void StateStore::Impl::write(Transaction& transaction, std::span<const Row> chan
 void StateStore::Impl::write_table(Transaction& transaction, std::span<const Row> changed) {
     const RecordTable& table = *rows[index_of(changed[0].key.table)];
     std::string last;
-    if (const auto item = lmdb::Cursor(transaction, table.handle()).last()) last = item->key;
-    for (const auto& row : changed) {
+    lmdb::Cursor cursor(transaction, table.handle());
+    if (const auto item = cursor.last()) last = item->key;
+    for (std::size_t at = 0; at < changed.size(); ++at) {
+        prefetch_rows(changed.subspan(at));
         written_bytes += 4'096;
-        const std::string& key = row.key.key;
-        if (std::holds_alternative<std::monostate>(row.value)) {
-            table.erase(transaction, key);
+        const std::string& key = changed[at].key.key;
+        if (std::holds_alternative<std::monostate>(changed[at].value)) {
+            table.erase(transaction, cursor, key);
             continue;
         }
-        const bool beyond = key > last;
-        const std::string value = proto::encode(row.value);
+        const std::string value = proto::encode(changed[at].value);
         written_bytes += value.size();
-        table.put(transaction, key, value, beyond);
-        if (beyond) last = key;
+        if (key <= last) {
+            table.put(transaction, cursor, key, value);
+            continue;
+        }
+        table.put(transaction, key, value, true);
+        last = key;
     }
 }
 

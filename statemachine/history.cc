@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/invariant.h"
+#include "base/prefetch.h"
 
 namespace gavel::statemachine {
 
@@ -94,6 +95,10 @@ void History::forget_oldest(Step& step) {
     bytes_ -= oldest->bytes;
     step.rows.erase(history_row(oldest->revision), oldest->hash);
     changes_.pop_front();
+    // The next commands free these, which have long left the cache.
+    if (changes_.size() < 2) return;
+    prefetch(changes_[0].change->events.data(), sizeof(Event));
+    prefetch_shared(changes_[1].change);
 }
 
 void History::keep(Ptr<Change> change, std::uint64_t hash) {

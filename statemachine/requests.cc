@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/invariant.h"
+#include "base/prefetch.h"
 
 namespace gavel::statemachine {
 
@@ -29,7 +30,10 @@ bool Requests::too_old(const RequestId& request) const {
 Ptr<RequestRecord> Requests::find(const RequestId& request) const {
     const auto at = windows_.find(request.member);
     if (at == windows_.end()) return nullptr;
-    const auto& record = at->second.places[request.number % size_].record;
+    const Window& window = at->second;
+    // Most requests are the newest, and the record in their place has long left the cache.
+    if (request.boot == window.boot && request.number > window.highest) return nullptr;
+    const auto& record = window.places[request.number % size_].record;
     return record && record->request == request ? record : nullptr;
 }
 
@@ -41,6 +45,7 @@ void Requests::record(Step& step, const RequestId& request, Revision revision, O
     place.record =
         std::make_shared<const RequestRecord>(RequestRecord{request, revision, std::move(outcome)});
     place.hash = step.rows.put(request_row(request, size_), place.record, place.hash);
+    prefetch_shared(window.places[(request.number + 1) % size_].record);
 }
 
 Requests::Windows::iterator Requests::forget(Step& step, Windows::iterator gone) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <boost/endian/buffers.hpp>
 #include <numeric>
 #include <span>
 #include <string>
@@ -23,10 +24,8 @@ static_assert(is_last_enumerator<Table::delays>);
 // The most significant byte first: bytewise order is numeric order.
 template <std::size_t width>
 std::string big_endian(std::uint64_t value) {
-    std::array<char, width> bytes{};
-    for (auto at = bytes.rbegin(); at != bytes.rend(); ++at, value >>= 8U)
-        *at = static_cast<char>(value);
-    return {bytes.data(), bytes.size()};
+    boost::endian::endian_buffer<boost::endian::order::big, std::uint64_t, 8 * width> bytes(value);
+    return {reinterpret_cast<const char*>(bytes.data()), width};  // NOLINT
 }
 
 // What the first eight bytes of the row's key say.
@@ -90,8 +89,9 @@ RowKey version_row(std::string_view key, Revision revision) {
 }
 
 RowKey request_row(const RequestId& request, std::uint64_t window) {
-    return {Table::requests,
-            big_endian<2>(request.member) + big_endian<8>(request.number % window)};
+    RowKey row{Table::requests, big_endian<2>(request.member)};
+    row.key += big_endian<8>(request.number % window);
+    return row;
 }
 
 RowKey idempotency_row(std::string_view key, IdentityId owner) {

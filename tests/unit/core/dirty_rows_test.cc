@@ -4,6 +4,7 @@
 
 #include <map>
 #include <string>
+#include <vector>
 
 #include "base/prng.h"
 #include "core/row_room.h"
@@ -17,6 +18,7 @@ TEST(DirtyRows, GiveTheLatestOfEachRowAndNothingOfAChangeThatCameAndWent) {
     DirtyRows dirty;
     for (int commit = 0; commit < 20; ++commit) {
         std::map<statemachine::RowKey, statemachine::RowValue> expected;
+        std::vector<statemachine::Row> rows;
         for (int step = 0; step < 500; ++step) {
             statemachine::Row row{{prng.chance(50)   ? Table::history
                                    : prng.chance(50) ? Table::keys
@@ -27,8 +29,12 @@ TEST(DirtyRows, GiveTheLatestOfEachRowAndNothingOfAChangeThatCameAndWent) {
                                        expected[row.key].index() != 0;
             expected[row.key] = row.value;
             if (came_and_went) expected.erase(row.key);
-            dirty.mark(row);
+            rows.push_back(row);
+            if (!prng.chance(3)) continue;
+            dirty.mark_all(rows);
+            rows.clear();
         }
+        dirty.mark_all(rows);
 
         std::uint64_t bytes = dirty.bytes();
         ASSERT_EQ(dirty.size(), expected.size());

@@ -195,6 +195,35 @@ TEST_F(State, IsAlwaysWhatTheLastCommitLeft) {
     }
 }
 
+// One cursor writes them all, while pages split and merge under it and tables become empty.
+TEST_F(State, TakesLongRunsOfNeighboursThatGrowShrinkAndGo) {
+    Prng prng(2);
+    Rows model;
+    StateStore state = store();
+    const auto empty_bytes = state.bytes_used();
+    constexpr Revision last = 40;
+    for (Revision applied = 1; applied <= last; ++applied) {
+        const bool removes_all = applied % 10 == 0;
+        const auto touched = prng.between(5, 100), removed = prng.below(100);
+        std::vector<Row> rows;
+        for (int number = 1'000; number < 3'000; ++number) {
+            const std::string key = std::to_string(number);
+            if (!removes_all && prng.below(100) >= touched) continue;
+            if (removes_all || prng.below(100) < removed) {
+                rows.push_back(gone(Table::keys, key));
+                model.erase(rows.back().key);
+                continue;
+            }
+            const auto bytes = prng.below(prng.chance(10) ? 10'000 : 300);
+            rows.push_back(key_row(key, std::string(bytes, 'x'), applied));
+            model[rows.back().key] = proto::encode(rows.back().value);
+        }
+        state.commit(rows, {.applied = applied});
+        ASSERT_TRUE(rows_of(state) == model) << applied;
+    }
+    EXPECT_EQ(state.bytes_used(), empty_bytes) << "no piece is left";
+}
+
 TEST_F(State, TakesTheLongestKeysAndValues) {
     const std::string name(name_bytes_max, 'n');
     const Row waiter{{Table::waiters, std::string(8, '\0') + name},
