@@ -3,6 +3,7 @@
 #include <array>
 
 #include "base/duration.h"
+#include "base/joined.h"
 
 namespace gavel::api {
 namespace {
@@ -39,12 +40,17 @@ Calendar calendar(std::int64_t ms) {
             clock.subseconds().count()};
 }
 
-void append_clock(std::string& out, const Calendar& at) {
-    append_padded(out, at.hour, 2);
-    out += ':';
-    append_padded(out, at.minute, 2);
-    out += ':';
-    append_padded(out, at.second, 2);
+// Of a number below 100.
+std::string_view two_digits(std::int64_t number) {
+    static constexpr auto pairs = [] {
+        std::array<char, 200> all{};
+        for (std::size_t i = 0; i < 100; ++i) {
+            all.at(2 * i) = static_cast<char>('0' + i / 10);
+            all.at(2 * i + 1) = static_cast<char>('0' + i % 10);
+        }
+        return all;
+    }();
+    return {&pairs.at(2 * static_cast<std::size_t>(number)), 2};
 }
 
 }  // namespace
@@ -75,34 +81,30 @@ std::string format_time(std::int64_t ms) {
     std::string text;
     text.reserve(24);
     append_padded(text, at.year, 4);
-    text += '-';
-    append_padded(text, at.month, 2);
-    text += '-';
-    append_padded(text, at.day, 2);
-    text += 'T';
-    append_clock(text, at);
-    text += '.';
+    append_joined(text, "-", two_digits(at.month), "-", two_digits(at.day), "T",
+                  two_digits(at.hour), ":", two_digits(at.minute), ":", two_digits(at.second), ".");
     append_padded(text, at.ms, 3);
     text += 'Z';
     return text;
 }
 
 std::string format_http_date(std::int64_t ms) {
+    std::string text;
+    append_http_date(text, ms);
+    return text;
+}
+
+void append_http_date(std::string& onto, std::int64_t ms) {
     constexpr std::array<std::string_view, 7> weekdays{"Sun", "Mon", "Tue", "Wed",
                                                        "Thu", "Fri", "Sat"};
     constexpr std::array<std::string_view, 12> months{"Jan", "Feb", "Mar", "Apr", "May", "Jun",
                                                       "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"};
     const auto at = calendar(ms);
-    std::string text;
-    text.reserve(29);
-    text.append(weekdays[at.weekday]).append(", ");
-    append_padded(text, at.day, 2);
-    text.append(" ").append(months[at.month - 1]).append(" ");
-    append_padded(text, at.year, 4);
-    text += ' ';
-    append_clock(text, at);
-    text += " GMT";
-    return text;
+    append_joined(onto, weekdays[at.weekday], ", ", two_digits(at.day), " ", months[at.month - 1],
+                  " ");
+    append_padded(onto, at.year, 4);
+    append_joined(onto, " ", two_digits(at.hour), ":", two_digits(at.minute), ":",
+                  two_digits(at.second), " GMT");
 }
 
 }  // namespace gavel::api

@@ -18,5 +18,6 @@ std::string format_duration(std::chrono::milliseconds duration);
 std::string format_time(std::int64_t ms);
 // RFC 9110, section 5.6.7: Sat, 31 Jan 2026 12:00:00 GMT.
 std::string format_http_date(std::int64_t ms);
+void append_http_date(std::string& onto, std::int64_t ms);
 
 }  // namespace gavel::api

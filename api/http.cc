@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/joined.h"
+
 namespace gavel::api {
 
 std::string_view to_string(Method method) {
@@ -24,13 +26,6 @@ std::string_view to_string(Method method) {
     return "OTHER";
 }
 
-const std::string* Request::header(std::string_view name) const {
-    for (const auto& each : headers) {
-        if (each.name == name) return &each.value;
-    }
-    return nullptr;
-}
-
 std::string_view Request::path() const {
     return std::string_view(target).substr(0, target.find('?'));
 }
@@ -42,8 +37,7 @@ std::string_view Request::query() const {
 }
 
 Response& Response::add(std::string_view name, std::string_view value) {
-    if (fields.empty()) fields.reserve(320);  // Those of a key's value fit.
-    fields.append(name).append(": ").append(value).append("\r\n");
+    append_joined(fields, name, ": ", value, "\r\n");
     return *this;
 }
 
@@ -62,9 +56,7 @@ std::string_view Response::field(std::string_view name) const {
 
 std::string lower(std::string_view text) {
     std::string out(text);
-    for (char& c : out) {
-        if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-    }
+    for (char& c : out) c = lower(c);
     return out;
 }
 

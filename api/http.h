@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -33,7 +34,12 @@ struct Request {
     std::string other_method{};  // As sent, of Method::other.
 
     // Null: absent. `name` in lower case.
-    const std::string* header(std::string_view name) const;
+    const std::string* header(std::string_view name) const {
+        for (const auto& each : headers) {
+            if (each.name == name) return &each.value;
+        }
+        return nullptr;
+    }
     std::string_view path() const;
     std::string_view query() const;
 };
@@ -58,6 +64,11 @@ struct Response {
 
 // Of ASCII, which is all that names and tokens of HTTP are made of.
 std::string lower(std::string_view text);
+inline char lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
+// The same as lower(text) == small, without a copy.
+inline bool is_in_any_case(std::string_view text, std::string_view small) {
+    return std::ranges::equal(text, small, {}, [](char c) { return lower(c); });
+}
 
 // "Not Found" for 404.
 std::string_view reason_phrase(unsigned status);

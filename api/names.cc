@@ -12,6 +12,10 @@ namespace {
 
 using statemachine::member_name_bytes_max;
 
+bool is_printable_ascii(std::string_view text) {
+    return std::ranges::all_of(text, [](char c) { return c >= ' ' && c <= '~'; });
+}
+
 bool has_control(std::string_view text) {
     for (; !text.empty(); text.remove_prefix(1)) {
         if (begins_with_control(text)) return true;
@@ -34,6 +38,14 @@ std::optional<Unfit> check_length(std::string_view text, std::size_t bytes_max) 
     return Unfit{"longer than " + std::to_string(bytes_max) + " bytes"};
 }
 
+std::optional<Unfit> check_line(std::string_view text, std::size_t bytes_max) {
+    if (auto unfit = check_length(text, bytes_max)) return unfit;
+    if (is_printable_ascii(text)) return std::nullopt;
+    if (!valid_utf8(text)) return Unfit{"not UTF-8"};
+    if (has_control(text)) return Unfit{"has a control character"};
+    return std::nullopt;
+}
+
 std::optional<Unfit> check_segment(std::string_view segment) {
     if (segment.empty()) return Unfit{"has an empty segment"};
     if (segment == "." || segment == "..") return Unfit{"has a '.' or '..' segment"};
@@ -52,10 +64,7 @@ std::optional<Unfit> check_whole_segments(std::string_view& name) {
 }  // namespace
 
 std::optional<Unfit> check_prefix(std::string_view prefix) {
-    if (auto unfit = check_length(prefix, statemachine::name_bytes_max)) return unfit;
-    if (!valid_utf8(prefix)) return Unfit{"not UTF-8"};
-    if (has_control(prefix)) return Unfit{"has a control character"};
-    return std::nullopt;
+    return check_line(prefix, statemachine::name_bytes_max);
 }
 
 std::optional<Unfit> check_name(std::string_view name) {
@@ -87,22 +96,19 @@ Result<std::string, Unfit> decode_name(std::string_view encoded) {
 }
 
 std::optional<Unfit> check_label(std::string_view label) {
-    if (auto unfit = check_length(label, statemachine::label_bytes_max)) return unfit;
-    if (!valid_utf8(label)) return Unfit{"not UTF-8"};
-    if (has_control(label)) return Unfit{"has a control character"};
-    return std::nullopt;
+    return check_line(label, statemachine::label_bytes_max);
 }
 
 std::optional<Unfit> check_content_type(std::string_view type) {
     if (auto unfit = check_label(type)) return unfit;
-    Unfit otherwise{"not TYPE/SUBTYPE"};
+    constexpr const char* otherwise = "not TYPE/SUBTYPE";
     const auto main = token_length(type);
-    if (main == 0 || main == type.size() || type[main] != '/') return otherwise;
+    if (main == 0 || main == type.size() || type[main] != '/') return Unfit{otherwise};
     type.remove_prefix(main + 1);
     const auto subtype = token_length(type);
     type.remove_prefix(subtype);
     type.remove_prefix(std::min(type.find_first_not_of(' '), type.size()));
-    if (subtype == 0 || (!type.empty() && type.front() != ';')) return otherwise;
+    if (subtype == 0 || (!type.empty() && type.front() != ';')) return Unfit{otherwise};
     return std::nullopt;
 }
 

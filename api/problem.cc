@@ -423,7 +423,8 @@ std::string_view slug(statemachine::MembersRefused::Reason reason) {
 Response json_response(unsigned status, std::string body) {
     Response response;
     response.status = status;
-    response.fields = "Content-Type: application/json\r\n";
+    response.fields.reserve(64);  // An ETag fits, too.
+    response.fields += "Content-Type: application/json\r\n";
     response.body = std::move(body);
     return response;
 }

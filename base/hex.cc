@@ -56,9 +56,8 @@ std::string percent_encode(std::string_view text) {
 }
 
 std::optional<std::string> percent_decode(std::string_view text) {
-    std::string decoded;
-    decoded.reserve(text.size());
-    for (std::size_t at = 0; at < text.size(); ++at) {
+    std::string decoded(text.substr(0, text.find('%')));
+    for (std::size_t at = decoded.size(); at < text.size(); ++at) {
         if (text[at] != '%') {
             decoded += text[at];
             continue;

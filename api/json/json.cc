@@ -330,7 +330,7 @@ JsonWriter& JsonWriter::number(std::uint64_t value) {
     separate();
     char digits[24];
     const auto end = std::to_chars(digits, digits + sizeof(digits), value).ptr;
-    out_.append(digits, end);
+    out_.append(digits, static_cast<std::size_t>(end - digits));
     return *this;
 }
 
@@ -386,9 +386,11 @@ bool numbers_are_readable(std::string_view json) {
 bool is_json_type(std::string_view content_type) {
     auto type = content_type.substr(0, content_type.find(';'));
     while (type.ends_with(' ') || type.ends_with('\t')) type.remove_suffix(1);
-    const auto name = lower(type);
-    return name == "application/json" ||
-           (name.ends_with("+json") && name.find('/') != std::string::npos);
+    constexpr std::string_view suffix = "+json";
+    if (type.size() < suffix.size()) return false;
+    return is_in_any_case(type, "application/json") ||
+           (is_in_any_case(type.substr(type.size() - suffix.size()), suffix) &&
+            type.find('/') != std::string_view::npos);
 }
 
 }  // namespace gavel::api

@@ -36,6 +36,7 @@ public:
     JsonWriter& flag(std::string_view name, bool value) { return key(name).flag(value); }
     JsonWriter& raw(std::string_view name, std::string_view json) { return key(name).raw(json); }
 
+    void reserve(std::size_t bytes) { out_.reserve(bytes); }
     std::size_t size() const { return out_.size(); }
     std::string take() { return std::move(out_); }
 

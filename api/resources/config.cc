@@ -10,6 +10,7 @@
 #include "api/resources/resources.h"
 #include "api/watch/event_text.h"
 #include "base/complete.h"
+#include "base/joined.h"
 #include "statemachine/access/needs.h"
 #include "statemachine/limits.h"
 
@@ -74,10 +75,11 @@ Response was_put(const Call& call, const Executed& executed) {
     const auto* put = std::get_if<statemachine::KeyPut>(&executed.outcome);
     if (put == nullptr) return problem_response(call, refusal(call, executed));
     JsonWriter json;
+    json.reserve(call.name.size() + 80);
     json.open('{').text("key", call.name).number("revision", executed.revision);
     json.number("version", put->version).close('}');
     auto response = json_response(put->created ? 201 : 200, json.take());
-    response.add("ETag", etag(executed.revision));
+    append_joined(response.fields, "ETag: \"", Numeral(executed.revision), "\"\r\n");
     return response;
 }
 
@@ -161,15 +163,16 @@ Response key_response(const Call& call, const Ptr<KeyValue>& value,
                                     statemachine::PreconditionFailed{.present = value->modified})));
     }
     Response response;
-    response.add("ETag", etag(value->modified));
-    response.add("Last-Modified", format_http_date(value->modified_at));
-    response.add("Gavel-Create-Revision", std::to_string(value->created));
-    response.add("Gavel-Version", std::to_string(value->version));
+    response.fields.reserve(320);  // All of them fit, unless a text is long.
+    append_joined(response.fields, "ETag: \"", Numeral(value->modified), "\"\r\nLast-Modified: ");
+    append_http_date(response.fields, value->modified_at);
+    append_joined(response.fields, "\r\nGavel-Create-Revision: ", Numeral(value->created),
+                  "\r\nGavel-Version: ", Numeral(value->version), "\r\n");
     if (!value->author.empty()) response.add("Gavel-Author", value->author);
     if (!value->identity.empty()) response.add("Gavel-Identity", value->identity);
     if (value->session != 0) response.add("Gavel-Session", session_id(value->session));
     if (!value->reason.empty()) response.add("Gavel-Reason", value->reason);
-    response.add("Cache-Control", "no-cache");
+    response.fields += "Cache-Control: no-cache\r\n";
     if (conditions.is_unchanged(value)) {
         response.status = 304;
         return response;
@@ -181,10 +184,9 @@ Response key_response(const Call& call, const Ptr<KeyValue>& value,
         response.body = json.take();
         return response;
     }
-    response.add("Content-Type", value->content_type);
     // A value is data, whatever its type says: no browser is to run it.
-    response.add("X-Content-Type-Options", "nosniff");
-    response.add("Content-Security-Policy", "sandbox");
+    append_joined(response.fields, "Content-Type: ", value->content_type,
+                  "\r\nX-Content-Type-Options: nosniff\r\nContent-Security-Policy: sandbox\r\n");
     response.shared_body = value->value;
     return response;
 }

@@ -42,7 +42,7 @@ std::string_view body_of(const Request& request, const statemachine::Command& co
     return put != nullptr ? put->value.view() : std::string_view(request.body);
 }
 
-void submit_and_tell(const CallPtr& call, Submission submission, FinishFurther finish) {
+void submit_and_tell(const CallPtr& call, Submission&& submission, FinishFurther finish) {
     submission.timeout = call->services.options.request_timeout;
     if (call->waiting != nullptr) submission.asker = call->waiting;
     submission.caller = call->pass.who.caller;
@@ -96,7 +96,7 @@ bool is_beyond_allowance(const statemachine::Outcome& outcome) {
     return reached != nullptr && reached->what >= statemachine::LimitReached::What::own_sessions;
 }
 
-void submit(const CallPtr& call, Submission submission, Finish finish) {
+void submit(const CallPtr& call, Submission&& submission, Finish finish) {
     const bool has_key = submission.idempotency.has_value();
     submit_and_tell(
         call, std::move(submission),
@@ -114,14 +114,11 @@ void submit(const CallPtr& call, Submission submission, Finish finish) {
 }
 
 void submit(const CallPtr& call, statemachine::Command command, Finish finish) {
-    Submission submission;
-    const auto* key = call->request.header("idempotency-key");
-    if (key != nullptr) {
-        submission.idempotency = {*key,
-                                  fingerprint(call->request, body_of(call->request, command))};
+    Submission submission{.command = std::move(command), .idempotency = {}, .timeout = {}};
+    if (const auto* key = call->request.header("idempotency-key")) {
+        const auto body = body_of(call->request, submission.command);
+        submission.idempotency = {*key, fingerprint(call->request, body)};
     }
-    submission.command = std::move(command);
-
     submit(call, std::move(submission), std::move(finish));
 }
 
@@ -260,7 +257,7 @@ void submit_judged(const CallPtr& call, const std::shared_ptr<Judged>& judged) {
     });
 }
 
-void execute_allowed(const CallPtr& call, statemachine::Command command, Finish finish) {
+void execute_allowed(const CallPtr& call, statemachine::Command&& command, Finish finish) {
     const bool rolls_back = is_roll_back(command);
     if (!rolls_back && puts_of(command).empty()) {
         return submit(call, std::move(command), std::move(finish));
@@ -292,7 +289,7 @@ void execute(const CallPtr& call, statemachine::Command command, Finish finish) 
         return execute_allowed(call, std::move(command), std::move(finish));
     submit_on_second_look(call, command,
                           [command, finish = std::move(finish)](const CallPtr& back) {
-                              execute_allowed(back, command, finish);
+                              execute_allowed(back, statemachine::Command(command), finish);
                           });
 }
 

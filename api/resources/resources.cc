@@ -199,8 +199,8 @@ Result<ReadOptions, Problem> read_options(const Call& call) {
 
 Result<Note, Problem> note_of(const Call& call) {
     Note note;
-    const auto read = [&](std::string_view field, std::string& into) -> std::optional<Problem> {
-        const auto* text = call.request.header(lower(field));
+    const auto read = [&](const std::string* text, std::string_view field,
+                          std::string& into) -> std::optional<Problem> {
         if (text == nullptr) return std::nullopt;
         if (const auto unfit = check_label(*text)) {
             return Problem{ProblemCode::bad_header, std::string(field) + ": " + unfit->why};
@@ -208,8 +208,10 @@ Result<Note, Problem> note_of(const Call& call) {
         into = *text;
         return std::nullopt;
     };
-    if (auto problem = read("Gavel-Author", note.author)) return *std::move(problem);
-    if (auto problem = read("Gavel-Reason", note.reason)) return *std::move(problem);
+    if (auto problem = read(call.request.header("gavel-author"), "Gavel-Author", note.author))
+        return *std::move(problem);
+    if (auto problem = read(call.request.header("gavel-reason"), "Gavel-Reason", note.reason))
+        return *std::move(problem);
     return note;
 }
 

@@ -124,7 +124,7 @@ public:
         const bool has_body = request.method != Method::head && !response.content().empty() &&
                               response.status != 304 && response.status != 204;
         if (has_body) output_.take_body(response, services.answers);
-        if (may_write_at_once()) return write();
+        if (may_write_at_once()) return has_sent_whole_answer() ? next_request() : write();
         worker_->in_turn(
             0, [me = self()] { me->stream_.is_still_trusted() ? me->write() : me->close(); });
     }
@@ -403,8 +403,8 @@ private:
         asks_to_wait = false;
         has_unnamed_events = false;
         route = routes().size();
-        const auto given = given_request_id(request);
-        request_id = given.empty() ? worker_->make_request_id() : std::string(given);
+        request_id = given_request_id(request);
+        if (request_id.empty()) worker_->append_request_id(request_id);
         if (speaks_consul) consul::adopt(request);
         begin_pass(*this, stream_.proofs(), before, started_);
         is_untold_ = true;
@@ -539,6 +539,19 @@ private:
                               me->progress_.end_write(count);
                               ((*me).*done)(error, count);
                           });
+    }
+
+    // Most answers fit into the kernel at once, and need no round of the loop. Nothing is read or
+    // closed within the call that answers.
+    bool has_sent_whole_answer() {
+        if (closing_ || filled_ > 0 || half_closed_ || stream_.session() != nullptr) return false;
+        const auto [head, body] = output_.buffers();
+        if (body.size() > 0) return false;
+        const std::size_t count = send_without_waiting(stream_.socket(), head);
+        progress_.end_write(count);
+        services.metrics.bytes_out.fetch_add(count, std::memory_order_relaxed);
+        output_.drop_from_head(count);
+        return count == head.size();
     }
 
     void write() {

@@ -67,14 +67,14 @@ bool is_own_origin(std::string_view origin, std::string_view host) {
 }  // namespace
 
 bool is_host_allowed(std::string_view host, std::span<const std::string> names) {
-    const std::string name = lower(without_port(host));
+    const std::string_view name = without_port(host);
     const auto port = host.substr(name.size());
     const bool port_fits = port.empty() || (port.front() == ':' && port.size() <= 6 &&
                                             all_are(port.substr(1), is_digit));
     if (!port_fits) return false;
-    return name == "localhost" || is_ipv4(name) || is_bracketed_ipv6(name) ||
+    return is_ipv4(name) || is_in_any_case(name, "localhost") || is_bracketed_ipv6(name) ||
            std::any_of(names.begin(), names.end(),
-                       [&](const std::string& each) { return lower(each) == name; });
+                       [&](const std::string& each) { return is_in_any_case(name, lower(each)); });
 }
 
 std::optional<Problem> refuse(const Request& request, const DoorRules& rules) {

@@ -25,6 +25,7 @@ public:
     void take_body(Response& response, Budget& answers);
     std::array<boost::asio::const_buffer, 2> buffers() const;
     bool holds_a_share() const { return share_ != nullptr; }
+    void drop_from_head(std::size_t bytes) { text_.erase(0, bytes); }
     void on_written();
     void give_back_room(bool all);
 

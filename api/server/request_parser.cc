@@ -46,6 +46,12 @@ constexpr std::array<std::string_view, 5> single_fields{
 
 constexpr std::size_t body_reserve_max = 64 * 1024;
 
+bool is_kept(std::string_view field) {
+    return std::ranges::any_of(kept_fields,
+                               [field](auto kept) { return is_in_any_case(field, kept); }) ||
+           is_in_any_case(field.substr(0, kept_prefix.size()), kept_prefix);
+}
+
 Method to_method(http::verb verb) {
     switch (verb) {
         case http::verb::get:
@@ -232,8 +238,8 @@ private:
             if (!plain) error = http::error::bad_transfer_encoding;
             return;
         }
+        if (!is_kept({name.data(), name.size()})) return;
         std::string known = lower({name.data(), name.size()});
-        if (!known.starts_with(kept_prefix) && !among(kept_fields, known)) return;
         if (field == http::field::expect) expects_continue = beast::iequals(value, "100-continue");
         for (auto& each : request.headers) {
             if (each.name != known) continue;

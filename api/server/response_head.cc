@@ -1,16 +1,10 @@
 #include "api/server/response_head.h"
 
-#include <charconv>
-
 #include "api/access/discretion.h"
+#include "base/joined.h"
 
 namespace gavel::api {
 namespace {
-
-void append_number(std::string& out, std::uint64_t number) {
-    char digits[24];
-    out.append(digits, std::to_chars(digits, digits + sizeof(digits), number).ptr);
-}
 
 bool has_content(unsigned status) { return status != 204 && status != 304; }
 
@@ -30,26 +24,17 @@ void keep_from_shared_caches(std::string& head, std::size_t fields) {
 }  // namespace
 
 void append_head(std::string& out, const Response& response, const CommonFields& common) {
-    out += "HTTP/1.1 ";
-    append_number(out, response.status);
-    out.append(" ").append(reason_phrase(response.status)).append("\r\nDate: ");
-    out.append(common.date).append("\r\n").append(response.fields);
+    append_joined(out, "HTTP/1.1 ", Numeral(response.status), " ", reason_phrase(response.status),
+                  "\r\nDate: ", common.date, "\r\n", response.fields);
     if (common.depends_on_caller) keep_from_shared_caches(out, out.size() - response.fields.size());
     if (common.is_partial) out += partial_field;
     if (!common.streamed && has_content(response.status)) {
-        out += "Content-Length: ";
-        append_number(out, response.content().size());
-        out += "\r\n";
+        append_joined(out, "Content-Length: ", Numeral(response.content().size()), "\r\n");
     }
-    out += "Gavel-Revision: ";
-    append_number(out, common.applied);
-    out += "\r\nGavel-Leader: ";
-    if (common.leader == 0) {
-        out += "none";
-    } else {
-        append_number(out, common.leader);
-    }
-    out.append("\r\nX-Request-Id: ").append(common.request_id).append("\r\n");
+    const Numeral leader(common.leader);
+    append_joined(out, "Gavel-Revision: ", Numeral(common.applied),
+                  "\r\nGavel-Leader: ", common.leader == 0 ? "none" : std::string_view(leader),
+                  "\r\nX-Request-Id: ", common.request_id, "\r\n");
     if (common.depends_on_origin) out += "Vary: Origin\r\n";
     if (!common.origin.empty()) {
         out.append("Access-Control-Allow-Origin: ").append(common.origin);

@@ -5,6 +5,7 @@
 #include <poll.h>
 #include <sys/ioctl.h>
 
+#include <sys/socket.h>
 #include <boost/asio/ip/tcp.hpp>
 #include <cstddef>
 #include <cstdint>
@@ -32,6 +33,13 @@ inline std::size_t send_if_there_is_room(Wire& wire, std::string_view text) {
     boost::system::error_code ignored;
     wire.socket().non_blocking(true, ignored);
     return wire.socket().write_some(boost::asio::buffer(text), ignored);
+}
+
+// Gives the bytes that the kernel took. An error shows at the next write.
+inline std::size_t send_without_waiting(Worker::Socket& socket, boost::asio::const_buffer bytes) {
+    const ssize_t count =
+        ::send(socket.native_handle(), bytes.data(), bytes.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
+    return count < 0 ? 0 : static_cast<std::size_t>(count);
 }
 
 inline void close_now(Worker::Socket& socket) {

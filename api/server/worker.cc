@@ -9,6 +9,7 @@
 #include "api/durations.h"
 #include "api/router.h"
 #include "base/hex.h"
+#include "base/joined.h"
 #include "statemachine/history.h"
 
 namespace gavel::api {
@@ -285,6 +286,8 @@ std::string_view Worker::date() {
     return date_;
 }
 
-std::string Worker::make_request_id() { return id_prefix_ + std::to_string(++id_count_); }
+void Worker::append_request_id(std::string& onto) {
+    append_joined(onto, id_prefix_, Numeral(++id_count_));
+}
 
 }  // namespace gavel::api

@@ -102,7 +102,7 @@ public:
     // Where many watchers are told in one go, all but the first write in their turn.
     bool may_write_at_once() { return !tells_watchers_ || ++watchers_told_ <= 64; }
     std::string_view date();
-    std::string make_request_id();
+    void append_request_id(std::string& onto);  // A new one.
 
 private:
     // A task, or changes of the state when there is none.

@@ -44,6 +44,34 @@ TEST(Server, AnswersManyRequestsOnOneConnection) {
     }
 }
 
+TEST(Server, SendsTheRestOfASmallAnswerThatFoundTheKernelFull) {
+    std::atomic<int> answered = 0;
+    ServerOptions options;
+    options.access_log = [&answered](const auto&) { ++answered; };
+    Running running(options);
+    auto client = running.client();
+    const std::string value(4'000, 'v');
+    client.ask(put("/v1/config/a", value));
+    const auto is_taken_soon = [&answered](int count) {
+        const auto late = steady_clock::now() + milliseconds(500);
+        while (answered < count && steady_clock::now() < late) std::this_thread::yield();
+        return answered == count;
+    };
+
+    // One at a time and unread, until the server waits for room and takes no further request.
+    int asked = 0;
+    do {
+        ASSERT_LT(asked, 50'000);
+        client.send(get("/v1/config/a"));
+    } while (is_taken_soon(1 + ++asked));
+
+    for (int i = 0; i < asked; ++i) {
+        const auto answer = client.read_response();
+        ASSERT_TRUE(answer.starts_with("HTTP/1.1 200") && answer.ends_with("\r\n\r\n" + value))
+            << i;
+    }
+}
+
 TEST(Server, AnswersWhatWasSentAheadInItsOrder) {
     Running running;
     auto client = running.client();
