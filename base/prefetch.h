@@ -1,17 +1,24 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 
 namespace gavel {
 
+// The bytes need not be those of one object, so their addresses are numbers here.
+[[gnu::always_inline]] inline void prefetch_addresses(std::uintptr_t first, std::size_t bytes) {
+    constexpr std::size_t line_bytes = 64;
+    // NOLINTBEGIN(performance-no-int-to-ptr)
+    for (std::size_t at = 0; at < bytes; at += line_bytes)
+        __builtin_prefetch(reinterpret_cast<const void*>(first + at));
+    __builtin_prefetch(reinterpret_cast<const void*>(first + bytes - 1));
+    // NOLINTEND(performance-no-int-to-ptr)
+}
+
 // Has the processor fetch those bytes while it goes on. It reads nothing, so `first` may be null.
 [[gnu::always_inline]] inline void prefetch(const void* first, std::size_t bytes) {
-    constexpr std::size_t line_bytes = 64;
-    if (first == nullptr || bytes == 0) return;
-    const auto* begin = static_cast<const char*>(first);
-    for (std::size_t at = 0; at < bytes; at += line_bytes) __builtin_prefetch(begin + at);
-    __builtin_prefetch(begin + bytes - 1);
+    if (first != nullptr) prefetch_addresses(reinterpret_cast<std::uintptr_t>(first), bytes);
 }
 
 // The same for an object of std::make_shared, with the counts of its owners before it.
@@ -19,8 +26,8 @@ template <class T>
 [[gnu::always_inline]] inline void prefetch_shared(const std::shared_ptr<T>& object) {
     constexpr std::size_t counts_bytes = 16;
     if (object == nullptr) return;
-    prefetch(reinterpret_cast<const char*>(object.get()) - counts_bytes,  // NOLINT
-             counts_bytes + sizeof(T));
+    prefetch_addresses(reinterpret_cast<std::uintptr_t>(object.get()) - counts_bytes,
+                       counts_bytes + sizeof(T));
 }
 
 }  // namespace gavel

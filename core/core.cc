@@ -77,7 +77,7 @@ Core::Core(Config config, statemachine::Machine machine, const paxos::Durable& d
         begin_executing_anew();
         execute_some();
     }
-    mark_changed_rows();
+    dirty_.merge_latest();
 }
 
 void Core::step(const paxos::Input& input) {
@@ -159,7 +159,7 @@ Turn Core::end_turn() {
         pump();
         step(paxos::Flush{});
     }
-    mark_changed_rows();
+    dirty_.merge_latest();
     serve_ready_reads();
     answer_hand_overs();
     hand_out_a_snapshot();
@@ -173,7 +173,7 @@ Turn Core::end_turn() {
 // ---- State on its way to the disk ---------------------------------------------------------------
 
 StateBatch Core::take_state_batch() {
-    mark_changed_rows();
+    dirty_.merge_latest();
     StateBatch batch{.globals = machine_.globals(), .bytes = dirty_.bytes()};
     batch.rows = dirty_.take();
     dirty_weight_ = 0;

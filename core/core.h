@@ -358,7 +358,6 @@ private:
     void execute_some();
     // False: it is left for the next turn.
     bool execute(const paxos::Chosen& chosen, bool may_wait);
-    void mark_changed_rows();
     void note_named_slots();
     std::optional<statemachine::Entry> command_in(const paxos::Chosen& chosen);
     static std::optional<Acquire> acquire_of(const statemachine::Command& command);
@@ -533,7 +532,6 @@ private:
     // State on its way to the disk.
     statemachine::Revision durable_applied_;
     DirtyRows dirty_;
-    std::vector<statemachine::Row> unmarked_;  // Of a few commands; none when a turn has ended.
     std::uint64_t dirty_weight_ = 0;
 
     // Others.

@@ -68,10 +68,8 @@ bool Core::execute(const paxos::Chosen& chosen, bool may_wait) {
             const auto* change = std::get_if<statemachine::Ptr<statemachine::Change>>(&row.value);
             if (change != nullptr) turn_.changes.push_back(*change);
             if (row.key.table == statemachine::Table::schemas) turn_.schemas_changed = true;
-            unmarked_.push_back(std::move(row));
+            dirty_.mark(std::move(row));
         }
-        constexpr std::size_t unmarked_max = 48;
-        if (unmarked_.size() > unmarked_max) mark_changed_rows();
     }
     if (slot % HashBook::every_slots == 0) {
         hashes_.note_own(chosen.slot, machine_.hash());
@@ -83,11 +81,6 @@ bool Core::execute(const paxos::Chosen& chosen, bool may_wait) {
     if (newest.first_slot == slot + machine_.globals().alpha) executed.left = to_paxos(newest);
     step(executed);
     return true;
-}
-
-void Core::mark_changed_rows() {
-    dirty_.mark_all(unmarked_);
-    unmarked_.clear();
 }
 
 std::optional<Core::Acquire> Core::acquire_of(const statemachine::Command& command) {

@@ -1,7 +1,6 @@
 #include "core/dirty_rows.h"
 
 #include <algorithm>
-#include <array>
 #include <functional>
 #include <limits>
 #include <utility>
@@ -12,42 +11,40 @@
 #include "core/row_room.h"
 
 namespace gavel::core {
-namespace {
 
-std::uint64_t hash_of_key(const statemachine::RowKey& key) {
-    return hash64(key.key, static_cast<std::uint64_t>(key.table));
-}
-
-}  // namespace
-
-void DirtyRows::mark_all(std::span<statemachine::Row> rows) {
-    std::array<std::uint64_t, 64> hashes{};
-    while (!rows.empty()) {
-        const auto some = rows.first(std::min(rows.size(), hashes.size()));
-        rows = rows.subspan(some.size());
-        for (std::size_t i = 0; i < some.size(); ++i) hashes[i] = hash_of_key(some[i].key);
-        // A loop so short that the processor fetches for several rounds at once.
-        for (std::size_t i = 0; i < some.size(); ++i) {
-            const Places& places = places_of(some[i].key.table);
-            const auto place = places.find(hashes[i]);
-            if (place != places.end()) prefetch(&rows_[place->at], sizeof(statemachine::Row));
-        }
-        for (std::size_t i = 0; i < some.size(); ++i) mark(std::move(some[i]), hashes[i]);
-    }
-}
-
-void DirtyRows::mark(statemachine::Row&& row, std::uint64_t hash) {
-    using statemachine::Table;
-    const Table table = row.key.table;
-    const bool is_gone = std::holds_alternative<std::monostate>(row.value);
+void DirtyRows::mark(statemachine::Row&& row) {
+    constexpr std::size_t latest_max = 48;
+    constexpr std::uint64_t latest_bytes_max = 256U << 10U;
+    const std::uint64_t hash = hash64(row.key.key, static_cast<std::uint64_t>(row.key.table));
     const auto room = static_cast<std::uint32_t>(std::min<std::uint64_t>(
         room_to_commit(row.key, row.value), std::numeric_limits<std::uint32_t>::max()));
-    const std::uint32_t at = store(std::move(row));
-    Places& places = places_of(table);
-    const auto [place, is_new] = places.insert({hash, at, room});
+    latest_.push_back({hash, store(std::move(row)), room});
     bytes_ += room;
+    latest_bytes_ += room;
+    if (latest_.size() >= latest_max || latest_bytes_ >= latest_bytes_max) merge_latest();
+}
+
+void DirtyRows::merge_latest() {
+    // A loop so short that the processor fetches for several rounds at once.
+    for (const Place& latest : latest_) {
+        const Places& places = places_of(rows_[latest.at].key.table);
+        const auto place = places.find(latest.hash);
+        if (place != places.end()) prefetch(&rows_[place->at], sizeof(statemachine::Row));
+    }
+    for (const Place& latest : latest_) merge(latest);
+    latest_.clear();
+    latest_bytes_ = 0;
+}
+
+void DirtyRows::merge(const Place& latest) {
+    using statemachine::Table;
+    const auto [hash, at, room] = latest;
+    const Table table = rows_[at].key.table;
+    Places& places = places_of(table);
+    const auto [place, is_new] = places.insert(latest);
     if (is_new) return;
 
+    const bool is_gone = std::holds_alternative<std::monostate>(rows_[at].value);
     statemachine::RowValue& kept = rows_[place->at].value;
     // These rows are written once. One that is dropped before it was ever handed over needs no
     // write at all.
@@ -63,6 +60,7 @@ void DirtyRows::mark(statemachine::Row&& row, std::uint64_t hash) {
 }
 
 std::vector<statemachine::Row> DirtyRows::take() {
+    merge_latest();
     std::ranges::sort(holes_, std::greater{});
     for (const std::uint32_t hole : holes_) {
         if (hole + 1 != rows_.size()) rows_[hole] = std::move(rows_.back());

@@ -3,7 +3,6 @@
 #include <boost/unordered/unordered_flat_set.hpp>
 #include <cstddef>
 #include <cstdint>
-#include <span>
 #include <vector>
 
 #include "statemachine/state.h"
@@ -18,9 +17,10 @@ public:
     DirtyRows(const DirtyRows&) = delete;
     DirtyRows& operator=(const DirtyRows&) = delete;
 
-    // In their order. Many at once are quicker, for their waits for memory overlap. The rows are
-    // moved from.
-    void mark_all(std::span<statemachine::Row> rows);
+    void mark(statemachine::Row&& row);
+    // Rows are merged with their older values some dozens at a time, for their waits for memory then
+    // overlap. Until then a row may count twice in size() and bytes().
+    void merge_latest();
     // Each key once; not sorted.
     std::vector<statemachine::Row> take();
 
@@ -50,13 +50,15 @@ private:
     };
     using Places = boost::unordered_flat_set<Place, Hash, HaveOneKey>;
 
-    void mark(statemachine::Row&& row, std::uint64_t hash);
+    void merge(const Place& latest);
     Places& places_of(statemachine::Table table);
     std::uint32_t store(statemachine::Row&& row);
     void free(std::uint32_t at);
 
     std::vector<statemachine::Row> rows_;
     std::vector<std::uint32_t> holes_;  // Among the rows; the next ones fill them.
+    std::vector<Place> latest_;  // Stored and counted, but not merged yet.
+    std::uint64_t latest_bytes_ = 0;
     // Each command changes rows of these two small tables. Apart, they stay in the cache.
     Places of_history_{0, Hash{}, HaveOneKey{&rows_}};
     Places of_requests_{0, Hash{}, HaveOneKey{&rows_}};

@@ -4,10 +4,11 @@
 
 #include <map>
 #include <string>
-#include <vector>
+#include <utility>
 
 #include "base/prng.h"
 #include "core/row_room.h"
+#include "statemachine/limits.h"
 
 namespace gavel::core {
 namespace {
@@ -18,7 +19,6 @@ TEST(DirtyRows, GiveTheLatestOfEachRowAndNothingOfAChangeThatCameAndWent) {
     DirtyRows dirty;
     for (int commit = 0; commit < 20; ++commit) {
         std::map<statemachine::RowKey, statemachine::RowValue> expected;
-        std::vector<statemachine::Row> rows;
         for (int step = 0; step < 500; ++step) {
             statemachine::Row row{{prng.chance(50)   ? Table::history
                                    : prng.chance(50) ? Table::keys
@@ -29,12 +29,10 @@ TEST(DirtyRows, GiveTheLatestOfEachRowAndNothingOfAChangeThatCameAndWent) {
                                        expected[row.key].index() != 0;
             expected[row.key] = row.value;
             if (came_and_went) expected.erase(row.key);
-            rows.push_back(row);
-            if (!prng.chance(3)) continue;
-            dirty.mark_all(rows);
-            rows.clear();
+            dirty.mark(std::move(row));
+            if (prng.chance(3)) dirty.merge_latest();
         }
-        dirty.mark_all(rows);
+        dirty.merge_latest();
 
         std::uint64_t bytes = dirty.bytes();
         ASSERT_EQ(dirty.size(), expected.size());
@@ -44,6 +42,23 @@ TEST(DirtyRows, GiveTheLatestOfEachRowAndNothingOfAChangeThatCameAndWent) {
             bytes -= room_to_commit(row.key, row.value);
         }
         EXPECT_EQ(bytes, 0U);
+    }
+}
+
+// A member asks between two messages whether its next commit has grown too large.
+TEST(DirtyRows, CountARowAtOnceAndALargeOneOnlyOnce) {
+    for (const std::size_t size : {std::size_t{10}, statemachine::value_bytes_max}) {
+        const statemachine::Row row{{statemachine::Table::keys, "k"},
+                                    std::make_shared<const statemachine::KeyValue>(
+                                        statemachine::KeyValue{.value = std::string(size, 'v')})};
+        const std::uint64_t room = room_to_commit(row.key, row.value);
+        DirtyRows dirty;
+        for (int i = 0; i < 200; ++i) {
+            dirty.mark(statemachine::Row(row));
+            ASSERT_GE(dirty.bytes(), room);
+            ASSERT_LT(dirty.bytes(), room + (256U << 10U));
+        }
+        EXPECT_EQ(dirty.take().size(), 1U);
     }
 }
 

@@ -132,6 +132,21 @@ TEST(Shortcuts, WriteTheBytesThatTheSchemaWrites) {
     for (const int taken : {entries, messages, keys, pasts}) EXPECT_GT(taken, rounds * 3 / 4);
 }
 
+TEST(Shortcuts, StampAnEntryAsTheSchemaDoes) {
+    CommonForms forms;
+    for (int i = 0; i < 5'000; ++i) {
+        const statemachine::Entry stamped = forms.entry();
+        statemachine::Entry bare = stamped;
+        bare.stamp = 0;
+        bare.spares_room = false;
+        bare.reading.reset();
+        ASSERT_EQ(with_stamp(encode_by_schema(bare), stamped.stamp, stamped.spares_room,
+                             stamped.reading),
+                  encode_by_schema(stamped))
+            << i;
+    }
+}
+
 TEST(Shortcuts, ReadOnlyEntriesThatTheSchemaReadsAlike) {
     CommonForms forms;
     int taken = 0;

@@ -22,6 +22,14 @@ TEST(LogCodec, GivesBackEntries) {
     }
 }
 
+// They are written by hand, and read by the generated code.
+TEST(LogCodec, WritesTheBytesOfTheSchema) {
+    EXPECT_EQ(encode(paxos::LogEntry{{{9, {1}}, {"put"}}, true}),
+              "\x08\x81\x80\x24\x10\x01\x1A\x03put");
+    EXPECT_EQ(encode(paxos::LogEntry{{{9, {1}}, {}}, false}), "\x08\x81\x80\x24");
+    EXPECT_EQ(encode(paxos::LogEntry{{}, true}), "\x10\x01");
+}
+
 TEST(LogCodec, RefusesAnEntryThatIsNeitherAcceptedNorChosen) {
     EXPECT_TRUE(decode_log_entry(encode(paxos::LogEntry{{{}, {"command"}}, false})).has_error());
     EXPECT_TRUE(decode_log_entry("").has_error());
