@@ -15,7 +15,7 @@ namespace {
 // As they were typed, before they have a type.
 struct Typed {
     std::vector<std::string> endpoints{"127.0.0.1:7400"};
-    double duration_s{5}, warmup_s{1}, kill_after_s{1}, session_ttl_s{15};
+    double duration_s{5}, warmup_s{1}, kill_after_s{1}, session_ttl_s{15}, slow_s{};
     std::string authorization_file{};
     tls::Setup tls{{"--cert"}, {"--cert-key"}, {"--ca"}};
 };
@@ -82,6 +82,11 @@ void add_how_much(CLI::App& app, Options& options, Typed& typed) {
     app.add_option("--warmup", typed.warmup_s, "before it, not counted")
         ->transform(as_seconds)
         ->capture_default_str();
+    app.add_option("--slow", typed.slow_s,
+                   "with --json: list when each longer operation began and ended, in seconds of\n"
+                   "CLOCK_MONOTONIC; not for watch, sessions and failover")
+        ->transform(as_seconds)
+        ->needs("--json");
     app.add_option("--value-size", options.value_size, "bytes")
         ->check(CLI::Range(1, 1 << 20))
         ->capture_default_str();
@@ -120,6 +125,7 @@ void convert(const Typed& typed, Options& options) {
     };
     options.duration = ms(typed.duration_s);
     options.warmup = ms(typed.warmup_s);
+    options.slow = ms(typed.slow_s);
     options.kill_after = ms(typed.kill_after_s);
     options.session_ttl = ms(typed.session_ttl_s);
     std::string authorization;

@@ -125,6 +125,8 @@ public:
         if (from < begin_ || to > end_) return;
         ++result_.operations;
         result_.latency.record((to - from).count());
+        if (options_.slow.count() > 0 && to - from > options_.slow)
+            result_.slow.push_back({from, to});
     }
     void count_error(int status) { ++result_.errors[status]; }
 

@@ -25,6 +25,7 @@ struct Options {
     std::uint64_t seed{1};
     bool prepare{true};  // Put every key once before put and get are measured.
     bool json{};
+    std::chrono::milliseconds slow{};  // Operations that take longer are listed; 0: none is.
     std::uint64_t ahead{8};  // watch: puts that some watcher has not seen yet, before the next.
     std::uint64_t sessions{10'000};  // sessions: how many, and with how many locks each.
     std::uint64_t session_locks{};

@@ -27,3 +27,5 @@ add_test(NAME neighbours-restarts COMMAND ${CMAKE_SOURCE_DIR}/bench/compare --sy
   --dir ${CMAKE_CURRENT_BINARY_DIR})
 set_tests_properties(neighbours-restarts PROPERTIES TIMEOUT 120 LABELS cluster
   PASS_REGULAR_EXPRESSION "under full load, longest +s +[0-9]" FAIL_REGULAR_EXPRESSION "Traceback")
+
+add_test(NAME neighbours-pause-causes COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/pause_causes.py)

@@ -1,0 +1,97 @@
+"""Divides the time of a slow answer among its causes, by what perf recorded of the whole machine."""
+import bisect
+import re
+from collections import Counter
+from collections.abc import Iterable
+from typing import NamedTuple
+
+PERIOD_S = 0.001  # Of the timer that samples each core, busy or idle.
+SLOW_SYNC_S = 0.002
+CALLS = 'fdatasync', 'sync_file_range'
+EVENTS = [f'cpu-clock/period={round(PERIOD_S * 1e9)}/',
+          *(f'syscalls:sys_{edge}_{call}' for call in CALLS for edge in ('enter', 'exit'))]
+FIELDS = 'comm,tid,cpu,time,event'  # Of perf script.
+LINE = re.compile(r'\s*(?P<name>.+?)\s+(?P<thread>-?\d+)\s+\[(?P<core>\d+)\]\s+(?P<time>[\d.]+):\s+(?P<event>\S+)')
+LOG, COMMITTERS = 'gaveld-log', ('gaveld-state', 'gaveld-keeper')
+
+Span = tuple[float, float]
+
+
+class Shares(NamedTuple):
+    """Seconds of one answer. Each moment counts for the first of these that applies."""
+
+    machine: float  # A core gave no samples, so it did not run.
+    commit: float  # Most logs were in a slow sync, while a commit wrote to the same disk.
+    disk: float  # The same without a commit.
+    rest: float
+    threads: Counter[str]  # Samples during the rest, by the name of the thread.
+
+    @property
+    def own(self) -> float:
+        """All that may be Gavel's fault."""
+        return self.commit + self.rest
+
+
+def where_at_least(count: int, spans: Iterable[Span]) -> list[Span]:
+    """The times in which so many of the spans overlap, in order."""
+    found: list[Span] = []
+    depth, since = 0, 0.0
+    for time, step in sorted(edge for begin, end in spans for edge in ((begin, 1), (end, -1))):
+        depth += step
+        if step > 0 and depth == count:
+            since = time
+        elif step < 0 and depth == count - 1:
+            found.append((since, time))
+    return found
+
+
+def covers(spans: list[Span], time: float) -> bool:
+    after = bisect.bisect_right(spans, time, key=lambda span: span[0])
+    return after > 0 and time < spans[after - 1][1]
+
+
+class Trace:
+    """`lines` are those of perf script, and `majority` is how many logs an answer needs."""
+
+    def __init__(self, lines: Iterable[str], majority: int) -> None:
+        self.samples: list[tuple[float, str]] = []
+        self.syncs: list[Span] = []  # Of the logs.
+        stalls: list[Span] = []
+        commits: list[Span] = []
+        sampled: dict[str, float] = {}
+        entered: dict[str, float] = {}
+        for line in filter(None, map(LINE.match, lines)):
+            name, thread, core, time = line['name'], line['thread'], line['core'], float(line['time'])
+            if line['event'].startswith('cpu-clock'):
+                self.samples.append((time, 'idle' if name == 'swapper' else name))
+                if time - sampled.get(core, time) > 2 * PERIOD_S:
+                    stalls.append((sampled[core] + PERIOD_S, time))
+                sampled[core] = time
+            elif 'sys_enter' in line['event']:
+                entered[thread] = time
+            elif thread in entered and name in (LOG, *COMMITTERS):
+                (self.syncs if name == LOG else commits).append((entered.pop(thread), time))
+        self.samples.sort()
+        self.stalls = where_at_least(1, stalls)
+        self.commits = where_at_least(1, commits)
+        self.waits = where_at_least(majority, ((a, b) for a, b in self.syncs if b - a > SLOW_SYNC_S))
+
+    def has(self, answer: Span) -> bool:
+        return bool(self.samples) and self.samples[0][0] <= answer[0] and answer[1] <= self.samples[-1][0]
+
+    def cause_at(self, time: float) -> str:
+        if covers(self.stalls, time):
+            return 'machine'
+        if covers(self.waits, time):
+            return 'commit' if covers(self.commits, time) else 'disk'
+        return 'rest'
+
+    def shares_of(self, answer: Span) -> Shares:
+        begin, end = answer
+        steps = max(1, round(10 * (end - begin) / PERIOD_S))
+        step = (end - begin) / steps
+        causes = Counter(self.cause_at(begin + (i + 0.5) * step) for i in range(steps))
+        first, last = (bisect.bisect_left(self.samples, (time, '')) for time in answer)
+        threads = Counter(name for time, name in self.samples[first:last] if self.cause_at(time) == 'rest')
+        return Shares(causes['machine'] * step, causes['commit'] * step, causes['disk'] * step,
+                      causes['rest'] * step, threads)
