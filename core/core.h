@@ -99,7 +99,7 @@ struct Turn {
 
 // Rows changed since the last hand-over and the globals they belong to: one commit of the state.
 struct StateBatch {
-    std::vector<statemachine::Row> rows{};  // Each key once; not sorted.
+    RowPile rows{};  // Each key once; not sorted.
     statemachine::Globals globals{};
     std::uint64_t bytes{};  // Of pages that it writes anew, about.
 };

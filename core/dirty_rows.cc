@@ -27,7 +27,7 @@ void DirtyRows::mark(statemachine::Row&& row) {
 void DirtyRows::merge_latest() {
     // A loop so short that the processor fetches for several rounds at once.
     for (const Place& latest : latest_) {
-        const Places& places = places_of(rows_[latest.at].key.table);
+        const Places& places = places_of(rows_[latest.at].key.table, latest.hash);
         const auto place = places.find(latest.hash);
         if (place != places.end()) prefetch(&rows_[place->at], sizeof(statemachine::Row));
     }
@@ -40,7 +40,7 @@ void DirtyRows::merge(const Place& latest) {
     using statemachine::Table;
     const auto [hash, at, room] = latest;
     const Table table = rows_[at].key.table;
-    Places& places = places_of(table);
+    Places& places = places_of(table, hash);
     const auto [place, is_new] = places.insert(latest);
     if (is_new) return;
 
@@ -59,7 +59,7 @@ void DirtyRows::merge(const Place& latest) {
     places.erase(place);
 }
 
-std::vector<statemachine::Row> DirtyRows::take() {
+RowPile DirtyRows::take() {
     merge_latest();
     std::ranges::sort(holes_, std::greater{});
     for (const std::uint32_t hole : holes_) {
@@ -67,16 +67,17 @@ std::vector<statemachine::Row> DirtyRows::take() {
         rows_.pop_back();
     }
     holes_.clear();
-    auto taken = std::exchange(rows_, {});
-    rows_.reserve(taken.size());
-    for (Places* places : {&of_history_, &of_requests_, &of_others_}) places->clear();
+    of_history_.clear();
+    of_requests_.clear();
+    for (Places& places : of_others_) places.clear();
     bytes_ = 0;
-    return taken;
+    return std::exchange(rows_, RowPile());
 }
 
-DirtyRows::Places& DirtyRows::places_of(statemachine::Table table) {
+DirtyRows::Places& DirtyRows::places_of(statemachine::Table table, std::uint64_t hash) {
     if (table == statemachine::Table::history) return of_history_;
-    return table == statemachine::Table::requests ? of_requests_ : of_others_;
+    if (table == statemachine::Table::requests) return of_requests_;
+    return of_others_[(hash >> 16U) % shard_count];  // A table goes by the highest and lowest bits.
 }
 
 std::uint32_t DirtyRows::store(statemachine::Row&& row) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <boost/container/deque.hpp>
 #include <boost/unordered/unordered_flat_set.hpp>
 #include <cstddef>
 #include <cstdint>
@@ -8,6 +9,11 @@
 #include "statemachine/state.h"
 
 namespace gavel::core {
+
+// It grows without moving its rows. A vector held up the core for 20 ms when it doubled.
+using RowPile =
+    boost::container::deque<statemachine::Row, void,
+                            boost::container::deque_options_t<boost::container::block_size<128>>>;
 
 // The latest value of each row that has changed since the state was last handed to the disk. There
 // may be hundreds of thousands, and handing them over touches none: clients wait meanwhile.
@@ -18,11 +24,11 @@ public:
     DirtyRows& operator=(const DirtyRows&) = delete;
 
     void mark(statemachine::Row&& row);
-    // Rows are merged with their older values some dozens at a time, for their waits for memory then
-    // overlap. Until then a row may count twice in size() and bytes().
+    // Rows are merged with their older values some dozens at a time, for their waits for memory
+    // then overlap. Until then a row may count twice in size() and bytes().
     void merge_latest();
     // Each key once; not sorted.
-    std::vector<statemachine::Row> take();
+    RowPile take();
 
     std::size_t size() const { return rows_.size() - holes_.size(); }
     std::uint64_t bytes() const { return bytes_; }  // Of pages that a commit writes anew, about.
@@ -42,7 +48,7 @@ private:
     };
     struct HaveOneKey {
         using is_transparent = void;
-        const std::vector<statemachine::Row>* rows{};
+        const RowPile* rows{};
         bool operator()(std::uint64_t hash, const Place& place) const { return hash == place.hash; }
         bool operator()(const Place& one, const Place& other) const {
             return one.hash == other.hash && (*rows)[one.at].key == (*rows)[other.at].key;
@@ -51,18 +57,20 @@ private:
     using Places = boost::unordered_flat_set<Place, Hash, HaveOneKey>;
 
     void merge(const Place& latest);
-    Places& places_of(statemachine::Table table);
+    Places& places_of(statemachine::Table table, std::uint64_t hash);
     std::uint32_t store(statemachine::Row&& row);
     void free(std::uint32_t at);
 
-    std::vector<statemachine::Row> rows_;
+    RowPile rows_;
     std::vector<std::uint32_t> holes_;  // Among the rows; the next ones fill them.
-    std::vector<Place> latest_;  // Stored and counted, but not merged yet.
+    std::vector<Place> latest_;         // Stored and counted, but not merged yet.
     std::uint64_t latest_bytes_ = 0;
     // Each command changes rows of these two small tables. Apart, they stay in the cache.
     Places of_history_{0, Hash{}, HaveOneKey{&rows_}};
     Places of_requests_{0, Hash{}, HaveOneKey{&rows_}};
-    Places of_others_{0, Hash{}, HaveOneKey{&rows_}};
+    // Clients wait while a table grows, so there are many small ones.
+    static constexpr std::size_t shard_count = 32;
+    std::vector<Places> of_others_{shard_count, Places(0, Hash{}, HaveOneKey{&rows_})};
     std::uint64_t bytes_ = 0;
 };
 

@@ -27,6 +27,20 @@ std::size_t bytes_of(const paxos::Record& record) {
     return bytes;
 }
 
+std::vector<statemachine::Row> in_order(core::RowPile pile, RightOfWay& right_of_way) {
+    std::vector<statemachine::Row> rows;
+    rows.reserve(pile.size());
+    for (; !pile.empty(); pile.pop_front()) {
+        right_of_way.give_way();
+        rows.push_back(std::move(pile.front()));
+    }
+    std::sort(rows.begin(), rows.end(), [&right_of_way](const auto& one, const auto& other) {
+        right_of_way.give_way();
+        return one.key < other.key;
+    });
+    return rows;
+}
+
 // Reads from a transaction of its own.
 class StateSnapshot final : public core::SnapshotReader {
 public:
@@ -194,12 +208,8 @@ void Disk::start_state() {
     auto batch = std::make_shared<core::StateBatch>(std::move(*held_state_));
     held_state_.reset();
     state_writer_.start([this, batch] {
-        std::sort(batch->rows.begin(), batch->rows.end(),
-                  [this](const auto& one, const auto& other) {
-                      right_of_way_.give_way();
-                      return one.key < other.key;
-                  });
-        state_.commit(batch->rows, batch->globals, [this] { right_of_way_.give_way(); });
+        const auto rows = in_order(std::move(batch->rows), right_of_way_);
+        state_.commit(rows, batch->globals, [this] { right_of_way_.give_way(); });
         post_([this, applied = batch->globals.applied] {
             state_busy_ = false;
             room_.state_bytes = state_.bytes_used();

@@ -295,7 +295,9 @@ bool Disk::idle() const {
 void Disk::install(const statemachine::Machine& snapshot, std::function<void()> done) {
     collecting_ = {};
     cut_target_ = {};
-    installing_ = core::StateBatch{.rows = snapshot.rows(), .globals = snapshot.globals()};
+    const auto rows = snapshot.rows();
+    installing_ =
+        core::StateBatch{.rows = {rows.begin(), rows.end()}, .globals = snapshot.globals()};
     begin(Transaction::install, 4 * sync_time(), [this, done = std::move(done)] {
         take_over(*std::exchange(installing_, {}));
         cutting_ = kept_.replaced;

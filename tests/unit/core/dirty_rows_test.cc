@@ -19,11 +19,11 @@ TEST(DirtyRows, GiveTheLatestOfEachRowAndNothingOfAChangeThatCameAndWent) {
     DirtyRows dirty;
     for (int commit = 0; commit < 20; ++commit) {
         std::map<statemachine::RowKey, statemachine::RowValue> expected;
-        for (int step = 0; step < 500; ++step) {
+        for (int step = 0; step < 500 * (1 + commit % 5); ++step) {
             statemachine::Row row{{prng.chance(50)   ? Table::history
                                    : prng.chance(50) ? Table::keys
                                                      : Table::requests,
-                                   std::to_string(prng.between(0, 99))}};
+                                   std::to_string(prng.between(0, commit % 2 == 0 ? 99 : 999))}};
             if (prng.chance(60)) row.value = std::make_shared<const statemachine::Change>();
             const bool came_and_went = row.key.table == Table::history && row.value.index() == 0 &&
                                        expected[row.key].index() != 0;
