@@ -16,7 +16,8 @@ thread_local bool syncs_gently = false;
 // False: a write has failed, and errno says why. The system tells that only once, so the sync that
 // follows would succeed.
 bool write_in_slices(int file) {
-    constexpr off_t slice_bytes_min = 1 << 20;
+    // A sync of the log waits behind two slices: one for its write, and one for its flush.
+    constexpr off_t slice_bytes_min = 256 << 10;
     constexpr off_t slices_max = 2'048;  // Each waits for the disk, however little it has.
     constexpr unsigned and_wait =
         SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
