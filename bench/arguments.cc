@@ -86,6 +86,7 @@ void add_how_much(CLI::App& app, Options& options, Typed& typed) {
                    "with --json: list when each longer operation began and ended, in seconds of\n"
                    "CLOCK_MONOTONIC; not for watch, sessions and failover")
         ->transform(as_seconds)
+        ->check(CLI::Range(0.001, 3'600.0))
         ->needs("--json");
     app.add_option("--value-size", options.value_size, "bytes")
         ->check(CLI::Range(1, 1 << 20))

@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 PERIOD_S = 0.001  # Of the timer that samples each core, busy or idle.
 SLOW_SYNC_S = 0.002
-CALLS = 'fdatasync', 'sync_file_range'
+CALLS = 'fdatasync', 'sync_file_range', 'writev', 'pwrite64'  # LMDB writes with the last two.
 EVENTS = [f'cpu-clock/period={round(PERIOD_S * 1e9)}/',
           *(f'syscalls:sys_{edge}_{call}' for call in CALLS for edge in ('enter', 'exit'))]
 FIELDS = 'comm,tid,cpu,time,event'  # Of perf script.
@@ -28,7 +28,7 @@ class Shares(NamedTuple):
 
     @property
     def own(self) -> float:
-        """All that may be Gavel's fault."""
+        """What neither the machine nor the disk explains."""
         return self.commit + self.rest
 
 
@@ -69,8 +69,10 @@ class Trace:
                 sampled[core] = time
             elif 'sys_enter' in line['event']:
                 entered[thread] = time
-            elif thread in entered and name in (LOG, *COMMITTERS):
-                (self.syncs if name == LOG else commits).append((entered.pop(thread), time))
+            elif thread in entered and name in COMMITTERS:
+                commits.append((entered.pop(thread), time))
+            elif thread in entered and name == LOG and 'fdatasync' in line['event']:
+                self.syncs.append((entered.pop(thread), time))
         self.samples.sort()
         self.stalls = where_at_least(1, stalls)
         self.commits = where_at_least(1, commits)

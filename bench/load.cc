@@ -122,11 +122,13 @@ public:
     }
 
     void record(Clock::time_point from, Clock::time_point to) {
-        if (from < begin_ || to > end_) return;
-        ++result_.operations;
-        result_.latency.record((to - from).count());
+        if (from < begin_) return;
+        // Also one that ends after the run: a pause must not hide there.
         if (options_.slow.count() > 0 && to - from > options_.slow)
             result_.slow.push_back({from, to});
+        if (to > end_) return;
+        ++result_.operations;
+        result_.latency.record((to - from).count());
     }
     void count_error(int status) { ++result_.errors[status]; }
 
