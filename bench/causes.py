@@ -11,7 +11,8 @@ CALLS = 'fdatasync', 'sync_file_range', 'writev', 'pwrite64'  # LMDB writes with
 EVENTS = [f'cpu-clock/period={round(PERIOD_S * 1e9)}/',
           *(f'syscalls:sys_{edge}_{call}' for call in CALLS for edge in ('enter', 'exit'))]
 FIELDS = 'comm,tid,cpu,time,event'  # Of perf script.
-LINE = re.compile(r'\s*(?P<name>.+?)\s+(?P<thread>-?\d+)\s+\[(?P<core>\d+)\]\s+(?P<time>[\d.]+):\s+(?P<event>\S+)')
+LINE = re.compile(r'\s*(?P<name>.+?)\s+(?P<thread>-?\d+)\s+\[(?P<core>\d+)\]\s+'
+                  r'(?P<time>[\d.]+):\s+(?P<event>\S+)')
 LOG, COMMITTERS = 'gaveld-log', ('gaveld-state', 'gaveld-keeper')
 
 Span = tuple[float, float]

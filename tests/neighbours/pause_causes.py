@@ -56,11 +56,13 @@ class Causes(unittest.TestCase):
         self.assertAlmostEqual(shares(*lines).own, 0.014)
 
     def test_a_write_belongs_to_a_commit_but_is_no_sync_of_a_log(self) -> None:
-        self.assertEqual(in_ms(*IDLE, *TWO_SLOW_LOGS, *call('gaveld-keeper', 3, 5, 18, 'pwrite64')), [0, 4, 6, 10])
+        self.assertEqual(in_ms(*IDLE, *TWO_SLOW_LOGS, *call('gaveld-keeper', 3, 5, 18, 'pwrite64')),
+                         [0, 4, 6, 10])
         self.assertEqual(causes.Trace(call('gaveld-log', 1, 12, 24, 'pwrite64'), majority=2).syncs, [])
 
     def test_a_sync_in_a_paused_machine_is_not_the_disk(self) -> None:
-        self.assertEqual(in_ms(*samples(0), *samples(1, without=range(14, 24)), *TWO_SLOW_LOGS), [10, 0, 0, 10])
+        self.assertEqual(in_ms(*samples(0), *samples(1, without=range(14, 24)), *TWO_SLOW_LOGS),
+                         [10, 0, 0, 10])
 
     def test_the_rest_names_its_threads(self) -> None:
         found = shares(*samples(0, 'Web Content'), *samples(1, without=range(5, 20)))

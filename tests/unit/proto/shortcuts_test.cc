@@ -140,9 +140,9 @@ TEST(Shortcuts, StampAnEntryAsTheSchemaDoes) {
         bare.stamp = 0;
         bare.spares_room = false;
         bare.reading.reset();
-        ASSERT_EQ(with_stamp(encode_by_schema(bare), stamped.stamp, stamped.spares_room,
-                             stamped.reading),
-                  encode_by_schema(stamped))
+        ASSERT_EQ(
+            with_stamp(encode_by_schema(bare), stamped.stamp, stamped.spares_room, stamped.reading),
+            encode_by_schema(stamped))
             << i;
     }
 }
