@@ -10,7 +10,7 @@
 
 namespace gavel::core {
 
-// It grows without moving its rows. A vector held up the core for 20 ms when it doubled.
+// It grows without moving its rows. A vector would hold up the core for 20 ms when it doubles.
 using RowPile =
     boost::container::deque<statemachine::Row, void,
                             boost::container::deque_options_t<boost::container::block_size<128>>>;
