@@ -45,7 +45,7 @@ constexpr int removed_signal = SIGUSR1;  // From this process to itself: it is n
 constexpr int exit_for_good = 78;        // EX_CONFIG of sysexits.h.
 constexpr milliseconds hand_over_patience{2'000};
 constexpr milliseconds drain_bound{5'000};
-constexpr std::size_t own_descriptors = 128;  // Peers, the two environments, the log.
+constexpr std::size_t own_descriptors = 128;  // Peers, the files of the directory, the log.
 
 // Below these a member works, but forgets the past of keys early or makes others fetch its state.
 constexpr std::uint64_t log_map_bytes_advised = 256ULL << 20;

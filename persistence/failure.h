@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cerrno>
 #include <string>
 #include <string_view>
 
@@ -10,6 +11,8 @@ namespace gavel::persistence {
 struct DiskError {
     const char* operation = "";
     int code = 0;
+
+    bool is_for_want_of_room() const { return code == ENOSPC || code == EDQUOT; }
 };
 
 // The exit code of a member whose storage failed, or holds what it must not serve (EX_SOFTWARE of

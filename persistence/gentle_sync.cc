@@ -13,25 +13,27 @@ namespace {
 
 thread_local bool syncs_gently = false;
 
-// False: a write has failed, and errno says why. The system tells that only once, so the sync that
-// follows would succeed.
 bool write_in_slices(int file) {
-    // A sync of the log waits behind two slices: one for its write, and one for its flush.
-    constexpr off_t slice_bytes_min = 256 << 10;
-    constexpr off_t slices_max = 2'048;  // Each waits for the disk, however little it has.
-    constexpr unsigned and_wait =
-        SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
+    constexpr std::uint64_t slices_max = 2'048;  // Each waits for the disk, however little it has.
     struct stat status {};
     if (::fstat(file, &status) != 0) return true;
-    const off_t slice = std::max(slice_bytes_min, status.st_size / slices_max);
-    for (off_t at = 0; at < status.st_size; at += slice) {
-        if (::sync_file_range(file, at, slice, and_wait) == 0) continue;
-        return errno == ENOSYS || errno == EPERM || errno == EOPNOTSUPP;
+    const auto size = static_cast<std::uint64_t>(status.st_size);
+    const std::uint64_t slice = std::max(slice_bytes, size / slices_max);
+    for (std::uint64_t at = 0; at < size; at += slice) {
+        if (!write_slice(file, at, slice)) return false;
     }
     return true;
 }
 
 }  // namespace
+
+bool write_slice(int file, std::uint64_t at, std::uint64_t bytes) {
+    constexpr unsigned and_wait =
+        SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
+    return ::sync_file_range(file, static_cast<off_t>(at), static_cast<off_t>(bytes), and_wait) ==
+               0 ||
+           errno == ENOSYS || errno == EPERM || errno == EOPNOTSUPP;
+}
 
 GentleSync::GentleSync() { syncs_gently = true; }
 GentleSync::~GentleSync() { syncs_gently = false; }

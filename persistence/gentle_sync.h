@@ -1,6 +1,15 @@
 #pragma once
 
+#include <cstdint>
+
 namespace gavel::persistence {
+
+// A sync of the log waits behind two slices: one for its write, and one for its flush.
+inline constexpr std::uint64_t slice_bytes = 256U << 10U;
+
+// Gives the disk that part of the file, and waits. False: a write has failed, and errno says why.
+// The system tells that only once, so the sync that follows would succeed.
+bool write_slice(int file, std::uint64_t at, std::uint64_t bytes);
 
 // A sync gives the disk all that a file has changed at once, and each sync of the log waits behind
 // it: 100 to 200 ms after a large commit of the state. While this object lives, fdatasync(2) on its

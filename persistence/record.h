@@ -47,6 +47,52 @@ void append_number(std::string& onto, std::uint64_t number, std::size_t bytes = 
 // Of the first `bytes`, which must be there.
 std::uint64_t number_at_front(std::string_view from, std::size_t bytes = number_bytes);
 
+void append_text(std::string& onto, std::string_view text);  // After its length.
+
+// Takes packed fields off the front; once something is missing, everything after it is.
+class Unpacker {
+public:
+    explicit Unpacker(std::string_view payload) : rest_(payload) {}
+
+    std::uint64_t number() {
+        if (rest_.size() < number_bytes) {
+            ok_ = false;
+            return 0;
+        }
+        const std::uint64_t number = number_at_front(rest_);
+        rest_.remove_prefix(number_bytes);
+        return number;
+    }
+
+    std::string text() {
+        const std::uint64_t size = number();
+        if (size > rest_.size()) {
+            ok_ = false;
+            return {};
+        }
+        std::string text(rest_.substr(0, size));
+        rest_.remove_prefix(size);
+        return text;
+    }
+
+    char byte() {
+        if (rest_.empty()) {
+            ok_ = false;
+            return 0;
+        }
+        const char byte = rest_.front();
+        rest_.remove_prefix(1);
+        return byte;
+    }
+
+    bool ok() const { return ok_; }
+    bool complete() const { return ok_ && rest_.empty(); }
+
+private:
+    std::string_view rest_;
+    bool ok_ = true;
+};
+
 // Fields one after the other: numbers, and text after its length.
 std::string packed(std::uint64_t number);
 std::string packed(const Identity& identity);

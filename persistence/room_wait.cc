@@ -1,6 +1,5 @@
 #include "persistence/room_wait.h"
 
-#include <cerrno>
 #include <chrono>
 #include <thread>
 
@@ -13,7 +12,7 @@ bool RoomWait::found_room(const std::function<void()>& write) const {
         write();
         return true;
     } catch (const DiskError& error) {
-        if (!allowed_ || (error.code != ENOSPC && error.code != EDQUOT)) throw;
+        if (!allowed_ || !error.is_for_want_of_room()) throw;
         return false;
     }
 }

@@ -1,5 +1,6 @@
 #include "persistence/row_relay.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <future>
 #include <utility>
@@ -11,6 +12,7 @@ namespace {
 
 // Few wake-ups, and the rows are still in the processor's cache when they are taken.
 constexpr std::size_t relayed_at_once = 2'048;
+constexpr std::size_t relayed_bytes_max = 4U << 20U;
 
 }  // namespace
 
@@ -29,8 +31,8 @@ void RowRelay::run(const std::function<void(RowRelay&)>& read,
         relay.end(relay.reader_has_ended_);
     });
     try {
-        for (std::vector<Item> items; relay.receive(items);) {
-            for (Item& item : items) take(item);
+        for (Batch batch; relay.receive(batch);) {
+            for (Item& item : batch.items) take(item);
         }
     } catch (...) {
         relay.end(relay.taker_has_ended_);
@@ -40,14 +42,32 @@ void RowRelay::run(const std::function<void(RowRelay&)>& read,
 }
 
 void RowRelay::add(Item item) {
-    filling_.push_back(std::move(item));
-    if (filling_.size() >= relayed_at_once) hand_over();
+    filling_.items.push_back(std::move(item));
+    if (filling_.items.size() >= relayed_at_once || filling_.block_bytes >= relayed_bytes_max)
+        hand_over();
+}
+
+void RowRelay::add(const statemachine::KeyView& key,
+                   const std::shared_ptr<const std::string>& block) {
+    // Rows of a few files take turns, so their blocks are the latest ones.
+    if (std::find(filling_.blocks.rbegin(), filling_.blocks.rend(), block) ==
+        filling_.blocks.rend()) {
+        filling_.blocks.push_back(block);
+        filling_.block_bytes += block->size();
+    }
+    add(key);
+}
+
+void RowRelay::Batch::clear() {
+    items.clear();
+    blocks.clear();
+    block_bytes = 0;
 }
 
 void RowRelay::hand_over() {
     std::unique_lock lock(mutex_);
-    changed_.wait(lock, [this] { return ready_.empty() || taker_has_ended_; });
-    ready_.swap(filling_);
+    changed_.wait(lock, [this] { return ready_.items.empty() || taker_has_ended_; });
+    std::swap(ready_, filling_);
     lock.unlock();
     changed_.notify_all();
     filling_.clear();
@@ -59,14 +79,14 @@ void RowRelay::end(bool& side) {
     changed_.notify_all();
 }
 
-bool RowRelay::receive(std::vector<Item>& items) {
-    items.clear();
+bool RowRelay::receive(Batch& batch) {
+    batch.clear();
     std::unique_lock lock(mutex_);
-    changed_.wait(lock, [this] { return !ready_.empty() || reader_has_ended_; });
-    ready_.swap(items);
+    changed_.wait(lock, [this] { return !ready_.items.empty() || reader_has_ended_; });
+    std::swap(ready_, batch);
     lock.unlock();
     changed_.notify_all();
-    return !items.empty();
+    return !batch.items.empty();
 }
 
 }  // namespace gavel::persistence

@@ -2,7 +2,9 @@
 
 #include <condition_variable>
 #include <functional>
+#include <memory>
 #include <mutex>
+#include <string>
 #include <variant>
 #include <vector>
 
@@ -24,17 +26,27 @@ public:
 
     // What a view points to must last until run() returns.
     void add(Item item);
+    // Or it lies in that block, which is kept until the view is taken.
+    void add(const statemachine::KeyView& key, const std::shared_ptr<const std::string>& block);
 
 private:
+    struct Batch {
+        std::vector<Item> items{};
+        std::vector<std::shared_ptr<const std::string>> blocks{};
+        std::size_t block_bytes = 0;
+
+        void clear();
+    };
+
     RowRelay() = default;
     void hand_over();
     void end(bool& side);
-    bool receive(std::vector<Item>& items);
+    bool receive(Batch& batch);
 
-    std::vector<Item> filling_;  // The reader's own.
+    Batch filling_;  // The reader's own.
     std::mutex mutex_;
     std::condition_variable changed_;
-    std::vector<Item> ready_;
+    Batch ready_;
     bool reader_has_ended_ = false;
     bool taker_has_ended_ = false;
 };

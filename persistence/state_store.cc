@@ -1,233 +1,106 @@
 #include "persistence/state_store.h"
 
 #include <algorithm>
-#include <array>
+#include <atomic>
+#include <chrono>
 #include <mutex>
-#include <set>
+#include <system_error>
 #include <utility>
 
-#include "base/invariant.h"
 #include "persistence/failure.h"
-#include "persistence/file_pages.h"
 #include "persistence/folder.h"
-#include "persistence/gentle_sync.h"
 #include "persistence/owner.h"
-#include "persistence/record.h"
-#include "persistence/record_table.h"
-#include "persistence/row_prefetch.h"
-#include "persistence/row_relay.h"
-#include "persistence/search_check.h"
-#include "proto/codec.h"
+#include "persistence/row_reading.h"
+#include "persistence/state_files.h"
+#include "persistence/state_tables.h"
 
 namespace gavel::persistence {
 namespace {
 
-namespace fs = std::filesystem;
-using lmdb::Transaction;
-using statemachine::Globals;
-using statemachine::Revision;
-using statemachine::Row;
-using statemachine::RowValue;
-using statemachine::Table;
+constexpr const char* state_folder = "state";
+constexpr const char* emptied_folder = "emptied";
+constexpr const char* join_anew = ": remove this member and let it join anew, empty";
 
-constexpr const char* state_environment = "state";
-constexpr MDB_dbi state_tables_max = 16;
-
-constexpr std::string_view globals_key = "globals";
-constexpr std::string_view replaced_key = "replaced";
-
-// Tables of rows, in the order of their numbers.
-struct RowTable {
-    Table table{};
-    const char* name{};
-    statemachine::FormatLevel level = statemachine::first_level;
-};
-constexpr std::array row_tables{RowTable{Table::sessions, "sessions"},
-                                RowTable{Table::locks, "locks"},
-                                RowTable{Table::waiters, "waiters"},
-                                RowTable{Table::keys, "keys"},
-                                RowTable{Table::history, "history"},
-                                RowTable{Table::requests, "requests"},
-                                RowTable{Table::idempotency, "idempotency"},
-                                RowTable{Table::versions, "versions"},
-                                RowTable{Table::schemas, "schemas"},
-                                RowTable{Table::quotas, "quotas"},
-                                RowTable{Table::holders, "holders"},
-                                RowTable{Table::access, "access", statemachine::access_level},
-                                RowTable{Table::delays, "delays", statemachine::consul_level}};
-// A later level's table is made with its first row, or with that of a table behind it: an older
-// program would ignore it and leave it stale.
-constexpr auto first_row_tables = static_cast<std::size_t>(
-    std::ranges::count(row_tables, statemachine::first_level, &RowTable::level));
-// Whoever reads a state piece by piece goes on behind the last row that he has.
-static_assert(std::ranges::is_sorted(row_tables, {}, &RowTable::table));
-
-std::size_t index_of(Table table) {
-    for (std::size_t i = 0; i < row_tables.size(); ++i) {
-        if (row_tables[i].table == table) return i;
+// For the writer's calls.
+template <class Write>
+void write_or_end(const Write& write) {
+    try {
+        write();
+    } catch (const DiskError& error) {
+        end_process(state_folder, error);
+    } catch (const DamagedFile& damaged) {
+        end_process("gaveld: " + damaged.explained() +
+                    ". Start again: the start goes back to older files if it can.\n");
     }
-    invariant_broken("every row belongs to a known table", __FILE__, __LINE__);
 }
-
-struct Tables {
-    MDB_dbi meta{};
-    MDB_dbi pieces{};
-    std::array<MDB_dbi, row_tables.size()> rows{};
-    std::size_t count = first_row_tables;  // Of those that are there.
-
-    std::span<const MDB_dbi> present() const { return std::span(rows).first(count); }
-    bool operator==(const Tables&) const = default;
-};
-
-// `replaced` need not be there, so it would vanish under a damaged key.
-bool has_stray_key(const Transaction& transaction, const RecordTable& meta) {
-    lmdb::Cursor cursor(transaction, meta.handle());
-    std::string room;
-    for (auto item = cursor.first(); item; item = cursor.next()) {
-        const bool is_known =
-            item->key == globals_key || item->key == replaced_key || is_key_of_owner(item->key);
-        if (!is_known && !meta.open(transaction, *item, room)) return true;
-    }
-    return false;
-}
-
-Tables open_tables(Transaction& transaction, unsigned flags) {
-    Tables tables{.meta = transaction.own_table("meta", flags),
-                  .pieces = RecordTable::open_pieces(transaction, flags)};
-    while (tables.count < row_tables.size() && transaction.has_table(row_tables[tables.count].name))
-        ++tables.count;
-    for (std::size_t i = 0; i < tables.count; ++i) {
-        tables.rows[i] = transaction.own_table(row_tables[i].name, flags);
-    }
-    return tables;
-}
-
-// The commits that open snapshots read. From any thread.
-class CommitsRead {
-public:
-    void add(std::uint64_t commit) {
-        const std::lock_guard guard(mutex_);
-        commits_.insert(commit);
-    }
-    void remove(std::uint64_t commit) {
-        const std::lock_guard guard(mutex_);
-        commits_.erase(commits_.find(commit));
-    }
-    std::optional<std::uint64_t> oldest() const {
-        const std::lock_guard guard(mutex_);
-        if (commits_.empty()) return std::nullopt;
-        return *commits_.begin();
-    }
-
-private:
-    mutable std::mutex mutex_;
-    std::multiset<std::uint64_t> commits_;
-};
 
 }  // namespace
 
 struct StateStore::Impl {
-    Impl(lmdb::Environment opened, Tables of, Identity whose)
-        : environment(std::move(opened)),
-          tables(of),
-          owner(std::move(whose)),
-          meta(environment, tables.meta, tables.pieces, owner_of(owner), "meta") {
-        for (std::size_t i = 0; i < tables.count; ++i) make_record_table(i);
-    }
+    using Clock = std::chrono::steady_clock;
 
-    void make_record_table(std::size_t index) {
-        rows[index].emplace(environment, tables.rows[index], tables.pieces, owner_of(owner),
-                            row_tables[index].name);
-    }
-    void make_table_for(std::span<const Row> changed);
-    void write(Transaction& transaction, std::span<const Row> changed);
-    void pass_a_commit() const;
-    void free_memory();
-    void write_table(Transaction& transaction, std::span<const Row> changed);
-    Result<std::optional<Globals>, StorageError> read_globals(const Transaction& transaction) const;
-    std::optional<StorageError> read_rows(const Transaction& transaction, Table table,
-                                          bool has_views, RowRelay& relay) const;
+    explicit Impl(std::filesystem::path at) : place(std::move(at)) {}
 
-    lmdb::Environment environment;
-    const std::uint64_t map_bytes = environment.map_bytes();
-    std::mutex reopening;  // Held while another thread begins or ends a transaction.
-    Tables tables;
-    Identity owner;
-    RecordTable meta;
-    std::array<std::optional<RecordTable>, row_tables.size()> rows{};
-    CommitsRead snapshots{};
+    std::optional<StorageError> take(StateTables opened, std::uint64_t beyond_bytes);
+    void note_mark();
+    void mark(statemachine::FormatLevel level);
+    std::optional<StorageError> move_to_files(const std::stop_token& stop, const Between& between);
+    void empty_tables();
+    std::shared_ptr<VolumeFile> file_of_tables() const;
+    void put_moving_off() { no_move_before = Clock::now() + std::chrono::seconds(10); }
+
+    const std::filesystem::path place;
     RoomWait room_wait{};
-    std::uint64_t beyond_bytes = 0;
-    std::uint64_t written_bytes = 0;  // Of pages, about, since the environment was opened.
-    bool has_committed = false;       // At the last try of this run.
+    Identity owner{};
+    std::uint64_t map_bytes = 0;
+    std::atomic<statemachine::FormatLevel> marked = 0;
+    std::unique_ptr<StateFiles> files;
+    std::atomic<bool> is_in_files = false;
+    Clock::time_point no_move_before{};
+    // The writer changes these two under the lock. They go once the rows are in files.
+    mutable std::mutex mutex;
+    std::unique_ptr<StateTables> tables;
+    std::shared_ptr<VolumeFile> tables_file;
 };
 
-namespace {
-
-std::optional<StorageError> fault_in(const fs::path& place) {
-    const auto error = fault_of_file(place / "data.mdb");
-    return error ? std::optional(in(place, *error)) : std::nullopt;
-}
-
-StorageError state_refusal(const fs::path& place, const DiskError& error) {
-    if (error.code == MDB_NOTFOUND || error.code == MDB_INVALID || error.code == MDB_INCOMPATIBLE) {
-        return in(place, {"not a Gavel state: its tables are not ours"});
-    }
-    return in(place, {explain(state_environment, error)});
-}
-
-}  // namespace
-
-Result<StateStore, StorageError> StateStore::open_to_read(const fs::path& folder) {
-    const fs::path place = plain(folder) / state_environment;
-    if (lacks_environment(plain(folder), state_environment)) {
-        return in(place, {"no state is here", true});
-    }
+std::optional<StorageError> StateStore::Impl::take(StateTables opened, std::uint64_t beyond_bytes) {
+    tables = std::make_unique<StateTables>(std::move(opened));
+    owner = tables->owner();
+    map_bytes = tables->map_bytes() - beyond_bytes;
     try {
-        auto environment = lmdb::Environment::read_only(place.string(), state_tables_max);
-        if (const auto error = fault_in(place)) return *error;
-        Transaction transaction(environment, Transaction::Kind::read);
-        if (is_blank(transaction)) return in(place, {"no state is here", true});
-        auto owner = read_owner(transaction);
-        if (!owner) return in(place, owner.error());
-        const Tables tables = open_tables(transaction, 0);
-        transaction.commit();  // Keeps the tables open.
-        return StateStore(
-            std::make_unique<Impl>(std::move(environment), tables, std::move(*owner)));
+        files = std::make_unique<StateFiles>(place, owner, map_bytes);
     } catch (const DiskError& error) {
-        return state_refusal(place, error);
+        return in(place, {explain(state_folder, error)});
     }
+    note_mark();
+    return std::nullopt;
 }
 
-Result<StateStore, StorageError> StateStore::open(Options options) {
-    const fs::path place = plain(options.folder) / state_environment;
-    const bool made = has_environment(plain(options.folder), state_environment);
-    if (auto error = make_folder(place)) return *error;
-    try {
-        lmdb::Environment environment(place.string(), options.map_bytes + options.beyond_bytes,
-                                      state_tables_max);
-        if (made) {
-            if (const auto error = fault_in(place)) return *error;
-        }
-        Transaction transaction(environment, Transaction::Kind::write);
-        if (is_blank(transaction)) {
-            write_owner(transaction, open_tables(transaction, MDB_CREATE).meta, options.owner);
-        }
-        const auto owner = read_owner(transaction);
-        if (!owner) return in(place, owner.error());
-        const Tables tables = open_tables(transaction, 0);
-        if (*owner != options.owner) {
-            return in(place, {"belongs to member '" + owner->name + "' of cluster " +
-                              owner->cluster_id + ", but the log beside it does not"});
-        }
-        transaction.commit();
-        if (auto error = sync_folder(place)) return *error;
-        auto impl = std::make_unique<Impl>(std::move(environment), tables, options.owner);
-        impl->beyond_bytes = options.beyond_bytes;
-        return StateStore(std::move(impl));
-    } catch (const DiskError& error) {
-        return state_refusal(place, error);
-    }
+// Tables without a state have nothing to move.
+void StateStore::Impl::note_mark() {
+    marked = tables->marked();
+    if (!files->chain().is_empty() || (marked >= statemachine::files_level && !tables->has_state()))
+        is_in_files = true;
+}
+
+Result<StateStore, StorageError> StateStore::open_to_read(const std::filesystem::path& folder) {
+    auto impl = std::make_unique<Impl>(plain(folder) / state_folder);
+    auto tables = StateTables::open_to_read(impl->place, impl->room_wait);
+    if (!tables) return tables.error();
+    if (auto error = impl->take(std::move(*tables), 0)) return *error;
+    return StateStore(std::move(impl));
+}
+
+Result<StateStore, StorageError> StateStore::open(const Options& options) {
+    auto impl = std::make_unique<Impl>(plain(options.folder) / state_folder);
+    auto tables = StateTables::open(impl->place, options.owner,
+                                    options.map_bytes + options.beyond_bytes, impl->room_wait);
+    if (!tables) return tables.error();
+    if (auto error = impl->take(std::move(*tables), options.beyond_bytes)) return *error;
+    impl->tables_file = std::make_shared<VolumeFile>(impl->place / "data.mdb");
+    // Somebody has removed the mark beside the files.
+    if (impl->is_in_files) impl->mark(statemachine::files_level);
+    return StateStore(std::move(impl));
 }
 
 StateStore::StateStore(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
@@ -236,358 +109,201 @@ StateStore::StateStore(StateStore&&) noexcept = default;
 StateStore& StateStore::operator=(StateStore&&) noexcept = default;
 
 const Identity& StateStore::owner() const { return impl_->owner; }
-std::uint64_t StateStore::map_bytes() const { return impl_->map_bytes - impl_->beyond_bytes; }
-
+std::uint64_t StateStore::map_bytes() const { return impl_->map_bytes; }
 RoomWait& StateStore::room_wait() const { return impl_->room_wait; }
+bool StateStore::is_in_files() const { return impl_->is_in_files; }
+statemachine::FormatLevel StateStore::marked() const { return impl_->marked; }
 
-void StateStore::commit(std::span<const Row> rows, const Globals& globals,
-                        const std::function<void()>& between) {
-    try {
-        impl_->room_wait.run([&] {
-            // The last run may have ended right after replace() had written. open() cannot see to
-            // that: a state that is refused afterwards must stay as it was. A commit that lacked
-            // room needs the pages that the last one gave free, too.
-            if (!std::exchange(impl_->has_committed, false)) impl_->pass_a_commit();
-            impl_->make_table_for(rows);
-            Transaction transaction(impl_->environment, Transaction::Kind::write);
-            const std::uint64_t written_before = impl_->written_bytes;
-            constexpr std::size_t rows_at_once = 512;
-            for (std::size_t at = 0; at < rows.size(); at += rows_at_once) {
-                impl_->write(transaction,
-                             rows.subspan(at, std::min(rows_at_once, rows.size() - at)));
-                between();
-            }
-            impl_->meta.put(transaction, globals_key, proto::encode(globals));
-            raise_level(transaction, impl_->tables.meta, globals.level);
-            constexpr std::uint64_t large_bytes = 4U << 20U;
-            std::optional<GentleSync> gently;
-            if (impl_->written_bytes - written_before >= large_bytes) gently.emplace();
-            transaction.commit();
-            impl_->has_committed = true;
-        });
-        impl_->free_memory();
-    } catch (const DiskError& error) {
-        end_process(state_environment, error);
+// ---- Writing ------------------------------------------------------------------------------------
+
+void StateStore::mark(statemachine::FormatLevel level) { impl_->mark(level); }
+
+void StateStore::Impl::mark(statemachine::FormatLevel level) {
+    if (level <= marked) return;
+    if (tables != nullptr) {
+        tables->mark(level);
+        return note_mark();
     }
+    auto opened = StateTables::open(place, owner, map_bytes, room_wait);
+    if (!opened) end_process("gaveld: " + opened.error().what + ".\n");
+    opened->mark(level);
+    marked = level;
+}
+
+void StateStore::commit(std::span<const statemachine::Row> rows,
+                        const statemachine::Globals& globals, const Between& between) {
+    if (!is_in_files()) {
+        impl_->tables->commit(rows, globals, between);
+        return impl_->note_mark();
+    }
+    mark(globals.level);
+    write_or_end([&] { room_wait().run([&] { impl_->files->commit(rows, globals, between); }); });
+}
+
+void StateStore::replace(std::span<const statemachine::Row> rows,
+                         const statemachine::Globals& globals) {
+    if (!is_in_files()) {
+        impl_->tables->replace(rows, globals);
+        return impl_->note_mark();
+    }
+    mark(globals.level);
+    write_or_end([&] { room_wait().run([&] { impl_->files->replace(rows, globals); }); });
+}
+
+bool StateStore::wants_tidying() const {
+    const bool may_move = Impl::Clock::now() >= impl_->no_move_before;
+    if (!is_in_files()) return may_move && marked() >= statemachine::files_level;
+    return impl_->files->wants_tidying() ||
+           (may_move && impl_->tables != nullptr && !impl_->tables->has_snapshots());
+}
+
+std::optional<StorageError> StateStore::tidy(const std::stop_token& stop, const Between& between) {
+    std::optional<StorageError> error;
+    if (!wants_tidying()) return error;
+    write_or_end([&] {
+        try {
+            if (!is_in_files()) error = impl_->move_to_files(stop, between);
+            if (!is_in_files()) return impl_->put_moving_off();
+            impl_->empty_tables();
+            impl_->files->tidy(between);
+        } catch (const DiskError& failure) {
+            if (!failure.is_for_want_of_room()) throw;
+            impl_->put_moving_off();
+        }
+    });
+    if (error) impl_->no_move_before = Impl::Clock::time_point::max();
+    return error;
+}
+
+// The name of the first file decides. From then on the tables are only in the way.
+std::optional<StorageError> StateStore::Impl::move_to_files(const std::stop_token& stop,
+                                                            const Between& between) {
+    // The log goes on growing meanwhile.
+    if (!files->folder().has_room_for(tables->bytes_used() / 4 * 5)) return std::nullopt;
+    const auto state = tables->snapshot();
+    if (!state) return state.error();
+    auto error = files->take_over(**state, tables->replaced(), stop, between);
+    note_mark();
+    return error;
+}
+
+// LMDB's file never shrinks, so a new one with nothing but owner and mark takes its name.
+void StateStore::Impl::empty_tables() {
+    if (tables == nullptr || Clock::now() < no_move_before) return;
+    {
+        // Whoever has found the rows in the tables has his snapshot by then.
+        const std::lock_guard guard(mutex);
+        if (tables->has_snapshots()) return;
+    }
+    constexpr std::uint64_t empty_bytes_max = 1U << 20U;
+    if (tables->has_state() || tables_file->space().file_bytes > empty_bytes_max) {
+        const std::filesystem::path aside = place / emptied_folder;
+        std::error_code error;
+        std::filesystem::remove_all(aside, error);
+        const bool is_named =
+            StateTables::make_empty(aside, owner, marked) &&
+            files->folder().rename(emptied_folder + std::string("/data.mdb"), "data.mdb");
+        std::filesystem::remove_all(aside, error);
+        if (!is_named) return put_moving_off();
+        files->folder().sync();
+    }
+    std::unique_lock lock(mutex);
+    const auto old_tables = std::move(tables);
+    const auto old_file = std::move(tables_file);
+    lock.unlock();  // Freeing a large file takes long.
+}
+
+bool StateStore::go_back(statemachine::Revision log_oldest, statemachine::Revision log_last) {
+    try {
+        return is_in_files() && impl_->files->go_back(log_oldest, log_last);
+    } catch (const DiskError&) {
+        return false;
+    }
+}
+
+// ---- Reading ------------------------------------------------------------------------------------
+
+Result<std::optional<statemachine::Globals>, StorageError> StateStore::load(
+    const TakeRow& row, const TakeKey& key) const {
+    if (!is_in_files()) return impl_->tables->load(row, key);
+    const RowChain& chain = impl_->files->chain();
+    if (const auto& damage = chain.damage()) return StorageError{*damage + join_anew};
+    if (chain.is_empty()) return std::optional<statemachine::Globals>();
+    try {
+        impl_->files->load(row, key);
+    } catch (const DiskError& error) {
+        return StorageError{explain(state_folder, error)};
+    } catch (const DamagedFile& damaged) {
+        return StorageError{damaged.explained() + join_anew};
+    }
+    return std::optional(chain.files().back()->ending().globals);
 }
 
 void StateStore::release_pages() {
-    impl_->written_bytes += bytes_used();
-    try {
-        impl_->free_memory();
-    } catch (const DiskError& error) {
-        end_process(state_environment, error);
-    }
+    if (!is_in_files()) impl_->tables->release_pages();
 }
-
-void StateStore::mark(statemachine::FormatLevel level) {
-    try {
-        impl_->room_wait.run([&] {
-            Transaction transaction(impl_->environment, Transaction::Kind::write);
-            raise_level(transaction, impl_->tables.meta, level);
-            transaction.commit();
-        });
-    } catch (const DiskError& error) {
-        end_process(state_environment, error);
-    }
-}
-
-statemachine::FormatLevel StateStore::marked() const {
-    try {
-        const Transaction transaction(impl_->environment, Transaction::Kind::read);
-        return read_level(transaction, impl_->tables.meta);
-    } catch (const DiskError& error) {
-        end_process(state_environment, error);
-    }
-}
-
-// The pages of a small commit are not worth it, and an open snapshot leaves it to a later one.
-void StateStore::Impl::free_memory() {
-    constexpr std::uint64_t kept_bytes_max = 16 << 20;
-    const std::lock_guard guard(reopening);
-    if (written_bytes < kept_bytes_max || snapshots.oldest() ||
-        !environment.reopen(state_tables_max))
-        return;
-    written_bytes = 0;
-    Transaction transaction(environment, Transaction::Kind::read);
-    invariant(open_tables(transaction, 0) == tables,
-              "tables that are opened in one order get the same handles");
-    transaction.commit();
-}
-
-// By a commit of its own, so that readers on other threads find either both handle and table, or
-// neither.
-void StateStore::Impl::make_table_for(std::span<const Row> changed) {
-    Table last{};
-    for (const Row& row : changed) last = std::max(last, row.key.table);
-    while (row_tables[tables.count - 1].table < last) {
-        const RowTable& next = row_tables.at(tables.count);
-        const std::lock_guard guard(reopening);
-        Transaction transaction(environment, Transaction::Kind::write);
-        const MDB_dbi made = transaction.own_table(next.name, MDB_CREATE);
-        raise_level(transaction, tables.meta, next.level);
-        transaction.commit();
-        tables.rows[tables.count] = made;
-        make_record_table(tables.count++);
-    }
-}
-
-void StateStore::Impl::write(Transaction& transaction, std::span<const Row> changed) {
-    while (!changed.empty()) {
-        std::size_t count = 1;
-        while (count < changed.size() && changed[count].key.table == changed[0].key.table) ++count;
-        write_table(transaction, changed.first(count));
-        changed = changed.subspan(count);
-    }
-}
-
-// Rows of one table. What lies beyond its last key is appended, which fills the pages.
-void StateStore::Impl::write_table(Transaction& transaction, std::span<const Row> changed) {
-    const RecordTable& table = *rows[index_of(changed[0].key.table)];
-    std::string last;
-    lmdb::Cursor cursor(transaction, table.handle());
-    if (const auto item = cursor.last()) last = item->key;
-    for (std::size_t at = 0; at < changed.size(); ++at) {
-        prefetch_rows(changed.subspan(at));
-        written_bytes += 4'096;
-        const std::string& key = changed[at].key.key;
-        if (std::holds_alternative<std::monostate>(changed[at].value)) {
-            table.erase(transaction, cursor, key);
-            continue;
-        }
-        const std::string value = proto::encode(changed[at].value);
-        written_bytes += value.size();
-        if (key <= last) {
-            table.put(transaction, cursor, key, value);
-            continue;
-        }
-        table.put(transaction, key, value, true);
-        last = key;
-    }
-}
-
-Result<std::optional<Globals>, StorageError> StateStore::load(const std::function<void(Row)>& row,
-                                                              const TakeKey& key) const {
-    try {
-        const Transaction transaction(impl_->environment, Transaction::Kind::read);
-        if (has_stray_key(transaction, impl_->meta)) throw DiskError{"find a row", MDB_CORRUPTED};
-        auto globals = impl_->read_globals(transaction);
-        if (!globals || !*globals) return globals;
-        std::optional<StorageError> error;
-        const auto read = [&](RowRelay& relay) {
-            for (const auto& each : std::span(row_tables).first(impl_->tables.count)) {
-                const bool has_views = each.table == Table::keys && key != nullptr;
-                if (!error) error = impl_->read_rows(transaction, each.table, has_views, relay);
-            }
-        };
-        RowRelay::run(read, [&](RowRelay::Item& item) {
-            if (auto* whole = std::get_if<Row>(&item)) return row(std::move(*whole));
-            key(std::get<statemachine::KeyView>(item));
-        });
-        if (error) return *error;
-        if (!is_searchable(transaction, impl_->tables.pieces))
-            throw DiskError{"find a row", MDB_CORRUPTED};
-        return globals;
-    } catch (const DiskError& error) {
-        return StorageError{explain(state_environment, error)};
-    }
-}
-
-Result<std::optional<Globals>, StorageError> StateStore::Impl::read_globals(
-    const Transaction& transaction) const {
-    const auto stored = transaction.find(tables.meta, globals_key);
-    if (!stored) return std::optional<Globals>();
-    std::string room;
-    const auto payload = meta.open(transaction, {globals_key, *stored}, room);
-    if (payload) {
-        if (auto globals = proto::decode_globals(*payload))
-            return std::optional(std::move(*globals));
-    }
-    return StorageError{
-        "the state's globals are damaged: remove this member and let it join anew, "
-        "empty"};
-}
-
-std::optional<StorageError> StateStore::Impl::read_rows(const Transaction& transaction, Table table,
-                                                        bool has_views, RowRelay& relay) const {
-    const std::size_t index = index_of(table);
-    SearchCheck search(transaction, tables.rows[index]);
-    lmdb::Cursor cursor(transaction, tables.rows[index]);
-    std::uint64_t position = 0;
-    std::string room;
-    for (auto item = cursor.first(); item; item = cursor.next()) {
-        ++position;
-        const auto payload = rows[index]->open(transaction, *item, room);
-        // The next row that stands in pieces takes the room.
-        const bool stays = payload && payload->data() != room.data();
-        const auto view = stays && has_views ? proto::view_key_row(*payload) : std::nullopt;
-        if (view && view->key == item->key) {
-            relay.add(*view);
-            search.show(*item);
-            continue;
-        }
-        auto value = payload ? proto::decode_row(table, *payload)
-                             : Result<RowValue>(make_error_code(boost::system::errc::bad_message));
-        if (!value) {
-            return StorageError{"row " + std::to_string(position) + " of the state's table '" +
-                                row_tables[index].name +
-                                "' is damaged: remove this member and let it join anew, empty"};
-        }
-        relay.add(Row{{table, std::string(item->key)}, std::move(*value)});
-        search.show(*item);
-    }
-    // Or later commits would put rows beside those that they are to replace.
-    if (!search.has_passed()) throw DiskError{"find a row", MDB_CORRUPTED};
-    return std::nullopt;
-}
-
-// LMDB uses what a commit gave free from the next but one on.
-void StateStore::Impl::pass_a_commit() const {
-    Transaction transaction(environment, Transaction::Kind::write);
-    const auto stored = transaction.find(tables.meta, globals_key);
-    if (!stored) return;
-    const std::string same(*stored);
-    char* room = transaction.put(tables.meta, globals_key, same.size());
-    std::copy(same.begin(), same.end(), room);
-    transaction.commit();
-}
-
-void StateStore::replace(std::span<const Row> rows, const Globals& globals) {
-    try {
-        impl_->room_wait.run([&] {
-            impl_->pass_a_commit();  // Beside the old state the new one may need every page.
-            impl_->make_table_for(rows);
-            Transaction transaction(impl_->environment, Transaction::Kind::write);
-            // Long globals stand in pieces whose numbers are given to the new rows below: were they
-            // taken away only when their successor is written, they would take those of rows along.
-            impl_->meta.erase(transaction, globals_key);
-            for (const MDB_dbi table : impl_->tables.present()) transaction.clear(table);
-            transaction.clear(impl_->tables.pieces);
-            impl_->write(transaction, rows);
-            impl_->meta.put(transaction, globals_key, proto::encode(globals));
-            raise_level(transaction, impl_->tables.meta, globals.level);
-            impl_->meta.put(transaction, replaced_key, packed(globals.applied));
-            transaction.commit();
-        });
-        // The next commit needs the pages of the old state.
-        impl_->room_wait.run([&] { impl_->pass_a_commit(); });
-        impl_->free_memory();
-    } catch (const DiskError& error) {
-        end_process(state_environment, error);
-    }
-}
-
-Revision StateStore::replaced() const {
-    try {
-        const Transaction transaction(impl_->environment, Transaction::Kind::read);
-        const auto stored = transaction.find(impl_->tables.meta, replaced_key);
-        if (!stored) return 0;
-        std::string room;
-        const auto payload = impl_->meta.open(transaction, {replaced_key, *stored}, room);
-        const auto slot = payload ? unpacked_number(*payload) : std::nullopt;
-        if (slot) return *slot;
-        // What it guards against is worse than a log with less in it.
-        const auto globals = impl_->read_globals(transaction);
-        if (globals && *globals) return (*globals)->applied;
-        throw DiskError{"read where the state came from", MDB_CORRUPTED};
-    } catch (const DiskError& error) {
-        end_process(state_environment, error);
-    }
-}
-
-// ---- Reading in pieces --------------------------------------------------------------------------
-
-struct StateReader::Impl {
-    Impl(StateStore::Impl& of, Transaction reading, Globals read)
-        : store(of), transaction(std::move(reading)), globals(std::move(read)) {
-        store.snapshots.add(transaction.commit_number());
-    }
-    ~Impl() { store.snapshots.remove(transaction.commit_number()); }
-    Impl(const Impl&) = delete;
-    Impl& operator=(const Impl&) = delete;
-
-    StateStore::Impl& store;
-    Transaction transaction;
-    Globals globals;
-    const std::size_t tables = store.tables.count;  // That its transaction sees.
-};
-
-StateReader::StateReader(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
-StateReader::~StateReader() {
-    const std::lock_guard guard(impl_->store.reopening);
-    impl_.reset();
-}
-
-const Globals& StateReader::globals() const { return impl_->globals; }
 
 Result<std::unique_ptr<StateReader>, StorageError> StateStore::snapshot() const {
-    const std::lock_guard guard(impl_->reopening);
-    try {
-        Transaction transaction(impl_->environment, Transaction::Kind::read);
-        auto globals = impl_->read_globals(transaction);
-        if (!globals) return globals.error();
-        if (!*globals) return std::unique_ptr<StateReader>();
-        return std::unique_ptr<StateReader>(new StateReader(std::make_unique<StateReader::Impl>(
-            *impl_, std::move(transaction), std::move(**globals))));
-    } catch (const DiskError& error) {
-        return StorageError{explain(state_environment, error)};
-    }
+    const std::lock_guard guard(impl_->mutex);
+    if (!is_in_files()) return impl_->tables->snapshot();
+    const RowChain& chain = impl_->files->chain();
+    if (const auto& damage = chain.damage()) return StorageError{*damage + join_anew};
+    return chain.is_empty() ? nullptr : reader_of(chain.files());
 }
 
-Result<StateReader::Piece, StorageError> StateReader::read(const statemachine::RowKey& after,
-                                                           std::size_t bytes) const {
-    const auto& store = impl_->store;
-    Piece piece;
-    std::size_t held = 0;
-    std::string room;
-    try {
-        for (std::size_t i = 0; i < impl_->tables; ++i) {
-            const Table table = row_tables[i].table;
-            if (table < after.table) continue;
-            lmdb::Cursor cursor(impl_->transaction, store.tables.rows[i]);
-            auto item = table == after.table ? seek_surely(cursor, after.key) : cursor.first();
-            if (item && table == after.table && item->key == after.key) item = cursor.next();
-            for (; item; item = cursor.next()) {
-                if (held >= bytes) return piece;
-                const auto payload = store.rows[i]->open(impl_->transaction, *item, room);
-                if (!payload) {
-                    return StorageError{std::string("a row of the state's table '") +
-                                        row_tables[i].name + "' is damaged"};
-                }
-                held += item->key.size() + payload->size();
-                piece.rows.push_back({{table, std::string(item->key)}, std::string(*payload)});
-            }
-        }
-    } catch (const DiskError& error) {
-        return StorageError{explain(state_environment, error)};
-    }
-    piece.last = true;
-    return piece;
+statemachine::Revision StateStore::replaced() const {
+    const std::lock_guard guard(impl_->mutex);
+    if (!is_in_files()) return impl_->tables->replaced();
+    const RowFiles files = impl_->files->chain().files();
+    return files.empty() ? 0 : files.back()->ending().replaced;
+}
+
+// ---- Room ---------------------------------------------------------------------------------------
+
+std::uint64_t StateStore::bytes_used() const {
+    const std::lock_guard guard(impl_->mutex);
+    return is_in_files() ? impl_->files->live_bytes() : impl_->tables->bytes_used();
 }
 
 std::uint64_t StateStore::bytes_held() const {
-    const std::lock_guard guard(impl_->reopening);
-    const auto oldest = impl_->snapshots.oldest();
-    if (!oldest) return 0;
-    try {
-        const Transaction transaction(impl_->environment, Transaction::Kind::read);
-        return lmdb::pages_freed_since(transaction, *oldest) * impl_->environment.page_bytes();
-    } catch (const DiskError& error) {
-        end_process(state_environment, error);
-    }
+    const std::lock_guard guard(impl_->mutex);
+    if (!is_in_files()) return impl_->tables->bytes_held();
+    const bool holds_tables = impl_->tables != nullptr && impl_->tables->has_snapshots();
+    return impl_->files->chain().bytes_held() + (holds_tables ? impl_->tables->bytes_used() : 0);
 }
 
-std::uint64_t StateStore::bytes_used() const {
-    const std::lock_guard guard(impl_->reopening);
-    try {
-        const Transaction transaction(impl_->environment, Transaction::Kind::read);
-        std::uint64_t bytes =
-            transaction.bytes_of(impl_->tables.meta) + transaction.bytes_of(impl_->tables.pieces);
-        for (const MDB_dbi table : impl_->tables.present()) bytes += transaction.bytes_of(table);
-        return bytes;
-    } catch (const DiskError& error) {
-        end_process(state_environment, error);
-    }
+std::shared_ptr<VolumeFile> StateStore::Impl::file_of_tables() const {
+    const std::lock_guard guard(mutex);
+    return tables_file;
+}
+
+Space::OfState StateStore::look() const {
+    // First, so that files which go meanwhile count twice rather than not at all.
+    const auto tables = impl_->file_of_tables();
+    const std::uint64_t file_bytes =
+        impl_->files->file_bytes() + (tables != nullptr ? tables->space().file_bytes : 0);
+    Space::OfState state{.space = impl_->files->folder().space(),
+                         .device = impl_->files->folder().device(),
+                         .lost_a_file = impl_->files->chain().has_lost_a_file()};
+    state.space.file_bytes += file_bytes;
+    if (tables != nullptr && tables->is_removed() && !is_in_files()) state.lost_a_file = true;
+    return state;
+}
+
+void StateStore::reserve(std::uint64_t bytes_max, std::uint64_t unwritten_bytes) {
+    // For the history, which goes on changing while the state may not grow, and some commits.
+    constexpr std::uint64_t least_bytes = 64ULL << 20;
+    // For what one delete writes as the past of keys: no more than there is, nor than is kept.
+    constexpr std::uint64_t delete_bytes_max = 256ULL << 20;
+    const auto tables = impl_->file_of_tables();
+    const bool is_behind_tables = tables != nullptr && !is_in_files();
+    const std::uint64_t size = is_behind_tables ? tables->size() : impl_->files->file_bytes();
+    // A reserve is made anew only when a quarter of it is missing.
+    const std::uint64_t ahead =
+        least_bytes + std::min(size, delete_bytes_max) + unwritten_bytes / 3 * 4;
+    if (is_behind_tables) return tables->reserve(ahead, bytes_max);
+    impl_->files->set_room(bytes_max);
+    impl_->files->folder().keep_reserve(ahead, bytes_max - std::min(bytes_max, size));
 }
 
 }  // namespace gavel::persistence

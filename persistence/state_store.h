@@ -6,43 +6,19 @@
 #include <memory>
 #include <optional>
 #include <span>
+#include <stop_token>
 
 #include "base/result.h"
 #include "persistence/log_store.h"
+#include "persistence/state_reader.h"
 #include "persistence/storage_error.h"
-#include "proto/peer_message.h"
-#include "statemachine/key_view.h"
-#include "statemachine/state.h"
+#include "persistence/volume.h"
 
 namespace gavel::persistence {
 
-// The state as of one slot, to be handed on in pieces: one read transaction, for as long as the
-// object lives, during which LMDB keeps every page that it sees. Made and used by any thread, by
-// one at a time; ends before its store.
-class StateReader {
-public:
-    struct Piece {
-        std::vector<proto::EncodedRow> rows{};
-        bool last{};  // No row follows.
-    };
-    ~StateReader();
-    StateReader(const StateReader&) = delete;
-    StateReader& operator=(const StateReader&) = delete;
-
-    const statemachine::Globals& globals() const;
-    // The rows after that key (all zero: the first ones) in order, up to the one with which they
-    // hold `bytes`. Every record is verified; an error names the first that is corrupt.
-    Result<Piece, StorageError> read(const statemachine::RowKey& after, std::size_t bytes) const;
-
-private:
-    friend class StateStore;
-    struct Impl;
-    explicit StateReader(std::unique_ptr<Impl> impl);
-    std::unique_ptr<Impl> impl_;
-};
-
-// The state environment: rows and the globals they belong to, always exactly the state after some
-// slot. One writer thread. The caller hands rows over only when every log entry up to
+// The state on the disk: rows and the globals they belong to, always exactly the state after some
+// slot. The rows stand in LMDB's tables until the directory is marked with `files_level`, and then
+// move to files. One writer thread. The caller hands rows over only when every log entry up to
 // `globals.applied` is durable.
 class StateStore {
 public:
@@ -52,12 +28,14 @@ public:
         std::uint64_t map_bytes = 16ULL << 30;
         std::uint64_t beyond_bytes = 0;  // For what the caller cannot keep within the map.
     };
+    using Between = std::function<void()>;  // Called after some rows, again and again.
+
     ~StateStore();
     StateStore(StateStore&&) noexcept;
     StateStore& operator=(StateStore&&) noexcept;
 
     // Opens what is there or creates it; refuses the state of another owner.
-    static Result<StateStore, StorageError> open(Options options);
+    static Result<StateStore, StorageError> open(const Options& options);
     // What is there, whosoever it is, only to be read: nothing changes on the disk. No member may
     // use the directory meanwhile.
     static Result<StateStore, StorageError> open_to_read(const std::filesystem::path& folder);
@@ -65,24 +43,33 @@ public:
     std::uint64_t map_bytes() const;  // Without those beyond.
     RoomWait& room_wait() const;
 
-    // One durable transaction: every row and the globals (with the applied slot), or nothing.
-    // `rows` hold each key at most once, sorted by key. `between` is called after some rows, again
-    // and again.
+    // Durable when it returns: every row and the globals (with the applied slot), or nothing.
+    // `rows` hold each key at most once, sorted by key.
     void commit(
         std::span<const statemachine::Row> rows, const statemachine::Globals& globals,
-        const std::function<void()>& between = [] {});
+        const Between& between = [] {});
+
+    // The writer's work between commits: the move to files, and a step of a merge. Neither call
+    // may run beside another one of the writer, and the first does not touch the disk. What finds
+    // no room is put off. An error: the rows cannot move, and stay where they are.
+    bool wants_tidying() const;
+    std::optional<StorageError> tidy(
+        const std::stop_token& stop = {}, const Between& between = [] {});
+    bool is_in_files() const;
 
     // Programs that do not know that level refuse the state from now on, and do not take it for
     // damaged. Durable when it returns. Globals of a newer level bring their mark along.
     void mark(statemachine::FormatLevel level);
     statemachine::FormatLevel marked() const;
 
-    // Calls `row` for each row, in key order; gives the globals, or none for a fresh store. Every
-    // record is verified; an error names the first that is corrupt.
-    // Where `key` is given, it may get a key in place of `row`; the view ends with the call.
-    using TakeKey = std::function<void(const statemachine::KeyView&)>;
-    Result<std::optional<statemachine::Globals>, StorageError> load(
-        const std::function<void(statemachine::Row)>& row, const TakeKey& key = {}) const;
+    // Calls `row` for each row, in key order; gives the globals, or none for a fresh store. All is
+    // verified; an error names what is corrupt. Where `key` is given, it may get a key in place of
+    // `row`.
+    Result<std::optional<statemachine::Globals>, StorageError> load(const TakeRow& row,
+                                                                    const TakeKey& key = {}) const;
+    // After a load() that failed: removes a damaged file and those behind it, if a log with these
+    // first and last slots holds their commands. False: nothing has changed.
+    bool go_back(statemachine::Revision log_oldest, statemachine::Revision log_last);
 
     // Takes the pages that load() has read of a large state out of this process's memory.
     void release_pages();
@@ -90,20 +77,26 @@ public:
     // What is there now. Null for a fresh store.
     Result<std::unique_ptr<StateReader>, StorageError> snapshot() const;
 
-    // Everything is replaced, in one durable transaction, by a state that another member handed
-    // on: `rows` are all there are, as for commit(). The log's entries up to its slot are of no
-    // use from then on, for nobody compared them with what was chosen: LogStore::recover() is to
-    // be told the slot.
+    // Everything is replaced, durably and as one, by a state that another member handed on: `rows`
+    // are all there are, as for commit(). The log's entries up to its slot are of no use from then
+    // on, for nobody compared them with what was chosen: LogStore::recover() is to be told the
+    // slot.
     void replace(std::span<const statemachine::Row> rows, const statemachine::Globals& globals);
     // The slot of the last state that came that way; 0: none did.
     statemachine::Revision replaced() const;
 
     std::uint64_t bytes_used() const;
-    // Of pages that are free, but for snapshots that are open.
+    // Of pages and files that would be free, but for snapshots that are open.
     std::uint64_t bytes_held() const;
 
+    // These two may take as long as the disk does, and belong to one other thread.
+    Space::OfState look() const;
+    // Takes some blocks, so that the member can delete when another program has filled the volume.
+    // The state gets no more than `bytes_max` by that. `unwritten_bytes`: what the next commit
+    // adds.
+    void reserve(std::uint64_t bytes_max, std::uint64_t unwritten_bytes);
+
 private:
-    friend class StateReader;
     struct Impl;
     explicit StateStore(std::unique_ptr<Impl> impl);
     std::unique_ptr<Impl> impl_;

@@ -12,12 +12,8 @@
 namespace gavel::persistence {
 namespace {
 
-// The log's: both halves of the journal, and the transactions that cut. The state's: the history,
-// which goes on changing while the state may not grow, and some commits.
+// Both halves of the journal, and the transactions that cut.
 constexpr std::uint64_t log_reserve_bytes = 32ULL << 20;
-constexpr std::uint64_t state_reserve_bytes = 64ULL << 20;
-// And what one delete writes anew as the past of keys: no more than there is, nor than is kept.
-constexpr std::uint64_t delete_reserve_bytes = 256ULL << 20;
 
 // A disk that cannot even tell this fails its next write, too, which ends the member.
 struct stat facts_of(int file) {
@@ -28,55 +24,54 @@ struct stat facts_of(int file) {
 
 }  // namespace
 
-Volume::Volume(const std::filesystem::path& folder)
-    : journal_(folder / "log/journal"),
-      log_(folder / "log/data.mdb"),
-      state_(folder / "state/data.mdb") {}
-
-Space Volume::look() const {
-    return {.log = log_.space(),
-            .state = state_.space(),
-            .is_one_volume = log_.device() == state_.device(),
-            .lost_a_file = journal_.is_removed() || log_.is_removed() || state_.is_removed()};
+std::uint64_t allocated_bytes(int file) {
+    return static_cast<std::uint64_t>(facts_of(file).st_blocks) * S_BLKSIZE;
 }
 
-void Volume::reserve(std::uint64_t log_bytes_max, std::uint64_t state_bytes_max,
-                     std::uint64_t unwritten_bytes) {
-    log_.reserve(log_reserve_bytes, log_bytes_max);
-    // A reserve is made anew only when a quarter of it is missing.
-    state_.reserve(state_reserve_bytes + std::min(state_.size(), delete_reserve_bytes) +
-                       unwritten_bytes / 3 * 4,
-                   state_bytes_max);
-}
+std::uint64_t device_of(int file) { return facts_of(file).st_dev; }
 
-Volume::OpenFile::OpenFile(const std::filesystem::path& path)
-    : file_(::open(path.c_str(), O_WRONLY | O_CLOEXEC)) {
-    if (file_ < 0) throw std::system_error(errno, std::generic_category(), path.string());
-}
+bool has_no_name(int file) { return facts_of(file).st_nlink == 0; }
 
-Volume::OpenFile::~OpenFile() { ::close(file_); }
-
-Space::OfFile Volume::OpenFile::space() const {
-    const auto facts = facts_of(file_);
-    Space::OfFile space{.file_bytes = static_cast<std::uint64_t>(
-                            std::max(facts.st_size, facts.st_blocks * S_BLKSIZE))};
+Space::OfFile space_beside(int file, std::uint64_t file_bytes) {
+    Space::OfFile space{.file_bytes = file_bytes};
     struct statvfs volume {};
-    if (::fstatvfs(file_, &volume) == 0 && volume.f_blocks != 0) {
+    if (::fstatvfs(file, &volume) == 0 && volume.f_blocks != 0) {
         space.free_bytes = std::min(volume.f_bavail * volume.f_frsize, Space::boundless);
         space.volume_bytes = std::min(volume.f_blocks * volume.f_frsize, Space::boundless);
     }
     return space;
 }
 
-std::uint64_t Volume::OpenFile::size() const {
+Volume::Volume(const std::filesystem::path& folder)
+    : journal_(folder / "log/journal"), log_(folder / "log/data.mdb") {}
+
+Space Volume::look(const Space::OfState& state) const {
+    return {.log = log_.space(),
+            .state = state.space,
+            .is_one_volume = log_.device() == state.device,
+            .lost_a_file = journal_.is_removed() || log_.is_removed() || state.lost_a_file};
+}
+
+void Volume::reserve_for_log(std::uint64_t bytes_max) {
+    log_.reserve(log_reserve_bytes, bytes_max);
+}
+
+VolumeFile::VolumeFile(const std::filesystem::path& path)
+    : file_(::open(path.c_str(), O_WRONLY | O_CLOEXEC)) {
+    if (file_ < 0) throw std::system_error(errno, std::generic_category(), path.string());
+}
+
+VolumeFile::~VolumeFile() { ::close(file_); }
+
+Space::OfFile VolumeFile::space() const {
+    return space_beside(file_, std::max(size(), allocated_bytes(file_)));
+}
+
+std::uint64_t VolumeFile::size() const {
     return static_cast<std::uint64_t>(facts_of(file_).st_size);
 }
 
-std::uint64_t Volume::OpenFile::device() const { return facts_of(file_).st_dev; }
-
-bool Volume::OpenFile::is_removed() const { return facts_of(file_).st_nlink == 0; }
-
-void Volume::OpenFile::reserve(std::uint64_t ahead, std::uint64_t bytes_max) {
+void VolumeFile::reserve(std::uint64_t ahead, std::uint64_t bytes_max) {
     const std::uint64_t end = size();
     const std::uint64_t bytes =
         std::min({ahead, space().free_bytes / 2, bytes_max - std::min(bytes_max, end)});

@@ -15,10 +15,42 @@ struct Space {
         std::uint64_t free_bytes = boundless;
         std::uint64_t volume_bytes = boundless;
     };
+    struct OfState {
+        OfFile space{};  // Of all its files.
+        std::uint64_t device{};
+        bool lost_a_file{};
+    };
     OfFile log{};
     OfFile state{};
     bool is_one_volume = true;  // An operator may have mounted another one for either.
     bool lost_a_file{};         // It has no name any more: no later start finds what it is given.
+};
+
+// Facts of an open file or folder.
+std::uint64_t allocated_bytes(int file);
+std::uint64_t device_of(int file);
+bool has_no_name(int file);
+Space::OfFile space_beside(int file, std::uint64_t file_bytes);
+
+// A file that grows at its end, as its volume sees it.
+class VolumeFile {
+public:
+    explicit VolumeFile(const std::filesystem::path& path);
+    ~VolumeFile();
+    VolumeFile(const VolumeFile&) = delete;
+    VolumeFile& operator=(const VolumeFile&) = delete;
+
+    Space::OfFile space() const;
+    std::uint64_t size() const;
+    std::uint64_t device() const { return device_of(file_); }
+    bool is_removed() const { return has_no_name(file_); }
+    // Takes blocks behind its end, but gets no larger than `bytes_max` by that. A file system that
+    // cannot reserve is left as it is.
+    void reserve(std::uint64_t ahead, std::uint64_t bytes_max);
+
+private:
+    int file_;
+    std::uint64_t reserved_to_ = 0;
 };
 
 // The files of an open data directory, as their volume sees them. A call may take as long as the
@@ -27,36 +59,13 @@ class Volume {
 public:
     explicit Volume(const std::filesystem::path& folder);
 
-    Space look() const;
-    // Takes some blocks behind the ends of the log's and the state's file, so that the member can
-    // cut, delete and vote when another program has filled the volume. No file gets more than its
-    // bound by that. A file system that cannot reserve is left as it is. `unwritten_bytes`: what
-    // the state's next commit adds.
-    void reserve(std::uint64_t log_bytes_max, std::uint64_t state_bytes_max,
-                 std::uint64_t unwritten_bytes);
+    Space look(const Space::OfState& state) const;
+    // So the member can cut and vote when another program has filled the volume.
+    void reserve_for_log(std::uint64_t bytes_max);
 
 private:
-    class OpenFile {
-    public:
-        explicit OpenFile(const std::filesystem::path& path);
-        ~OpenFile();
-        OpenFile(const OpenFile&) = delete;
-        OpenFile& operator=(const OpenFile&) = delete;
-
-        Space::OfFile space() const;
-        std::uint64_t size() const;
-        std::uint64_t device() const;
-        bool is_removed() const;
-        void reserve(std::uint64_t ahead, std::uint64_t bytes_max);
-
-    private:
-        int file_;
-        std::uint64_t reserved_to_ = 0;
-    };
-
-    OpenFile journal_;
-    OpenFile log_;
-    OpenFile state_;
+    VolumeFile journal_;
+    VolumeFile log_;
 };
 
 }  // namespace gavel::persistence

@@ -14,7 +14,8 @@ inline constexpr FormatLevel access_level = 3;
 inline constexpr FormatLevel signature_level = 4;
 inline constexpr FormatLevel courtesy_level = 5;
 inline constexpr FormatLevel consul_level = 6;
+inline constexpr FormatLevel files_level = 7;
 // This program executes all levels up to here.
-inline constexpr FormatLevel newest_level = 6;
+inline constexpr FormatLevel newest_level = 7;
 
 }  // namespace gavel::statemachine

@@ -41,7 +41,6 @@ std::vector<statemachine::Row> in_order(core::RowPile pile, RightOfWay& right_of
     return rows;
 }
 
-// Reads from a transaction of its own.
 class StateSnapshot final : public core::SnapshotReader {
 public:
     explicit StateSnapshot(std::unique_ptr<persistence::StateReader> reader)
@@ -74,7 +73,7 @@ Disk::Disk(persistence::LogStore log, persistence::StateStore state,
       state_(std::move(state)),
       post_(std::move(post)),
       volume_(log_.folder()),
-      room_{.space = volume_.look(),
+      room_{.space = volume_.look(state_.look()),
             .log_map_bytes = log_.map_bytes(),
             .state_map_bytes = state_.map_bytes(),
             .state_bytes = state_.bytes_used()},
@@ -87,9 +86,9 @@ void Disk::look_at_volume(std::uint64_t unwritten_bytes) {
     const auto space = std::make_shared<persistence::Space>();
     run_aside(
         [this, space, unwritten_bytes, room = room_] {
-            volume_.reserve(room.for_log(), std::min(room.for_state(), room.state_map_bytes),
-                            unwritten_bytes);
-            *space = volume_.look();
+            volume_.reserve_for_log(room.for_log());
+            state_.reserve(std::min(room.for_state(), room.state_map_bytes), unwritten_bytes);
+            *space = volume_.look(state_.look());
         },
         [this, space] {
             looking_ = false;
@@ -215,6 +214,21 @@ void Disk::start_state() {
             room_.state_bytes = state_.bytes_used();
             state_bytes_coming_ = 0;
             durable_applied_ = applied;
+        });
+    });
+}
+
+void Disk::tidy_state() {
+    if (!state_is_idle() || !state_.wants_tidying()) return;
+    state_busy_ = true;
+    state_writer_.start([this] {
+        const bool was_in_files = state_.is_in_files();
+        const auto error = state_.tidy(stopping_.get_token(), [this] { right_of_way_.give_way(); });
+        if (error) log::error("the state cannot move to files", {{"reason", error->what}});
+        if (state_.is_in_files() && !was_in_files) log::info("the state has moved to files");
+        post_([this] {
+            state_busy_ = false;
+            room_.state_bytes = state_.bytes_used();
         });
     });
 }

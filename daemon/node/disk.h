@@ -68,6 +68,8 @@ public:
     // The state: only when state_is_idle().
     bool state_is_idle() const { return !state_busy_ && !held_state_; }
     void commit_state(core::StateBatch batch);
+    // A step of what the store does between commits, if the writer is idle and there is any.
+    void tidy_state();
     statemachine::Revision durable_applied() const { return durable_applied_; }
 
     // Marks the directory with that level, the state before the log: only when state_is_idle(). It

@@ -72,6 +72,7 @@ void Node::Impl::tick() {
         tend_first_access();
         // Of a crowded log only what the durable state holds can go.
         hand_state_over(disk_.log().is_crowded() || core_->owes_a_commit());
+        disk_.tidy_state();  // Last: marks and commits have the writer first.
         core_->on_state_durable(disk_.durable_applied());
         disk_.cut(core_->cut_point(options_.log_retain, source_.fetched()));
     }

@@ -45,12 +45,26 @@ std::future<Tail> read_log_ahead(persistence::LogStore& log, const persistence::
 Result<std::unique_ptr<Node>, persistence::StorageError> Node::open(Options options,
                                                                     persistence::LogStore log,
                                                                     persistence::StateStore state) {
-    statemachine::Machine machine(options.state_limits, log.identity().alpha,
-                                  options.initial_members);
+    const auto blank = [&] {
+        return statemachine::Machine(options.state_limits, log.identity().alpha,
+                                     options.initial_members);
+    };
+    statemachine::Machine machine = blank();
+    const auto load = [&] {
+        return state.load([&](statemachine::Row row) { machine.load(std::move(row)); },
+                          [&](const statemachine::KeyView& key) { machine.load_key(key); });
+    };
     auto ahead = read_log_ahead(log, state);
-    const auto globals =
-        state.load([&](statemachine::Row row) { machine.load(std::move(row)); },
-                   [&](const statemachine::KeyView& key) { machine.load_key(key); });
+    auto globals = load();
+    if (!globals) ahead = {};  // It waits for the reading.
+    if (!globals && state.go_back(log.oldest().number, log.last().number)) {
+        // Without the remedy, which is not needed.
+        const std::string& what = globals.error().what;
+        log::warning("the state goes back to older files, and the log gives the rest",
+                     {{"reason", what.substr(0, what.find(':'))}});
+        machine = blank();
+        globals = load();
+    }
     if (!globals) return globals.error();
     if (*globals && !machine.finish_load(**globals)) {
         return persistence::StorageError{.what =

@@ -1,5 +1,5 @@
 # Real processes on loopback. They mostly wait, so they run side by side.
-gavel_test_binary(cluster *.cc gavel-cli gavel-persistence gavel-simulation ${json} PkgConfig::LMDB
+gavel_test_binary(cluster *.cc gavel-cli gavel-persistence gavel-simulation ${json}
   OPTIMISED PROPERTIES LABELS cluster COST 5)
 add_dependencies(cluster gaveld gavel)
 # Each section of a page is a test: found anew, at the link, when a page has changed.

@@ -10,6 +10,7 @@
 #include <atomic>
 #include <thread>
 
+#include "tests/cluster/bulk.h"
 #include "tests/cluster/cluster.h"
 #include "tests/support/paths.h"
 
@@ -222,10 +223,10 @@ TEST(ClusterBackupTakenSlowly, DoesNotFillTheMapOfTheState) {
 
     EXPECT_EQ(client.call("GET", "/readyz").status, 200U);
     EXPECT_THAT(cluster.log(0), HasSubstr("backups are cut short"));
-    EXPECT_LE(std::filesystem::file_size(cluster.folder() / "n1/state/data.mdb"), 64U << 20);
+    EXPECT_LE(state_file_bytes(cluster, 0), 64U << 20);
     ::close(socket);
 
-    // The file stays as large as it has become, which is no reason to cut the next one.
+    // What the last one held is no reason to cut the next one.
     const std::string endpoint = "http://127.0.0.1:" + std::to_string(cluster.port(0));
     const std::string file = cluster.folder() / "gavel.backup";
     EXPECT_EQ(Process({program("gavel"), "--endpoint", endpoint, "backup", file},

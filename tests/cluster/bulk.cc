@@ -25,6 +25,18 @@ bool is_cut(const Cluster& cluster, std::size_t away, std::uint64_t slot) {
     return true;
 }
 
+std::uintmax_t state_file_bytes(const Cluster& cluster, std::size_t member) {
+    const auto folder = cluster.folder() / ("n" + std::to_string(member + 1)) / "state";
+    std::uintmax_t bytes = 0;
+    for (const auto& entry : std::filesystem::directory_iterator(folder)) {
+        if (entry.path().extension() != ".rows" && entry.path().filename() != "data.mdb") continue;
+        std::error_code merged_away;
+        const std::uintmax_t size = entry.file_size(merged_away);
+        if (!merged_away) bytes += size;
+    }
+    return bytes;
+}
+
 void write_beyond_the_log(const Cluster& cluster, std::size_t leader, std::size_t away,
                           std::uint64_t slot) {
     const std::string value(500, 'v');

@@ -18,15 +18,6 @@
 namespace gavel::test {
 namespace {
 
-std::uintmax_t state_file(const Cluster& cluster, std::size_t member) {
-    const auto arguments = cluster.arguments(member);
-    const std::string option = "--data-dir=";
-    const auto place = std::ranges::find_if(
-        arguments, [&](const auto& argument) { return argument.starts_with(option); });
-    return std::filesystem::file_size(std::filesystem::path(place->substr(option.size())) /
-                                      "state/data.mdb");
-}
-
 // Many small ones, some large: those that are deleted leave holes of all sizes.
 std::size_t mostly_small(Prng& prng) {
     return prng.chance(70) ? prng.below(3'000) : prng.below(200'000);
@@ -121,12 +112,13 @@ TEST(ClusterQuota, IsFilledEmptiedAndFilledAgain) {
         EXPECT_EQ(quotas.at(1).at("bytes"), (nlohmann::json{{"used", used}, {"limit", 8'388'608}}));
         // Now and then something stays, and stands in the way.
         filler.thin_out(round % 2 == 0 ? 100 : 95);
-        if (round == 2) after_two = state_file(cluster, 0);
+        if (round == 2) after_two = state_file_bytes(cluster, 0);
     }
     EXPECT_TRUE(cluster.running(0));
     ASSERT_GT(after_two, 0U);
-    EXPECT_LE(state_file(cluster, 0), after_two + after_two / 2) << "the file grows without end";
-    EXPECT_LE(state_file(cluster, 0), 64U << 20);
+    EXPECT_LE(state_file_bytes(cluster, 0), after_two + after_two / 2)
+        << "the file grows without end";
+    EXPECT_LE(state_file_bytes(cluster, 0), 64U << 20);
 
     cluster.signal(0, SIGTERM);
     EXPECT_EQ(cluster.wait(0, 20s), 0);
@@ -309,7 +301,8 @@ TEST(ClusterQuota, OfTheDiskIsKeptHoweverTheSizesOfValuesChange) {
         filler.thin_out(round % 3 == 0 ? 5 : 30);
         ASSERT_TRUE(cluster.running(0));
     }
-    EXPECT_LE(state_file(cluster, 0), 52U << 20) << "half of the map, and what a commit takes";
+    EXPECT_LE(state_file_bytes(cluster, 0), 52U << 20)
+        << "half of the map, and what a commit takes";
 
     cluster.kill(0);
     cluster.start(0);

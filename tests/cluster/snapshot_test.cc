@@ -6,7 +6,6 @@
 #include <mutex>
 #include <thread>
 
-#include "persistence/lmdb.h"
 #include "tests/cluster/bulk.h"
 #include "tests/cluster/cluster.h"
 #include "tests/cluster/workload.h"
@@ -239,91 +238,6 @@ TEST(ClusterSnapshot, ThatComesSlowlyLeavesRoomInTheLog) {
     const double latest = metric(cluster.client(leader), "gavel_applied_slot");
     EXPECT_TRUE(eventually(
         [&] { return metric(cluster.client(away), "gavel_applied_slot") >= latest; }, 60s));
-}
-
-// A member that has fetched a state and cannot finish installing it: the test holds LMDB's lock for
-// writers of that member's state.
-class ClusterInstallation : public testing::Test {
-protected:
-    static constexpr int values = 48;
-
-    void SetUp() override {
-        leader_ = cluster_.leader();
-        away_ = (leader_ + 1) % cluster_.size();
-        auto client = cluster_.client(leader_);
-        const Answer start = client.call("PUT", "/v1/config/start", "0");
-        ASSERT_EQ(start.status, 201);
-        // With nothing left to commit, the installation is the first to ask for the lock.
-        ASSERT_TRUE(eventually([&] {
-            return cluster_.client(away_).call("GET", "/v1/status").json().at("durable_applied") >=
-                   start.json().at("revision");
-        }));
-        cluster_.kill(away_);
-        write_large_values(cluster_, leader_, values, 4);
-        // Half a map of the log is filled long before: nobody is waited for.
-        ASSERT_TRUE(eventually(
-            [&] { return is_cut(cluster_, away_, start.json().value("revision", 0UL)); }, 30s));
-        // It needs the lock for its start, and must fetch nothing before the test has it.
-        const std::size_t other = (away_ + 1) % cluster_.size();
-        for (const auto member : {leader_, other}) cluster_.freeze(member);
-        cluster_.start(away_);
-        ASSERT_TRUE(eventually([&] { return cluster_.client(away_).call("GET", "/livez").ok(); }));
-        state_.emplace(cluster_.folder() / ("n" + std::to_string(away_ + 1)) / "state", 0, 0);
-        writing_.emplace(*state_, persistence::lmdb::Transaction::Kind::write);
-        for (const auto member : {leader_, other}) cluster_.signal(member, SIGCONT);
-        ASSERT_TRUE(eventually([&] { return has_said("installing a snapshot"); }, 60s));
-    }
-
-    void let_it_write() {
-        writing_.reset();
-        state_.reset();
-    }
-
-    std::size_t place_of(const std::string& event) const { return cluster_.log(away_).find(event); }
-    bool has_said(const std::string& event) const { return place_of(event) != std::string::npos; }
-
-    void expect_whole_after_a_start() {
-        const double applied = metric(cluster_.client(leader_), "gavel_applied_slot");
-        cluster_.start(away_);
-        auto client = cluster_.client(away_);
-        // It may be ready sooner: until it finds out how far it is behind.
-        ASSERT_TRUE(eventually(
-            [&] {
-                return metric(cluster_.client(away_), "gavel_applied_slot") >= applied &&
-                       client.call("GET", "/readyz").ok();
-            },
-            60s));
-        for (int number = 0; number < values; ++number) {
-            const Answer read = client.call("GET", "/v1/config/v" + std::to_string(number));
-            ASSERT_TRUE(read.body == large_value(number)) << number << ": " << read.status;
-        }
-        EXPECT_TRUE(client.call("PUT", "/v1/config/start", "1").ok());
-    }
-
-    RunningCluster cluster_{3, for_large_values({"--log-map-size=64MiB"})};
-    std::size_t leader_ = 0;
-    std::size_t away_ = 0;
-    std::optional<persistence::lmdb::Environment> state_{};
-    std::optional<persistence::lmdb::Transaction> writing_{};
-};
-
-TEST_F(ClusterInstallation, ThatIsToEndIsFinishedFirst) {
-    cluster_.signal(away_, SIGTERM);
-    ASSERT_TRUE(eventually([&] { return has_said("stopping"); }));
-    let_it_write();
-
-    EXPECT_EQ(cluster_.wait(away_, 30s), 0);
-    EXPECT_GT(place_of("installed a snapshot"), place_of("stopping"));
-    expect_whole_after_a_start();
-}
-
-TEST_F(ClusterInstallation, ThatIsCutShortIsBegunAnew) {
-    cluster_.kill(away_);
-    let_it_write();
-
-    ASSERT_FALSE(has_said("installed a snapshot"));
-    expect_whole_after_a_start();
-    EXPECT_GE(metric(cluster_.client(away_), "gavel_snapshots_installed_total"), 1);
 }
 
 }  // namespace

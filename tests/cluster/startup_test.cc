@@ -172,14 +172,14 @@ TEST(Startup, EndsInOneLineWhenPagesAreDamaged) {
 
 TEST(Startup, EndsInOneLineWhereADamagedPageLeadsAstray) {
     RunningCluster cluster(1);
-    ASSERT_TRUE(cluster.client(0).call("PUT", "/v1/config/marked-key", "1").ok());
+    ASSERT_TRUE(cluster.client(0).call("PUT", "/v1/config/a", "1").ok());
     cluster.signal(0, SIGTERM);
     ASSERT_EQ(cluster.wait(0, 10s), 0);
 
     // Its node says that it holds a table, which no table of ours does.
     const auto file = cluster.folder() / "n1/state/data.mdb";
     std::string bytes = contents(file);
-    const std::string key = std::string("\x0A\0", 2) + "marked-key";  // After its length.
+    const std::string key = std::string("\x08\0", 2) + "identity";  // After its length.
     constexpr std::size_t flags_before = 2;
     constexpr char holds_a_table = 4;
     const std::size_t at = bytes.find(key);

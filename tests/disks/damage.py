@@ -68,7 +68,7 @@ def settle(cluster: Cluster, member: Member) -> None:
 
 def test_each_table(run: Run) -> None:
     with Cluster(run) as cluster:
-        cluster.start()
+        cluster.start_in_tables()
         fill_every_table(cluster.members[0])
         settle(cluster, cluster.members[2])
         places = list(places_in(cluster.members[2].directory))
@@ -107,7 +107,7 @@ def test_a_row_that_the_disk_has_set_back_spoils_no_backup(run: Run) -> None:
     with Cluster(run) as cluster:
         member, state = cluster.members[2], cluster.members[2].directory / 'state'
         rows = []
-        cluster.start()
+        cluster.start_in_tables()
         for keys in (7, 8):
             assert member.ask('PUT', '/v1/quotas/q/', b'{"keys":%d}' % keys).ok
             assert member.stop() == 0

@@ -54,6 +54,12 @@ std::string name_of(int file) {
     return name_of(fs::read_symlink(path_of(file), error));
 }
 
+std::string name_of(int folder, const char* path) {
+    std::error_code error;
+    return name_of(folder == AT_FDCWD ? path
+                                      : (fs::read_symlink(path_of(folder), error) / path).string());
+}
+
 // How this call fails: "eio", "enospc" or "short". Empty: it does not.
 std::string fate_of(const std::string& call) {
     int left = 0;
@@ -159,13 +165,30 @@ int fsync(int file) { return sync_file(file); }
 int fdatasync(int file) { return sync_file(file); }
 
 int rename(const char* from, const char* to) noexcept {
-    if (!name_of(from).empty()) {
+    return renameat(AT_FDCWD, from, AT_FDCWD, to);
+}
+
+int renameat(int from_folder, const char* from, int to_folder, const char* to) noexcept {
+    const std::string old_name = name_of(from_folder, from);
+    if (!old_name.empty()) {
+        const std::lock_guard guard(one_at_a_time);
+        const std::string how = fate_of("rename:" + old_name);
+        if (!how.empty()) return failure(how);
         for (const char* suffix : {".synced", ".dirty"}) {
-            ::renameat(AT_FDCWD, kept(name_of(from) + suffix).c_str(), AT_FDCWD,
-                       kept(name_of(to) + suffix).c_str());
+            ::renameat2(AT_FDCWD, kept(old_name + suffix).c_str(), AT_FDCWD,
+                        kept(name_of(to_folder, to) + suffix).c_str(), 0);
         }
     }
-    return ::renameat(AT_FDCWD, from, AT_FDCWD, to);
+    return ::renameat2(from_folder, from, to_folder, to, 0);
+}
+
+// A later file of that name begins with nothing.
+int unlinkat(int folder, const char* path, int flags) noexcept {
+    const std::string name = name_of(folder, path);
+    for (const char* suffix : {".named", ".synced", ".dirty"}) {
+        if (!name.empty()) ::unlink(kept(name + suffix).c_str());
+    }
+    return static_cast<int>(::syscall(SYS_unlinkat, folder, path, flags));
 }
 
 int sync_file_range(int file, off64_t at, off64_t bytes, unsigned flags) {

@@ -132,6 +132,43 @@ def test_the_reserve_holds_what_a_delete_writes(run: Run) -> None:
         assert member.stop() == 0, 'the state has found no room'
 
 
+def test_tables_go_on_in_their_reserve_and_move_to_files_once_there_is_room(run: Run) -> None:
+    with Cluster(run, 1, volume_mib=1024) as cluster:
+        member, = cluster.members
+        cluster.start_in_tables()
+        for number in range(130):
+            cluster.write(f'grown/{number}', MIB)
+        cluster.stop()
+        cluster.start()
+        member.fill_volume()
+
+        await_that('it rises', lambda: member.ask('POST', '/v1/upgrade').ok)
+        delete_what_has_grown(cluster)
+
+        assert member.stop() == 0, 'the state has found no room'
+        assert not member.row_files()
+        member.free_volume()
+        cluster.start()
+        await_that('it has moved', member.row_files)
+        cluster.expect_whole()
+
+
+def test_merges_go_on_in_the_reserve(run: Run) -> None:
+    with Cluster(run, 1, ['--log-map-size=32MiB'], volume_mib=1024) as cluster:
+        member, = cluster.members
+        cluster.start()
+        for _ in range(120):  # Its past is full.
+            cluster.write('hot', MIB // 8)
+        member.fill_volume()
+
+        for number in range(1_500):  # Several times the reserve.
+            cluster.write('hot', MIB // 8)
+            if number % 50 == 0:
+                member.fill_volume()
+
+        cluster.expect_whole()
+
+
 def test_the_reserve_holds_what_is_not_written_yet(run: Run) -> None:
     # Large values alone would be written sooner, and so would a state whose slots pass a round number.
     with Cluster(run, 1, options=['--first-revision=1'], volume_mib=16_384) as cluster:
@@ -142,16 +179,16 @@ def test_the_reserve_holds_what_is_not_written_yet(run: Run) -> None:
             cluster.write(f'grown/{number}', 5_000)
             if number % 2 == 0:
                 cluster.write('busy')
-        state = member.volume / 'data/state/data.mdb'
+        reserve = member.directory / 'state/reserve'
 
         def has_reserved() -> bool:
             cluster.write('busy')  # A quiet member would write its state.
-            return state.stat().st_blocks * 512 > 110 * MIB
+            return reserve.stat().st_blocks * 512 > 110 * MIB
         await_that('room is reserved', has_reserved, 9)
         await_that('the volume is full', member.shrink_volume, 9)
         # A state is written after a minute, and the thread sanitizer may need longer for these values.
         is_overdue = SLOW and time.monotonic() - began > 60
-        assert state.stat().st_size < 16 * MIB or is_overdue, 'the values are written already'
+        assert member.file_bytes('state') < 16 * MIB or is_overdue, 'the values are written already'
 
         delete_what_has_grown(cluster)
 

@@ -16,7 +16,7 @@ COMMITS = {1: '705a2b5cf90c5fa4f82aabcfa76594997e2759d2',
            5: 'f6a78507c0f758561b8f8f9985f16b972d1ea269',
            6: 'e1d40c1801279883bdab90ce89da18c2fd7d10f1'}
 # A level has no commit while it may still change.
-LEVELS = [1, 2, 3, 4, 5, 6]
+LEVELS = [1, 2, 3, 4, 5, 6, 7]
 NEWEST = LEVELS[-1]
 GIT = ['git', '-C', str(ROOT)]
 

@@ -11,6 +11,8 @@ import traceback
 from dataclasses import dataclass
 from pathlib import Path
 
+from levels import Unavailable
+
 
 @dataclass
 class Run:
@@ -67,6 +69,8 @@ def run_parts(description: str, parts: list[str], namespaces: dict[str, Namespac
         try:
             test(Run(given.programs.resolve(), random.Random(f'{given.seed} {name}'), given.long,
                      given.seconds or (3600 if given.long else 9)))
+        except Unavailable as why:
+            verdict = f'skipped ({why})'
         except Exception:
             traceback.print_exc(file=sys.stdout)
             failed, verdict = failed + 1, 'FAILED'

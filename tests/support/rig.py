@@ -1,4 +1,5 @@
 """Members as processes, each on a disk of its own, and the record of what they acknowledged."""
+import contextlib
 import http.client
 import json
 import os
@@ -13,11 +14,13 @@ from pathlib import Path
 from typing import Any
 
 from asking import Answer, ask, await_that
+from levels import gaveld_of
 from parts import Run
 from ports import free_ports, give_back
 from seam import Seam
 
 MIB = 1 << 20
+LAST_LEVEL_IN_TABLES = 6
 # Under the thread sanitizer one megabyte holds a member up for most of an election timeout.
 SLOW = os.environ.get('GAVEL_SANITIZED') == 'thread'
 FOR_LARGE_VALUES = ['--election-timeout=8s'] if SLOW else []
@@ -116,7 +119,18 @@ class Member:
         return self.log_file.read_text(errors='replace')
 
     def file_bytes(self, environment: str) -> int:
-        return (self.directory / environment / 'data.mdb').stat().st_size
+        files = [self.directory / environment / 'data.mdb']
+        if environment == 'state':
+            files += self.row_files()
+        size = 0
+        for file in files:
+            with contextlib.suppress(FileNotFoundError):  # A merge has removed it.
+                size += file.stat().st_size
+        return size
+
+    def row_files(self) -> list[Path]:
+        """The oldest first."""
+        return sorted(self.directory.glob('state/*.rows'), key=lambda file: int(file.name.split('-')[0]))
 
     def fill_volume(self) -> None:
         """As another program would, to the last block."""
@@ -193,6 +207,17 @@ class Cluster:
                 member.start()
         for member in self.members:
             assert member.serves(), f'{member.name} ended with {member.wait()}'
+
+    def start_in_tables(self) -> None:
+        """An older program founds the cluster, so this one keeps the state in LMDB until a rise."""
+        for member in self.members:
+            member.gaveld = gaveld_of(LAST_LEVEL_IN_TABLES)
+        self.start()
+        self.write('founded')
+        self.stop()
+        for member in self.members:
+            member.gaveld = self.run.programs / 'gaveld'
+        self.start()
 
     def leader(self) -> Member:
         found: list[Member] = []

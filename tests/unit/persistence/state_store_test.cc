@@ -237,7 +237,7 @@ TEST_F(State, TakesTheLongestKeysAndValues) {
 }
 
 // All pieces of a snapshot, one after the other.
-std::map<RowKey, std::string> read_all(const StateReader& reader, std::size_t bytes) {
+std::map<RowKey, std::string> read_all(StateReader& reader, std::size_t bytes) {
     std::map<RowKey, std::string> rows;
     RowKey after{};
     for (;;) {

@@ -1,0 +1,43 @@
+#include "persistence/merge_plan.h"
+
+#include <algorithm>
+#include <limits>
+#include <numeric>
+
+namespace gavel::persistence {
+
+// A merge writes the state once more. Half of the room beyond that is for the commits meanwhile.
+std::uint64_t MergePlan::stale_bytes_max() const {
+    constexpr std::uint64_t not_worth_a_merge = 1U << 20U;
+    const std::uint64_t spare = room_bytes - std::min(room_bytes, 2 * live_bytes);
+    return std::max(std::clamp(spare / 2, live_bytes / 8, live_bytes), not_worth_a_merge);
+}
+
+bool MergePlan::merges_all() const {
+    const auto all = std::accumulate(file_bytes.begin(), file_bytes.end(), std::uint64_t{0});
+    return file_bytes.size() > 1 && all > live_bytes + stale_bytes_max();
+}
+
+// A file is written again only with as much that is newer, so each row is written a few times.
+std::size_t MergePlan::newest_merged() const {
+    if (file_bytes.size() <= files_max) return 0;
+    std::size_t merged = 2;
+    std::uint64_t newer = 0;
+    for (std::size_t count = 1; count <= file_bytes.size(); ++count) {
+        const std::uint64_t bytes = file_bytes[file_bytes.size() - count];
+        if (bytes <= newer) merged = std::max(merged, count);
+        newer += bytes;
+    }
+    return merged;
+}
+
+std::uint64_t MergePlan::bytes_due(std::uint64_t merged_bytes, std::uint64_t commits,
+                                   std::uint64_t committed_bytes) const {
+    const double share =
+        std::max(static_cast<double>(commits) / commits_beside_max,
+                 2 * static_cast<double>(committed_bytes) / static_cast<double>(stale_bytes_max()));
+    if (share >= 1) return std::numeric_limits<std::uint64_t>::max();
+    return static_cast<std::uint64_t>(share * static_cast<double>(merged_bytes));
+}
+
+}  // namespace gavel::persistence

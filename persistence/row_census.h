@@ -1,0 +1,52 @@
+#pragma once
+
+#include <algorithm>
+#include <boost/unordered/unordered_flat_map.hpp>
+#include <cstdint>
+
+#include "base/hash.h"
+#include "persistence/row_file.h"
+
+namespace gavel::persistence {
+
+// The bytes of the rows that are there, without those that later ones have replaced.
+//
+// A commit does not know how large the row was that it replaces, and to remember all sizes would
+// cost 30 MB for a million keys. So only large rows are all remembered. A small one is drawn by its
+// name, with a chance in proportion to its size, and then stands for `unit_bytes`. The standard
+// error is the root of `unit_bytes` times the sum: 1.4 % of 10 MB, and 0.45 % of 100 MB.
+class RowCensus {
+public:
+    static constexpr std::uint64_t unit_bytes = 2'048;
+
+    // Clients choose the names, so they must not know the seed.
+    explicit RowCensus(std::uint64_t seed) : seed_(seed) {}
+
+    // The row's latest value, or that it is gone. To note it again changes nothing.
+    void note(const StoredRow& row) {
+        const std::uint64_t hash = hash64(row.name, seed_);
+        if (const auto old = counted_.find(hash); old != counted_.end()) {
+            bytes_ -= old->second;
+            counted_.erase(old);
+        }
+        note_first(row, hash);
+    }
+    // The same of a row that was not noted before, and quicker.
+    void note_first(const StoredRow& row) { note_first(row, hash64(row.name, seed_)); }
+    void clear() { *this = RowCensus(seed_); }
+
+    std::uint64_t bytes() const { return bytes_; }
+
+private:
+    void note_first(const StoredRow& row, std::uint64_t hash) {
+        if (row.is_gone || row.record.size() <= hash % unit_bytes) return;
+        const auto bytes = std::max<std::uint64_t>(row.record.size(), unit_bytes);
+        if (counted_.emplace(hash, bytes).second) bytes_ += bytes;
+    }
+
+    std::uint64_t seed_;
+    boost::unordered_flat_map<std::uint64_t, std::uint64_t> counted_;
+    std::uint64_t bytes_ = 0;
+};
+
+}  // namespace gavel::persistence

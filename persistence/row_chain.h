@@ -1,0 +1,53 @@
+#pragma once
+
+#include <cstdint>
+#include <filesystem>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "persistence/merged_rows.h"
+
+namespace gavel::persistence {
+
+// Which files of the folder make up the state: one that begins with the first commit, and those
+// that follow it. One thread changes it; others may call the const members.
+class RowChain {
+public:
+    // It changes nothing in the folder.
+    RowChain(const std::filesystem::path& place, RowFolder& folder, const Seal& seal);
+
+    RowFiles files() const;
+    bool is_empty() const;  // Not even a damaged file is there.
+    // What is wrong with the file that would follow files().
+    const std::optional<std::string>& damage() const { return damage_; }
+
+    // It takes the place of the files whose commits it holds.
+    void add(std::shared_ptr<const RowFile> file);
+    // Removes all files but the oldest `count`.
+    void cut_back(std::size_t count);
+
+    // Files that are of no use any more. Freeing a large one takes long, so only sweep() does it.
+    bool needs_sweeping() const;
+    void sweep();
+
+    std::uint64_t bytes() const;       // With the files that were replaced, and are still open.
+    std::uint64_t bytes_held() const;  // Of those that snapshots keep open.
+    bool has_lost_a_file() const;
+
+private:
+    void follow(std::vector<Commits> named, const Seal& seal);
+
+    RowFolder& folder_;
+    std::optional<std::string> damage_;
+    std::vector<Commits> beyond_damage_;
+    std::vector<std::string> leftovers_;  // Of a run that ended in a merge or a commit.
+    mutable std::mutex mutex_;            // Guards what follows.
+    RowFiles files_;
+    RowFiles replaced_;
+    std::uint64_t bytes_ = 0;
+};
+
+}  // namespace gavel::persistence

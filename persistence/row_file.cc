@@ -1,0 +1,247 @@
+#include "persistence/row_file.h"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <boost/endian/conversion.hpp>
+#include <cerrno>
+#include <charconv>
+#include <utility>
+
+#include "base/hash.h"
+#include "persistence/failure.h"
+#include "persistence/gentle_sync.h"
+#include "proto/codec.h"
+
+namespace gavel::persistence {
+namespace {
+
+constexpr std::size_t row_block_bytes = 64U << 10U;  // A block ends with the row that fills it.
+constexpr std::size_t name_size_bytes = 2;
+constexpr std::size_t value_size_bytes = 4;
+constexpr std::size_t row_head_bytes = name_size_bytes + value_size_bytes;
+constexpr std::uint32_t size_of_gone = 0xFFFF'FFFF;
+constexpr std::size_t row_file_foot_bytes = number_bytes + Seal::bytes;
+
+// None: the bytes end within the row.
+std::optional<StoredRow> row_at_front(std::string_view bytes) {
+    if (bytes.size() < row_head_bytes) return std::nullopt;
+    const auto* head = reinterpret_cast<const unsigned char*>(bytes.data());  // NOLINT
+    const std::size_t name_size = boost::endian::load_little_u16(head);
+    const std::uint32_t told = boost::endian::load_little_u32(head + name_size_bytes);
+    const std::size_t value_size = told == size_of_gone ? 0 : told;
+    const std::size_t size = row_head_bytes + name_size + value_size;
+    if (name_size == 0 || size > bytes.size()) return std::nullopt;
+    return StoredRow{.record = {bytes.data(), size},
+                     .name = {bytes.data() + row_head_bytes, name_size},
+                     .value = {bytes.data() + row_head_bytes + name_size, value_size},
+                     .is_gone = told == size_of_gone};
+}
+
+}  // namespace
+
+std::optional<Commits> Commits::in(std::string_view file_name) {
+    Commits commits;
+    const char* end = file_name.data() + file_name.size();
+    const char* dash = std::from_chars(file_name.data(), end, commits.first).ptr;
+    if (dash != end) std::from_chars(dash + 1, end, commits.last);
+    const bool is_ours =
+        commits.first != 0 && commits.first <= commits.last && commits.file_name() == file_name;
+    return is_ours ? std::optional(commits) : std::nullopt;
+}
+
+std::string Commits::file_name() const {
+    return std::to_string(first) + '-' + std::to_string(last) + ".rows";
+}
+
+std::string DamagedFile::explained() const {
+    return "the state's file " + commits.file_name() + " is damaged";
+}
+
+std::string StoredRow::name_of(const statemachine::RowKey& key) {
+    return static_cast<char>(key.table) + key.key;
+}
+
+// ---- Reading ------------------------------------------------------------------------------------
+
+std::shared_ptr<const RowFile> RowFile::open(const RowFolder& folder, const Seal& seal,
+                                             Commits commits) {
+    auto file = std::make_shared<RowFile>();
+    file->commits_ = commits;
+    file->file_ = folder.open(commits.file_name());
+    struct stat facts {};
+    if (::fstat(file->file_.get(), &facts) != 0) throw DiskError{"look at a file of rows", errno};
+    file->bytes_ = static_cast<std::uint64_t>(facts.st_size);
+    if (file->bytes_ < row_file_foot_bytes) throw DamagedFile{commits};
+
+    const std::uint64_t foot_at = file->bytes_ - row_file_foot_bytes;
+    const std::string foot = file->read(foot_at, row_file_foot_bytes);
+    const std::uint64_t index_bytes = number_at_front(foot);
+    if (index_bytes > foot_at) throw DamagedFile{commits};
+    const std::string index = file->read(foot_at - index_bytes, index_bytes);
+    const auto sum = number_at_front(std::string_view(foot).substr(number_bytes), Seal::bytes);
+    if (sum != seal.sum(commits.file_name(), index) ||
+        !file->take_index(index, foot_at - index_bytes)) {
+        throw DamagedFile{commits};
+    }
+    return file;
+}
+
+// `end`: where the blocks must end.
+bool RowFile::take_index(std::string_view index, std::uint64_t end) {
+    Unpacker fields(index);
+    ending_.replaced = fields.number();
+    auto globals = proto::decode_globals(fields.text());
+    if (!globals) return false;
+    ending_.globals = std::move(*globals);
+    std::uint64_t at = 0;
+    while (fields.ok() && !fields.complete()) {
+        Block& block = blocks_.emplace_back();
+        block.at = at;
+        block.bytes = fields.number();
+        block.sum = fields.number();
+        block.first_name = fields.text();
+        at += block.bytes;
+    }
+    return fields.ok() && at == end;
+}
+
+std::string RowFile::read(std::uint64_t at, std::size_t bytes) const {
+    std::string got(bytes, '\0');
+    for (std::size_t has = 0; has < bytes;) {
+        const ssize_t more =
+            ::pread(file_.get(), got.data() + has, bytes - has, static_cast<off_t>(at + has));
+        if (more == 0) throw DamagedFile{commits_};
+        if (more < 0 && errno != EINTR) throw DiskError{"read a file of rows", errno};
+        if (more > 0) has += static_cast<std::size_t>(more);
+    }
+    return got;
+}
+
+std::shared_ptr<const std::string> RowFile::read(const Block& block) const {
+    auto bytes = std::make_shared<const std::string>(read(block.at, block.bytes));
+    if (hash64(*bytes) != block.sum) throw DamagedFile{commits_};
+    return bytes;
+}
+
+RowCursor::RowCursor(const RowFile& file, std::string_view after) : file_(&file) {
+    const auto& blocks = file.blocks();
+    const auto above = std::ranges::partition_point(
+        blocks, [after](const RowFile::Block& block) { return block.first_name <= after; });
+    if (above != blocks.begin()) next_block_ = static_cast<std::size_t>(above - blocks.begin() - 1);
+    next();
+    while (!has_ended() && row_.name <= after) next();
+}
+
+void RowCursor::next() {
+    if (rest_.empty()) {
+        block_ = nullptr;
+        if (next_block_ == file_->blocks().size()) return;
+        block_ = file_->read(file_->blocks()[next_block_++]);
+        rest_ = *block_;
+    }
+    const auto row = row_at_front(rest_);
+    if (!row) throw DamagedFile{file_->commits()};
+    row_ = *row;
+    rest_.remove_prefix(row_.record.size());
+}
+
+// ---- Writing ------------------------------------------------------------------------------------
+
+RowDraft::RowDraft(RowFolder& folder, const Seal& seal, Commits commits)
+    : folder_(folder), seal_(seal), name_(commits.file_name().append(draft_ending)) {
+    made_->commits_ = commits;
+    made_->file_ = folder.create(name_);
+}
+
+RowDraft::~RowDraft() {
+    if (made_ != nullptr) folder_.remove(name_);
+    made_.reset();
+    folder_.forget_draft(written_bytes_);
+}
+
+StoredRow RowDraft::add(const statemachine::RowKey& key, std::optional<std::string_view> value) {
+    std::array<unsigned char, row_head_bytes + 1> head{};
+    boost::endian::store_little_u16(head.data(), static_cast<std::uint16_t>(1 + key.key.size()));
+    boost::endian::store_little_u32(
+        &head[name_size_bytes], value ? static_cast<std::uint32_t>(value->size()) : size_of_gone);
+    head.back() = static_cast<unsigned char>(key.table);
+    if (needs_a_block()) begin_block(StoredRow::name_of(key));
+    const std::size_t at = unwritten_.size();
+    unwritten_.append(reinterpret_cast<const char*>(head.data()), head.size());  // NOLINT
+    unwritten_.append(key.key).append(value.value_or(""));
+    return row_at_front(std::string_view(unwritten_).substr(at)).value_or(StoredRow{});
+}
+
+void RowDraft::add(const StoredRow& row) {
+    if (needs_a_block()) begin_block(std::string(row.name));
+    unwritten_.append(row.record);
+}
+
+bool RowDraft::needs_a_block() const {
+    return made_->blocks_.empty() || unwritten_.size() - block_at_ >= row_block_bytes;
+}
+
+void RowDraft::begin_block(std::string first_name) {
+    end_block();
+    if (unwritten_.size() >= slice_bytes) write(true);
+    block_at_ = unwritten_.size();
+    made_->blocks_.push_back(
+        {.at = written_bytes_ + block_at_, .first_name = std::move(first_name)});
+}
+
+void RowDraft::end_block() {
+    if (made_->blocks_.empty()) return;
+    const auto block = std::string_view(unwritten_).substr(block_at_);
+    made_->blocks_.back().bytes = block.size();
+    made_->blocks_.back().sum = hash64(block);
+}
+
+void RowDraft::write(bool more_follows) {
+    for (std::string_view rest = unwritten_; !rest.empty();) {
+        const auto slice = rest.size() < 2 * slice_bytes ? rest : rest.substr(0, slice_bytes);
+        rest.remove_prefix(slice.size());
+        const std::uint64_t at = written_bytes_;
+        folder_.write(made_->file_, slice, at);
+        written_bytes_ += slice.size();
+        const bool leaves_it_to_the_sync = rest.empty() && !more_follows;
+        if (!leaves_it_to_the_sync && !write_slice(made_->file_.get(), at, slice.size())) {
+            throw DiskError{"sync a file of rows", errno};
+        }
+    }
+    unwritten_.clear();
+}
+
+std::string RowDraft::packed_index() const {
+    std::string index;
+    append_number(index, made_->ending_.replaced);
+    append_text(index, proto::encode(made_->ending_.globals));
+    for (const RowFile::Block& block : made_->blocks_) {
+        append_number(index, block.bytes);
+        append_number(index, block.sum);
+        append_text(index, block.first_name);
+    }
+    return index;
+}
+
+std::shared_ptr<const RowFile> RowDraft::finish(FileEnding ending) {
+    end_block();
+    made_->ending_ = std::move(ending);
+    const std::string name = made_->commits_.file_name();
+    const std::string index = packed_index();
+    unwritten_ += index;
+    append_number(unwritten_, index.size());
+    append_number(unwritten_, seal_.sum(name, index), Seal::bytes);
+    write(false);
+    made_->bytes_ = written_bytes_;
+    if (::fdatasync(made_->file_.get()) != 0) throw DiskError{"sync a file of rows", errno};
+    if (folder_.rename(name_, name)) {
+        name_ = name;
+        folder_.sync();
+    }
+    return std::move(made_);
+}
+
+}  // namespace gavel::persistence

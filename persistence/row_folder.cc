@@ -1,0 +1,151 @@
+#include "persistence/row_folder.h"
+
+#include <fcntl.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdio>
+
+#include "persistence/failure.h"
+
+namespace gavel::persistence {
+namespace {
+
+constexpr const char* reserve_name = "reserve";
+
+// Connections may have taken the descriptors. Those that are too many end soon.
+Descriptor open_patiently(int folder, const char* name, int flags) {
+    constexpr int tries_max = 10'000;
+    for (int tries = 0;; ++tries) {
+        const int file = ::openat(folder, name, flags | O_CLOEXEC, 0600);
+        if (file >= 0 || (errno != EMFILE && errno != ENFILE) || tries == tries_max)
+            return Descriptor(file);
+        ::usleep(1'000);
+    }
+}
+
+}  // namespace
+
+Descriptor::~Descriptor() {
+    if (number_ >= 0) ::close(number_);
+}
+
+RowFolder::RowFolder(const std::filesystem::path& place)
+    : folder_(open_patiently(AT_FDCWD, place.c_str(), O_RDONLY | O_DIRECTORY)) {
+    if (folder_.get() < 0) throw DiskError{"open its folder", errno};
+    struct stat facts {};
+    if (::fstatat(folder_.get(), reserve_name, &facts, AT_SYMLINK_NOFOLLOW) == 0)
+        reserved_bytes_ = static_cast<std::uint64_t>(facts.st_blocks) * S_BLKSIZE;
+}
+
+Descriptor RowFolder::open(const std::string& name) const {
+    Descriptor file = open_patiently(folder_.get(), name.c_str(), O_RDONLY);
+    if (file.get() < 0) throw DiskError{"open a file of rows", errno};
+    return file;
+}
+
+Descriptor RowFolder::create(const std::string& name) const {
+    Descriptor file = open_patiently(folder_.get(), name.c_str(), O_RDWR | O_CREAT | O_TRUNC);
+    if (file.get() < 0 && errno == ENOENT) file = Descriptor(::memfd_create("rows", MFD_CLOEXEC));
+    if (file.get() < 0) throw DiskError{"make a file of rows", errno};
+    return file;
+}
+
+bool RowFolder::rename(const std::string& from, const std::string& to) const {
+    if (::renameat(folder_.get(), from.c_str(), folder_.get(), to.c_str()) == 0) return true;
+    if (errno != ENOENT) throw DiskError{"name a file of rows", errno};
+    return false;
+}
+
+void RowFolder::remove(const std::string& name) const noexcept {
+    ::unlinkat(folder_.get(), name.c_str(), 0);
+}
+
+void RowFolder::sync() const {
+    if (::fsync(folder_.get()) != 0) throw DiskError{"sync its folder", errno};
+}
+
+void RowFolder::write(const Descriptor& file, std::string_view bytes, std::uint64_t at) {
+    // The last free blocks are the log's.
+    if (space().free_bytes < reserved_bytes_ + bytes.size()) give(bytes.size());
+    const std::uint64_t all = bytes.size();
+    while (!bytes.empty()) {
+        const ssize_t written =
+            ::pwrite(file.get(), bytes.data(), bytes.size(), static_cast<off_t>(at));
+        if (written > 0) {
+            bytes.remove_prefix(static_cast<std::size_t>(written));
+            at += static_cast<std::uint64_t>(written);
+            continue;
+        }
+        const DiskError error{"write a file of rows", written == 0 ? ENOSPC : errno};
+        if (error.code != EINTR && !(error.is_for_want_of_room() && give(bytes.size())))
+            throw DiskError(error);
+    }
+    draft_bytes_ += all;
+}
+
+bool RowFolder::has_room_for(std::uint64_t bytes) const {
+    return space().free_bytes + reserved_bytes_ >= bytes;
+}
+
+void RowFolder::keep_reserve(std::uint64_t bytes, std::uint64_t bytes_max) {
+    const std::lock_guard guard(mutex_);
+    const std::uint64_t wanted = std::min({bytes, bytes_max, space().free_bytes / 2});
+    if (reserved_bytes_ < wanted / 4 * 3) grow_reserve(wanted);
+}
+
+void RowFolder::refill_reserve() {
+    const std::lock_guard guard(mutex_);
+    if (given_bytes_ != 0)
+        grow_reserve(reserved_bytes_ + std::min(given_bytes_, space().free_bytes));
+}
+
+// False: it has none.
+bool RowFolder::give(std::uint64_t bytes) {
+    constexpr std::uint64_t block_bytes = 4'096;
+    const std::lock_guard guard(mutex_);
+    const std::uint64_t given = std::min<std::uint64_t>(
+        reserved_bytes_, (bytes + block_bytes - 1) / block_bytes * block_bytes);
+    if (given == 0 || !cut_reserve(reserved_bytes_ - given)) return false;
+    given_bytes_ += given;
+    return true;
+}
+
+// The blocks lie behind the file's end, so that a copy of the directory does not grow by them. A
+// truncation frees only some of them if the file first covers them all.
+bool RowFolder::cut_reserve(std::uint64_t bytes) {
+    if (!open_reserve() ||
+        ::ftruncate(reserve_.get(), static_cast<off_t>(reserved_bytes_.load())) != 0 ||
+        ::ftruncate(reserve_.get(), static_cast<off_t>(bytes)) != 0) {
+        return false;
+    }
+    reserved_bytes_ = bytes;
+    return true;
+}
+
+// A file system that cannot reserve is left as it is.
+void RowFolder::grow_reserve(std::uint64_t bytes) {
+    const std::uint64_t before = reserved_bytes_;
+    if (bytes <= before || !open_reserve()) return;
+    ::fallocate(reserve_.get(), FALLOC_FL_KEEP_SIZE, 0, static_cast<off_t>(bytes));
+    // A call that fails may have taken some.
+    reserved_bytes_ = std::min(bytes, allocated_bytes(reserve_.get()));
+    if (reserved_bytes_ > before) given_bytes_ -= std::min(given_bytes_, reserved_bytes_ - before);
+}
+
+bool RowFolder::open_reserve() {
+    if (reserve_.get() < 0) {
+        reserve_ = Descriptor(::openat(folder_.get(), reserve_name,
+                                       O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600));
+    }
+    return reserve_.get() >= 0;
+}
+
+Space::OfFile RowFolder::space() const { return space_beside(folder_.get(), reserved_bytes_); }
+
+std::uint64_t RowFolder::device() const { return device_of(folder_.get()); }
+
+}  // namespace gavel::persistence

@@ -1,0 +1,76 @@
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <filesystem>
+#include <mutex>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "persistence/volume.h"
+
+namespace gavel::persistence {
+
+class Descriptor {
+public:
+    explicit Descriptor(int number = -1) : number_(number) {}
+    Descriptor(Descriptor&& other) noexcept : number_(std::exchange(other.number_, -1)) {}
+    Descriptor& operator=(Descriptor&& other) noexcept {
+        std::swap(number_, other.number_);
+        return *this;
+    }
+    ~Descriptor();
+
+    int get() const { return number_; }
+
+private:
+    int number_;
+};
+
+// The folder of the state's files, and the blocks that it keeps for them in the file `reserve`. A
+// call that fails throws a DiskError. One thread writes; another one may look and keep the reserve.
+class RowFolder {
+public:
+    explicit RowFolder(const std::filesystem::path& place);
+
+    Descriptor open(const std::string& name) const;
+    // Where somebody has removed the folder, the file is in memory: a backup can still be taken.
+    Descriptor create(const std::string& name) const;
+    // False: somebody has removed the file.
+    bool rename(const std::string& from, const std::string& to) const;
+    // A file that stays only takes room, and the next start tries again.
+    void remove(const std::string& name) const noexcept;
+    void sync() const;
+
+    // Takes blocks from the reserve where the volume has few.
+    void write(const Descriptor& file, std::string_view bytes, std::uint64_t at);
+    // Of the writes that went well, until their draft forgets them.
+    std::uint64_t draft_bytes() const { return draft_bytes_; }
+    void forget_draft(std::uint64_t bytes) { draft_bytes_ -= bytes; }
+    bool has_room_for(std::uint64_t bytes) const;
+
+    // The reserve is to have so much, but grows only to `bytes_max`, and to half of what is free.
+    void keep_reserve(std::uint64_t bytes, std::uint64_t bytes_max);
+    // Files were removed: the reserve takes back what it gave, before another program does.
+    void refill_reserve();
+
+    // Of the reserve and the volume.
+    Space::OfFile space() const;
+    std::uint64_t device() const;
+
+private:
+    bool give(std::uint64_t bytes);
+    bool cut_reserve(std::uint64_t bytes);
+    void grow_reserve(std::uint64_t bytes);
+    bool open_reserve();
+
+    Descriptor folder_;
+    std::mutex mutex_;  // Guards changes of the reserve.
+    Descriptor reserve_;
+    std::atomic<std::uint64_t> reserved_bytes_ = 0;
+    std::uint64_t given_bytes_ = 0;
+    std::atomic<std::uint64_t> draft_bytes_ = 0;
+};
+
+}  // namespace gavel::persistence

@@ -1,0 +1,247 @@
+#include "persistence/state_files.h"
+
+#include <algorithm>
+#include <limits>
+#include <numeric>
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "persistence/failure.h"
+#include "persistence/row_prefetch.h"
+#include "persistence/row_reading.h"
+#include "proto/codec.h"
+
+namespace gavel::persistence {
+namespace {
+
+// A commit waits for one step at most.
+constexpr std::uint64_t merge_step_bytes = 8U << 20U;
+constexpr std::size_t rows_between_calls = 512;
+
+std::uint64_t bytes_of_all(const RowFiles& files) {
+    return std::accumulate(files.begin(), files.end(), std::uint64_t{0},
+                           [](std::uint64_t sum, const auto& file) { return sum + file->bytes(); });
+}
+
+bool has_sound_blocks(const RowFile& file) {
+    try {
+        for (const RowFile::Block& block : file.blocks()) file.read(block);
+        return true;
+    } catch (const DamagedFile&) {
+        return false;
+    }
+}
+
+}  // namespace
+
+StateFiles::Merge::Merge(RowFolder& folder, const Seal& seal, const RowFiles& files)
+    : rows(files, files.front()->commits().first == 1 ? MergedRows::Gone::skipped
+                                                      : MergedRows::Gone::shown),
+      draft(folder, seal, {files.front()->commits().first, files.back()->commits().last}) {}
+
+StateFiles::StateFiles(const std::filesystem::path& place, const Identity& owner,
+                       std::uint64_t room_bytes)
+    : folder_(place),
+      seal_(owner_of(owner) + packed(owner.incarnation), "rows"),
+      chain_(place, folder_, seal_),
+      census_(owner.incarnation),
+      room_bytes_(room_bytes),
+      live_bytes_(chain_.bytes()) {}
+
+void StateFiles::load(const TakeRow& row, const TakeKey& key) {
+    census_.clear();
+    is_counted_ = false;
+    load_rows(chain_.files(), census_, row, key);
+    note_counted();
+}
+
+void StateFiles::count_rows() {
+    if (is_counted_) return;
+    census_.clear();
+    for (MergedRows rows(chain_.files(), MergedRows::Gone::skipped); !rows.has_ended(); rows.next())
+        census_.note_first(rows.row());
+    note_counted();
+}
+
+// The globals and the end of the file take some room, too.
+void StateFiles::note_counted() {
+    is_counted_ = true;
+    live_bytes_ = census_.bytes() + RowCensus::unit_bytes;
+}
+
+bool StateFiles::go_back(statemachine::Revision log_oldest, statemachine::Revision log_last) {
+    std::size_t count = 0;
+    {
+        const RowFiles files = chain_.files();
+        while (count < files.size() && has_sound_blocks(*files[count])) ++count;
+        if (count == 0 || (count == files.size() && !chain_.damage())) return false;
+        if (files[count - 1]->ending().globals.applied + 1 < log_oldest ||
+            files.back()->ending().globals.applied > log_last) {
+            return false;
+        }
+    }
+    chain_.cut_back(count);
+    return true;
+}
+
+// ---- Commits ------------------------------------------------------------------------------------
+
+void StateFiles::commit(std::span<const statemachine::Row> rows,
+                        const statemachine::Globals& globals, const Between& between) {
+    chain_.sweep();
+    count_rows();
+    keep_pace(between);
+    const RowFiles files = chain_.files();
+    const std::uint64_t number = files.empty() ? 1 : files.back()->commits().last + 1;
+    const FileEnding ending{globals, files.empty() ? 0 : files.back()->ending().replaced};
+    try {
+        write({number, number}, rows, ending, between);
+    } catch (const DiskError& error) {
+        if (!error.is_for_want_of_room()) throw;
+        lacks_room_ = true;
+        throw;
+    }
+    if (merge_ == nullptr) return;
+    ++merge_->commits_beside;
+    merge_->bytes_beside += chain_.files().back()->bytes();
+}
+
+void StateFiles::replace(std::span<const statemachine::Row> rows,
+                         const statemachine::Globals& globals) {
+    end_merge();
+    chain_.sweep();
+    census_.clear();
+    const std::uint64_t last = chain_.is_empty() ? 0 : chain_.files().back()->commits().last;
+    write({1, last + 1}, rows, {globals, globals.applied}, [] {});
+}
+
+void StateFiles::write(Commits commits, std::span<const statemachine::Row> rows, FileEnding ending,
+                       const Between& between) {
+    RowDraft draft(folder_, seal_, commits);
+    for (std::size_t at = 0; at < rows.size(); ++at) {
+        prefetch_rows(rows.subspan(at));
+        const auto& [key, value] = rows[at];
+        const bool is_gone = std::holds_alternative<std::monostate>(value);
+        census_.note(is_gone ? draft.add(key, std::nullopt) : draft.add(key, proto::encode(value)));
+        if (at % rows_between_calls == 0) between();
+    }
+    chain_.add(draft.finish(std::move(ending)));
+    note_counted();
+}
+
+std::optional<StorageError> StateFiles::take_over(StateReader& state,
+                                                  statemachine::Revision replaced,
+                                                  const std::stop_token& stop,
+                                                  const Between& between) {
+    chain_.sweep();
+    census_.clear();
+    is_counted_ = false;
+    RowDraft draft(folder_, seal_, {1, 1});
+    for (statemachine::RowKey after; !stop.stop_requested(); between()) {
+        const auto piece = state.read(after, proto::snapshot_chunk_bytes);
+        if (!piece) return piece.error();
+        for (const auto& row : piece->rows) census_.note_first(draft.add(row.key, row.value));
+        if (!piece->last) {
+            after = piece->rows.back().key;
+            continue;
+        }
+        auto file = draft.finish({state.globals(), replaced});
+        if (file->is_removed()) break;
+        note_counted();
+        chain_.add(std::move(file));
+        break;
+    }
+    return std::nullopt;
+}
+
+// ---- Merges -------------------------------------------------------------------------------------
+
+std::vector<std::uint64_t> StateFiles::sizes() const {
+    std::vector<std::uint64_t> sizes;
+    for (const auto& file : chain_.files()) sizes.push_back(file->bytes());
+    return sizes;
+}
+
+MergePlan StateFiles::plan_for(std::span<const std::uint64_t> sizes) const {
+    return {.file_bytes = sizes, .live_bytes = live_bytes_, .room_bytes = room_bytes_};
+}
+
+bool StateFiles::wants_tidying() const {
+    if (merge_ != nullptr || chain_.needs_sweeping()) return true;
+    const auto all = sizes();
+    const MergePlan plan = plan_for(all);
+    return Clock::now() >= no_merge_before_ && (plan.merges_all() || plan.newest_merged() != 0);
+}
+
+void StateFiles::tidy(const Between& between) {
+    chain_.sweep();
+    count_rows();
+    begin_merge(false);
+    if (merge_ != nullptr) merge_up_to(merge_->rows.bytes_passed() + merge_step_bytes, between);
+}
+
+// Where commits leave no time for tidy(), each does its share first. After a commit that found no
+// room, only a whole merge can make some.
+void StateFiles::keep_pace(const Between& between) {
+    const bool lacks_room = std::exchange(lacks_room_, false);
+    begin_merge(lacks_room);
+    if (merge_ == nullptr) return;
+    const std::uint64_t due = plan_for({}).bytes_due(bytes_of_all(merge_->rows.files()),
+                                                     merge_->commits_beside, merge_->bytes_beside);
+    merge_up_to(lacks_room ? std::numeric_limits<std::uint64_t>::max() : due, between);
+}
+
+void StateFiles::begin_merge(bool lacks_room) {
+    if (merge_ != nullptr || Clock::now() < no_merge_before_) return;
+    const auto all = sizes();
+    MergePlan plan = plan_for(all);
+    if (lacks_room) plan.room_bytes = 0;
+    const bool is_all_due = plan.merges_all();
+    const bool takes_all = is_all_due && folder_.has_room_for(live_bytes_ + live_bytes_ / 32);
+    const auto count = static_cast<std::ptrdiff_t>(takes_all ? all.size() : plan.newest_merged());
+    if (count == 0 && !is_all_due) return;
+    RowFiles files = chain_.files();
+    files.erase(files.begin(), files.end() - count);
+    if (!takes_all && (count == 0 || !folder_.has_room_for(bytes_of_all(files))))
+        return put_merges_off({});
+    const auto began = Clock::now();
+    try {
+        merge_ = std::make_unique<Merge>(folder_, seal_, files);
+    } catch (const DiskError& error) {
+        if (!error.is_for_want_of_room()) throw;
+        put_merges_off(Clock::now() - began);
+    }
+}
+
+void StateFiles::merge_up_to(std::uint64_t bytes, const Between& between) {
+    const auto began = merge_->began;
+    try {
+        MergedRows& rows = merge_->rows;
+        for (std::size_t count = 0; !rows.has_ended(); rows.next()) {
+            if (rows.bytes_passed() >= bytes) return;
+            merge_->draft.add(rows.row());
+            if (++count % rows_between_calls == 0) between();
+        }
+        auto file = merge_->draft.finish(rows.files().back()->ending());
+        end_merge();
+        if (file->is_removed()) return put_merges_off(Clock::now() - began);
+        chain_.add(std::move(file));
+    } catch (const DiskError& error) {
+        end_merge();
+        if (!error.is_for_want_of_room()) throw;
+        put_merges_off(Clock::now() - began);
+    }
+    chain_.sweep();
+}
+
+void StateFiles::end_merge() {
+    if (std::exchange(merge_, nullptr) != nullptr) folder_.refill_reserve();
+}
+
+// Merges that are tried in vain take a fifth of the time at most.
+void StateFiles::put_merges_off(Clock::duration spent) {
+    no_merge_before_ = Clock::now() + std::chrono::seconds(1) + 4 * spent;
+}
+
+}  // namespace gavel::persistence

@@ -1,0 +1,88 @@
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <cstdint>
+#include <filesystem>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <span>
+#include <stop_token>
+#include <vector>
+
+#include "persistence/identity.h"
+#include "persistence/merge_plan.h"
+#include "persistence/row_census.h"
+#include "persistence/row_chain.h"
+#include "persistence/state_reader.h"
+
+namespace gavel::persistence {
+
+// The state in files of rows. Each commit is a file, and merges keep the files few and small.
+//
+// The writer of the commits does the merges, too, in steps between them. So a merge cannot fall
+// behind. A call that fails throws a DiskError or a DamagedFile, and may be made again.
+class StateFiles {
+public:
+    using Between = std::function<void()>;  // Called after some rows, again and again.
+
+    StateFiles(const std::filesystem::path& place, const Identity& owner, std::uint64_t room_bytes);
+
+    // By the writer.
+    void load(const TakeRow& row, const TakeKey& key);
+    void commit(std::span<const statemachine::Row> rows, const statemachine::Globals& globals,
+                const Between& between);
+    void replace(std::span<const statemachine::Row> rows, const statemachine::Globals& globals);
+    // The first file. It gives up at a stop.
+    std::optional<StorageError> take_over(StateReader& state, statemachine::Revision replaced,
+                                          const std::stop_token& stop, const Between& between);
+    bool wants_tidying() const;
+    void tidy(const Between& between);
+    // As StateStore::go_back().
+    bool go_back(statemachine::Revision log_oldest, statemachine::Revision log_last);
+
+    // From any thread.
+    const RowChain& chain() const { return chain_; }
+    RowFolder& folder() { return folder_; }
+    std::uint64_t live_bytes() const { return live_bytes_; }
+    std::uint64_t file_bytes() const { return folder_.draft_bytes() + chain_.bytes(); }
+    void set_room(std::uint64_t bytes) { room_bytes_ = bytes; }
+
+private:
+    using Clock = std::chrono::steady_clock;
+    struct Merge {
+        Merge(RowFolder& folder, const Seal& seal, const RowFiles& files);
+
+        MergedRows rows;
+        RowDraft draft;
+        Clock::time_point began = Clock::now();
+        std::uint64_t commits_beside = 0;  // Since it began.
+        std::uint64_t bytes_beside = 0;
+    };
+
+    void write(Commits commits, std::span<const statemachine::Row> rows, FileEnding ending,
+               const Between& between);
+    void count_rows();
+    void note_counted();
+    std::vector<std::uint64_t> sizes() const;
+    MergePlan plan_for(std::span<const std::uint64_t> sizes) const;
+    void begin_merge(bool lacks_room);
+    void merge_up_to(std::uint64_t bytes, const Between& between);
+    void keep_pace(const Between& between);
+    void end_merge();
+    void put_merges_off(Clock::duration spent);
+
+    RowFolder folder_;
+    const Seal seal_;
+    RowChain chain_;
+    RowCensus census_;
+    bool is_counted_ = false;
+    std::unique_ptr<Merge> merge_;
+    bool lacks_room_ = false;              // The last try of a commit found none.
+    Clock::time_point no_merge_before_{};  // The last one found no room.
+    std::atomic<std::uint64_t> room_bytes_;
+    std::atomic<std::uint64_t> live_bytes_;
+};
+
+}  // namespace gavel::persistence

@@ -1,0 +1,180 @@
+"""The state in files of rows: its merges, its damage, and the way there from LMDB's tables."""
+import shutil
+import signal
+
+from asking import await_that
+from calls import fail_each_call, outlive
+from levels import NEWEST
+from parts import Run
+from rig import MIB, Cluster, Member
+
+
+def flip_a_bit(run: Run, member: Member, which: int) -> str:
+    file = member.row_files()[which]
+    content = bytearray(file.read_bytes())
+    content[run.chance.randrange(len(content))] ^= 1 << run.chance.randrange(8)
+    file.write_bytes(content)
+    return file.name
+
+
+def commit(member: Member) -> None:
+    """A backup makes it write its state. It may end meanwhile."""
+    member.ask('GET', '/v1/backup')
+
+
+def has_moved(member: Member) -> bool:
+    return bool(member.row_files()) and (member.directory / 'state/data.mdb').stat().st_size < MIB
+
+
+def await_files(member: Member) -> None:
+    await_that('the state is in files', lambda: has_moved(member))
+
+
+def test_each_call_of_commits_and_a_merge_fails(run: Run) -> None:
+    def life(_: Run, call: int, how: str) -> bool:
+        with Cluster(run, 1, seam=True) as cluster:
+            member, = cluster.members
+            cluster.start()
+            await_files(member)
+            member.seam.arm(call, how, ':root%data%state')
+            for number in range(13):
+                if member.runs():
+                    cluster.put(f'k{number % 3}', MIB // 2 if number == 1 else 16)
+                    commit(member)
+            await_that('files are merged', lambda: not member.runs() or len(member.row_files()) < 13)
+            return outlive(cluster, member, how)
+
+    fail_each_call(run, life, 3)
+
+
+def test_each_call_of_the_move_from_tables_fails(run: Run) -> None:
+    def life(_: Run, call: int, how: str) -> bool:
+        with Cluster(run, 1, seam=True) as cluster:
+            member, = cluster.members
+            cluster.start_in_tables()
+            for number in range(3):
+                cluster.write(f'k{number}', MIB)
+            commit(member)
+            member.seam.arm(call, how, ':root%data%state')
+            member.ask('POST', '/v1/upgrade')
+            await_that('it has moved or failed', lambda: member.seam.fired() or has_moved(member))
+            fired = outlive(cluster, member, how)
+            await_that('it rises', lambda: member.ask('POST', '/v1/upgrade').ok)
+            await_that('it has moved', lambda: has_moved(member))
+            cluster.lose_power()
+            cluster.start()
+            cluster.expect_whole()
+            return fired
+
+    fail_each_call(run, life, 2)
+
+
+def test_three_members_move_under_load_and_lose_power(run: Run) -> None:
+    with Cluster(run, seam=True) as cluster:
+        cluster.start_in_tables()
+        for number in range(20):
+            cluster.write(f'large/{number}', MIB // 2)
+        await_that('it rises', lambda: cluster.members[0].ask('POST', '/v1/upgrade').ok)
+
+        await_that('all have moved', lambda: cluster.put(f'k{len(cluster.written)}').ok
+                   and all(has_moved(each) for each in cluster.members))
+
+        cluster.lose_power()
+        cluster.start()
+        cluster.expect_whole()
+        for member in cluster.members:
+            assert member.status()['format_level'] == NEWEST
+            assert member.log().count('the state has moved to files') == 1
+
+
+def test_a_start_goes_back_before_a_damaged_file_while_the_log_reaches_there(run: Run) -> None:
+    with Cluster(run, 1) as cluster:
+        member, = cluster.members
+        cluster.start()
+        await_files(member)
+        for number in range(20 if run.long else 4):
+            cluster.write(f'k{number}')
+            assert member.stop() == 0
+            name = flip_a_bit(run, member, -1)
+
+            cluster.start()
+
+            cluster.expect_whole()
+            assert f'file {name} is damaged' in member.log().rpartition('goes back to older files')[2]
+
+
+def test_a_start_refuses_a_damaged_file_that_the_log_cannot_make_up_for(run: Run) -> None:
+    with Cluster(run, options=['--log-map-size=16MiB']) as cluster:
+        cluster.start()
+        member = cluster.members[2]
+        for number in range(24):
+            cluster.write(f'k{number}', MIB, member)
+        assert member.stop() == 0
+        sound = cluster.folder / 'sound'
+        shutil.copytree(member.directory, sound)
+        for which in range(min(2, len(member.row_files()))):
+            shutil.copytree(sound, member.directory, dirs_exist_ok=True)
+            files = member.row_files()
+            name = flip_a_bit(run, member, which)
+
+            member.start()
+
+            assert member.wait() == 1 and f'file {name} is damaged' in member.log().splitlines()[-1]
+            assert member.row_files() == files
+        cluster.replace(member)
+        cluster.expect_whole()
+
+
+def test_a_damaged_file_spoils_no_backup(run: Run) -> None:
+    with Cluster(run, 1) as cluster:
+        member, = cluster.members
+        cluster.start()
+        await_files(member)
+        cluster.write('k', 1_000)
+        assert member.ask('GET', '/v1/backup').ok
+        with open(member.row_files()[-1], 'r+b') as file:
+            file.write(b'\xff')
+
+        assert not member.ask('GET', '/v1/backup').ok
+
+        await_that('the cause is logged', lambda: '.rows is damaged' in member.log())
+
+
+def stall_an_installation(cluster: Cluster) -> Member:
+    cluster.start()
+    away = cluster.members[2]
+    cluster.write('before', through=away)
+    await_files(away)
+    assert away.stop() == 0
+    for number in range(24):  # More than the log holds.
+        cluster.write(f'k{number}', MIB)
+    away.seam.arm(1, 'stall-alone', 'sync:root%data%state%1-')
+    away.start()
+    await_that('the installation stalls', away.seam.fired)
+    assert 'installing a snapshot' in away.log() and 'installed a snapshot' not in away.log()
+    return away
+
+
+def test_an_installation_is_finished_before_a_stop(run: Run) -> None:
+    with Cluster(run, options=['--log-map-size=16MiB'], seam=True) as cluster:
+        away = stall_an_installation(cluster)
+
+        away.send(signal.SIGTERM)
+        await_that('it stops', lambda: 'stopping' in away.log().partition('installing a snapshot')[2])
+        away.seam.disarm()
+
+        assert away.wait() == 0 and 'installed a snapshot' in away.log().rpartition('stopping')[2]
+        cluster.start()
+        cluster.expect_whole()
+
+
+def test_an_installation_that_is_cut_short_is_begun_anew(run: Run) -> None:
+    with Cluster(run, options=['--log-map-size=16MiB'], seam=True) as cluster:
+        away = stall_an_installation(cluster)
+
+        away.kill()
+        away.seam.disarm()
+        cluster.start()
+
+        cluster.expect_whole()
+        assert away.metric('gavel_snapshots_installed_total') >= 1

@@ -1,0 +1,477 @@
+// The state from format level 7 on, through the doors of its store.
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <filesystem>
+#include <map>
+#include <optional>
+#include <set>
+#include <stdexcept>
+#include <string>
+#include <vector>
+
+#include "base/prng.h"
+#include "persistence/merge_plan.h"
+#include "persistence/state_store.h"
+#include "proto/codec.h"
+#include "tests/unit/persistence/scratch.h"
+
+namespace gavel::persistence {
+namespace {
+
+using statemachine::Revision;
+using statemachine::RowKey;
+using statemachine::Table;
+using testing::ElementsAre;
+using testing::HasSubstr;
+
+class StateInFiles : public testing::Test {
+protected:
+    using Model = std::map<RowKey, std::string>;
+    // By key, the size of its new value. None: it goes.
+    using Changes = std::map<std::string, std::optional<std::size_t>>;
+
+    void SetUp() override { owner.format_level = statemachine::files_level; }
+
+    StateStore& open() {
+        store_.reset();
+        return store_.emplace(
+            StateStore::open({.folder = folder.path(), .owner = owner, .map_bytes = small_map})
+                .value());
+    }
+    StateStore& store() { return store_ ? *store_ : open(); }
+    void close() { store_.reset(); }
+
+    std::vector<statemachine::Row> rows_for(const Changes& changes) {
+        std::vector<statemachine::Row> rows;
+        ++slot;
+        for (const auto& [key, size] : changes) {
+            statemachine::Row& row = rows.emplace_back(statemachine::Row{{Table::keys, key}});
+            model.erase(row.key);
+            if (!size) continue;
+            row.value = std::make_shared<const statemachine::KeyValue>(statemachine::KeyValue{
+                .key = key, .value = std::string(*size, 'v'), .modified = slot});
+            model[row.key] = proto::encode(row.value);
+        }
+        return rows;
+    }
+    void commit(const Changes& changes) {
+        const auto rows = rows_for(changes);
+        store().commit(rows, {.applied = slot});
+    }
+    void replace(const Changes& changes) {
+        model.clear();
+        const auto rows = rows_for(changes);
+        store().replace(rows, {.applied = slot});
+    }
+    void tidy() {
+        while (store().wants_tidying()) ASSERT_FALSE(store().tidy());
+    }
+
+    static Changes many(std::size_t count, std::optional<std::size_t> size) {
+        Changes changes;
+        for (std::size_t key = 0; key < count; ++key) changes["k" + std::to_string(key)] = size;
+        return changes;
+    }
+
+    static std::string refusal_of(const StateStore& state) {
+        const auto globals = state.load([](const statemachine::Row&) {});
+        return globals ? "" : globals.error().what;
+    }
+    static Model read_whole(StateReader& reader, std::size_t piece_bytes = 100'000) {
+        Model found;
+        for (RowKey after;; after = found.rbegin()->first) {
+            const auto piece = reader.read(after, piece_bytes).value();
+            for (const auto& row : piece.rows) {
+                EXPECT_TRUE(found.empty() || found.rbegin()->first < row.key);
+                found[row.key] = row.value;
+            }
+            if (piece.last) return found;
+        }
+    }
+    void expect_the_model(const StateStore& state) const {
+        Model found;
+        const auto globals = state.load(
+            [&](const statemachine::Row& row) { found[row.key] = proto::encode(row.value); });
+        ASSERT_TRUE(globals) << globals.error().what;
+        EXPECT_EQ(globals->value_or(statemachine::Globals{}).applied, slot);
+        EXPECT_TRUE(found == model) << found.size() << " rows for " << model.size();
+    }
+
+    std::filesystem::path path_of(const std::string& name) const {
+        return folder.path() / "state" / name;
+    }
+    std::set<std::string> names() const {
+        std::set<std::string> found;
+        for (const auto& entry : std::filesystem::directory_iterator(path_of(""))) {
+            const std::string name = entry.path().filename();
+            if (name.find(".rows") != std::string::npos) found.insert(name);
+        }
+        return found;
+    }
+    std::uint64_t bytes_of_files() const {
+        std::uint64_t bytes = 0;
+        for (const auto& name : names()) bytes += std::filesystem::file_size(path_of(name));
+        return bytes;
+    }
+
+    ScratchFolder folder;
+    Identity owner = sample_identity();
+    Model model;
+    Revision slot = 0;
+
+private:
+    std::optional<StateStore> store_;
+};
+
+TEST_F(StateInFiles, ThatIsFreshHoldsNothing) {
+    EXPECT_TRUE(store().is_in_files());
+    EXPECT_FALSE(store().load([](const statemachine::Row&) { FAIL(); }).value());
+    EXPECT_EQ(store().snapshot().value(), nullptr);
+}
+
+TEST_F(StateInFiles, IsItsModelThroughCommitsMergesSnapshotsAndStarts) {
+    Prng prng(7);
+    std::unique_ptr<StateReader> snapshot;
+    Model at_snapshot;
+    Revision replaced = 0;
+    for (int round = 0; round < 400; ++round) {
+        Changes changes;
+        for (auto count = prng.below(prng.chance(10) ? 400 : 8); count > 0; --count) {
+            // Names of which one begins another, with bytes above 127.
+            const std::string key =
+                std::to_string(prng.below(300)) + (prng.chance(30) ? "\xC3\xA4" : "");
+            const std::size_t size = prng.below(prng.chance(2) ? 300'000 : 2'000);
+            changes[key] = prng.chance(30) ? std::nullopt : std::optional(size);
+        }
+        if (prng.chance(2)) {
+            replace(changes);
+            replaced = slot;
+        } else {
+            commit(changes);
+        }
+        if (prng.chance(50)) store().tidy();
+        if (!prng.chance(10)) continue;
+        if (snapshot != nullptr) {
+            ASSERT_TRUE(read_whole(*snapshot, 1 + prng.below(50'000)) == at_snapshot);
+        }
+        snapshot.reset();
+        if (prng.chance(50)) expect_the_model(open());
+        ASSERT_EQ(store().replaced(), replaced);
+        snapshot = store().snapshot().value();
+        at_snapshot = model;
+    }
+    snapshot.reset();
+    close();
+    expect_the_model(StateStore::open_to_read(folder.path()).value());
+}
+
+TEST_F(StateInFiles, GivesASnapshotFromAnyRowOn) {
+    commit(many(500, 1'000));
+    commit({{"k17", std::nullopt}, {"k170", 5}});
+    const auto snapshot = store().snapshot().value();
+
+    for (auto at = model.rbegin(); std::next(at) != model.rend(); ++at) {
+        const auto piece = snapshot->read(std::next(at)->first, 1).value();
+        ASSERT_EQ(piece.rows.size(), 1U);
+        EXPECT_EQ(piece.rows[0].key, at->first);
+        EXPECT_EQ(piece.last, at == model.rbegin());
+    }
+}
+
+TEST_F(StateInFiles, GivesKeysAsViewsThatOutlastTheirBlocks) {
+    commit(many(6'000, 1'000));
+    std::size_t views = 0;
+
+    ASSERT_TRUE(open().load([](const statemachine::Row&) { FAIL(); },
+                            [&](const statemachine::KeyView& key) {
+                                views += key.value == std::string(1'000, 'v') ? 1U : 0U;
+                            }));
+
+    EXPECT_EQ(views, 6'000U);
+}
+
+TEST_F(StateInFiles, WritesLittleForASmallCommit) {
+    commit(many(100, 100'000));
+    const auto large = std::filesystem::last_write_time(path_of("1-1.rows"));
+
+    for (int round = 0; round < 100; ++round) {
+        commit({{"small", 10}});
+        tidy();
+        ASSERT_LE(names().size(), MergePlan::files_max);
+    }
+
+    EXPECT_EQ(std::filesystem::last_write_time(path_of("1-1.rows")), large);
+    expect_the_model(open());
+}
+
+TEST_F(StateInFiles, KeepsARowGoneThroughAMergeOfTheNewerFiles) {
+    commit(many(10, 10'000));
+    commit({{"k3", std::nullopt}});
+    for (std::size_t round = 1; round < MergePlan::files_max; ++round) commit({{"small", 10}});
+
+    tidy();
+
+    EXPECT_THAT(names(), ElementsAre("1-1.rows", "2-13.rows"));
+    expect_the_model(open());
+}
+
+TEST_F(StateInFiles, StaysBoundedThoughCommitsLeaveNoTimeToTidy) {
+    for (int round = 0; round < 40; ++round) {
+        commit(many(20, 100'000));
+        ASSERT_LE(bytes_of_files(), 5 * store().bytes_used());
+    }
+    for (int round = 0; round < 100; ++round) {
+        commit({{"small", 10}});
+        ASSERT_LE(names().size(), MergePlan::files_max + MergePlan::commits_beside_max + 2);
+    }
+    expect_the_model(open());
+}
+
+TEST_F(StateInFiles, CountsTheRowsThatAreThereAndGivesTheRoomOfOthersBack) {
+    commit(many(50'000, 200));
+    const auto bytes = static_cast<double>(bytes_of_files());
+    const std::uint64_t counted = store().bytes_used();
+    EXPECT_NEAR(static_cast<double>(counted), bytes, bytes / 20);
+    commit(many(50'000, 200));
+    EXPECT_EQ(store().bytes_used(), counted);
+    expect_the_model(open());
+    EXPECT_EQ(store().bytes_used(), counted);
+
+    commit(many(50'000, std::nullopt));
+
+    EXPECT_LT(store().bytes_used(), 10'000U);
+    tidy();
+    EXPECT_LT(bytes_of_files(), 1'000U);
+}
+
+TEST_F(StateInFiles, KeepsAndCountsWhatASnapshotReads) {
+    commit(many(20, 100'000));
+    auto snapshot = store().snapshot().value();
+    const Model before = model;
+    const std::uint64_t bytes = bytes_of_files();
+
+    replace({{"other", 1}});
+    tidy();
+
+    EXPECT_THAT(names(), ElementsAre("1-2.rows"));
+    EXPECT_EQ(store().bytes_held(), bytes);
+    EXPECT_GT(store().look().space.file_bytes, bytes);
+    EXPECT_FALSE(store().look().lost_a_file);
+    EXPECT_TRUE(read_whole(*snapshot) == before);
+    snapshot.reset();
+    tidy();
+    EXPECT_EQ(store().bytes_held(), 0U);
+    EXPECT_LT(store().look().space.file_bytes, 10'000U);
+}
+
+TEST_F(StateInFiles, IgnoresAndThenRemovesWhatACrashLeftOfAMerge) {
+    commit(many(20, 100'000));
+    const std::string merged_away = file_bytes(path_of("1-1.rows"));
+    commit(many(20, std::nullopt));
+    tidy();
+    close();
+    write_file(path_of("1-1.rows"), merged_away);
+    write_file(path_of("3-3.rows.new"), "torn");
+    write_file(path_of("notes.rows"), "not ours");
+
+    expect_the_model(open());
+    EXPECT_EQ(names().size(), 4U) << "a start that may yet be refused removes nothing";
+    tidy();
+
+    EXPECT_THAT(names(), ElementsAre("1-2.rows", "notes.rows"));
+}
+
+TEST_F(StateInFiles, NoticesEachDamagedByteAndEachShorterFile) {
+    commit({{"a", 3}, {"b", std::nullopt}});
+    close();
+    const std::string sound = file_bytes(path_of("1-1.rows"));
+
+    for (std::size_t at = 0; at < sound.size(); ++at) {
+        std::string flipped = sound;
+        flipped[at] = static_cast<char>(flipped[at] ^ 0x10);
+        for (const std::string& damaged : {flipped, sound.substr(0, at)}) {
+            write_file(path_of("1-1.rows"), damaged);
+            const auto state = StateStore::open_to_read(folder.path()).value();
+            ASSERT_THAT(refusal_of(state), HasSubstr("file 1-1.rows is damaged")) << at;
+            const auto snapshot = state.snapshot();
+            ASSERT_TRUE(!snapshot || !(*snapshot)->read({}, 1'000)) << at;
+        }
+    }
+}
+
+TEST_F(StateInFiles, RefusesAFileUnderAnotherNameOrOfAnotherMember) {
+    commit({{"a", 1}});
+    commit({{"a", 2}});
+    const std::string first = file_bytes(path_of("1-1.rows"));
+    write_file(path_of("2-2.rows"), first);
+    EXPECT_THAT(refusal_of(open()), HasSubstr("file 2-2.rows is damaged"));
+
+    close();
+    std::filesystem::remove_all(path_of(""));
+    ++owner.incarnation;
+    open();
+    write_file(path_of("1-1.rows"), first);
+    EXPECT_THAT(refusal_of(open()), HasSubstr("file 1-1.rows is damaged"));
+}
+
+TEST_F(StateInFiles, GoesBackBeforeADamagedFileOnlyIfTheLogHoldsTheRest) {
+    commit({{"a", 1}});
+    const Model first = model;
+    commit({{"marked", 1}});
+    commit({{"c", 1}});
+    EXPECT_FALSE(store().go_back(1, 3)) << "nothing is damaged";
+    std::string bytes = file_bytes(path_of("2-2.rows"));
+    bytes[bytes.find("marked")] = 'b';
+    write_file(path_of("2-2.rows"), bytes);
+
+    EXPECT_FALSE(open().go_back(3, 3)) << "the log is cut";
+    EXPECT_FALSE(store().go_back(2, 2)) << "the log ends before the state";
+    EXPECT_EQ(names().size(), 3U);
+    ASSERT_TRUE(store().go_back(2, 3));
+
+    model = first;
+    slot = 1;
+    expect_the_model(store());
+    EXPECT_THAT(names(), ElementsAre("1-1.rows"));
+}
+
+TEST_F(StateInFiles, GoesBackBeforeAMissingFile) {
+    commit({{"a", 1}});
+    const Model first = model;
+    commit({{"b", 1}});
+    commit({{"c", 1}});
+    std::filesystem::remove(path_of("2-2.rows"));
+    EXPECT_TRUE(store().look().lost_a_file);
+    EXPECT_THAT(refusal_of(open()), HasSubstr("file before 3-3.rows is missing"));
+
+    ASSERT_TRUE(store().go_back(1, 3));
+
+    model = first;
+    slot = 1;
+    commit({{"d", 1}});
+    expect_the_model(open());
+}
+
+TEST_F(StateInFiles, DoesNotGoBackBeforeItsFirstFile) {
+    commit({{"marked", 1}});
+    ASSERT_GT(flip(path_of("1-1.rows"), "marked"), 0U);
+
+    EXPECT_FALSE(open().go_back(1, 1));
+}
+
+TEST_F(StateInFiles, EndsTheProcessWhenAMergeMeetsDamage) {
+    commit(many(20, 100'000));
+    commit(many(20, 1));
+    ASSERT_GT(flip(path_of("1-1.rows"), "k19"), 0U);
+
+    EXPECT_EXIT(tidy(), testing::ExitedWithCode(70), "file 1-1.rows is damaged");
+}
+
+TEST_F(StateInFiles, GivesABackupAfterItsFolderWasRemoved) {
+    commit({{"a", 1}});
+    std::filesystem::remove_all(path_of(""));
+
+    commit({{"b", 1}});
+
+    EXPECT_TRUE(store().look().lost_a_file);
+    EXPECT_TRUE(read_whole(*store().snapshot().value()) == model);
+}
+
+class StateOnItsWayToFiles : public StateInFiles {
+protected:
+    void SetUp() override {
+        replace(many(30, 100'000));
+        commit({{"k1", std::nullopt}, {"more", 7}});
+        ASSERT_FALSE(store().wants_tidying());
+        store().mark(statemachine::files_level);
+    }
+
+    std::uintmax_t bytes_of_tables() const {
+        return std::filesystem::file_size(path_of("data.mdb"));
+    }
+};
+
+TEST_F(StateOnItsWayToFiles, KeepsRowsMarkAndOriginAndFreesItsTables) {
+    commit({{"after the mark", 1}});
+    EXPECT_FALSE(store().is_in_files());
+
+    tidy();
+
+    EXPECT_THAT(names(), ElementsAre("1-1.rows"));
+    EXPECT_LT(bytes_of_tables(), 1U << 20U);
+    EXPECT_FALSE(store().look().lost_a_file);
+    commit({{"k2", std::nullopt}});
+    expect_the_model(open());
+    EXPECT_EQ(store().replaced(), 1U);
+    EXPECT_EQ(store().marked(), statemachine::files_level);
+}
+
+TEST_F(StateOnItsWayToFiles, StaysInItsTablesAtAStop) {
+    std::stop_source stop;
+
+    EXPECT_FALSE(store().tidy(stop.get_token(), [&] { stop.request_stop(); }));
+
+    EXPECT_THAT(names(), ElementsAre());
+    EXPECT_FALSE(open().is_in_files());
+    expect_the_model(store());
+}
+
+// A crash between the two steps leaves the same.
+TEST_F(StateOnItsWayToFiles, LeavesItsTablesToASnapshotAndIgnoresThem) {
+    auto snapshot = store().snapshot().value();
+    const Model before = model;
+
+    tidy();
+    commit({{"k2", std::nullopt}});
+
+    EXPECT_TRUE(read_whole(*snapshot) == before);
+    EXPECT_GT(store().bytes_held(), 2'000'000U);
+    snapshot.reset();
+    expect_the_model(open());
+    EXPECT_GT(bytes_of_tables(), 2'000'000U);
+    tidy();
+    EXPECT_LT(bytes_of_tables(), 1U << 20U);
+}
+
+TEST_F(StateOnItsWayToFiles, StaysInItsTablesWhenARowIsDamaged) {
+    ASSERT_GT(flip(path_of("data.mdb"), "vvvvvvv"), 0U);
+
+    EXPECT_THAT(store().tidy().value_or(StorageError{}).what, HasSubstr("is damaged"));
+
+    EXPECT_FALSE(store().is_in_files());
+    EXPECT_FALSE(store().wants_tidying());
+}
+
+TEST(MergePlan, AllowsLessThatIsStaleWhereRoomIsShort) {
+    const auto allowed = [](std::uint64_t room_mib) {
+        return MergePlan{.live_bytes = 80U << 20U, .room_bytes = room_mib << 20U}
+                   .stale_bytes_max() >>
+               20U;
+    };
+    EXPECT_EQ(allowed(10'000), 80U);
+    EXPECT_EQ(allowed(200), 20U);
+    EXPECT_EQ(allowed(100), 10U);
+}
+
+TEST(MergePlan, WritesEachRowOfAGrowingStateAFewTimes) {
+    constexpr std::uint64_t commits = 100'000;
+    std::vector<std::uint64_t> files;
+    std::uint64_t written = 0;
+    for (std::uint64_t commit = 0; commit < commits; ++commit) {
+        files.push_back(1);
+        std::uint64_t merged = 0;
+        for (auto count = MergePlan{.file_bytes = files}.newest_merged(); count > 0; --count) {
+            merged += files.back();
+            files.pop_back();
+        }
+        if (merged != 0) files.push_back(merged);
+        written += merged;
+        ASSERT_LE(files.size(), MergePlan::files_max);
+    }
+    EXPECT_LT(written, 12 * commits);
+}
+
+}  // namespace
+}  // namespace gavel::persistence
