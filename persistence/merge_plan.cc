@@ -5,17 +5,39 @@
 #include <numeric>
 
 namespace gavel::persistence {
+namespace {
+
+constexpr std::uint64_t not_worth_a_merge = 1U << 20U;
+
+}  // namespace
 
 // A merge writes the state once more. Half of the room beyond that is for the commits meanwhile.
 std::uint64_t MergePlan::stale_bytes_max() const {
-    constexpr std::uint64_t not_worth_a_merge = 1U << 20U;
     const std::uint64_t spare = room_bytes - std::min(room_bytes, 2 * live_bytes);
     return std::max(std::clamp(spare / 2, live_bytes / 8, live_bytes), not_worth_a_merge);
 }
 
-bool MergePlan::merges_all() const {
+std::uint64_t MergePlan::stale_bytes() const {
     const auto all = std::accumulate(file_bytes.begin(), file_bytes.end(), std::uint64_t{0});
-    return file_bytes.size() > 1 && all > live_bytes + stale_bytes_max();
+    return file_bytes.size() > 1 ? all - std::min(all, live_bytes) : 0;
+}
+
+// The commit takes its bytes twice: as a file, and in the merge that follows.
+bool MergePlan::must_merge_before(std::uint64_t commit_bytes, std::uint64_t free_bytes) const {
+    return stale_bytes() > std::max(not_worth_a_merge, live_bytes / 64) &&
+           free_bytes < bytes_to_merge_all() + live_bytes / 16 + 2 * commit_bytes;
+}
+
+std::size_t MergePlan::newest_fitting(std::uint64_t free_bytes) const {
+    std::size_t merged = 0;
+    std::uint64_t newer = 0;
+    for (std::size_t count = 1; count < file_bytes.size(); ++count) {
+        const std::uint64_t bytes = file_bytes[file_bytes.size() - count];
+        if (newer + bytes > free_bytes / 4 * 3) break;
+        if (newer >= std::max(bytes / 4, not_worth_a_merge)) merged = count;
+        newer += bytes;
+    }
+    return merged;
 }
 
 // A file is written again only with as much that is newer, so each row is written a few times.

@@ -18,9 +18,17 @@ struct MergePlan {
 
     // What the files may hold beside the rows that are there.
     std::uint64_t stale_bytes_max() const;
-    bool merges_all() const;
+    std::uint64_t stale_bytes() const;
+    bool merges_all() const { return stale_bytes() > stale_bytes_max(); }
     // Otherwise so many of the newest files, so that they stay few. 0: none.
     std::size_t newest_merged() const;
+    // The same where a merge of all is due and does not fit: rows that change often stand in the
+    // newest files, so these are mostly stale.
+    std::size_t newest_fitting(std::uint64_t free_bytes) const;
+    // What a merge of all files writes, at most.
+    std::uint64_t bytes_to_merge_all() const { return live_bytes + live_bytes / 32; }
+    // Behind such a commit a merge of all would no longer fit, and no later one either.
+    bool must_merge_before(std::uint64_t commit_bytes, std::uint64_t free_bytes) const;
     // How much of its files a merge must have read, once such commits have followed its beginning.
     std::uint64_t bytes_due(std::uint64_t merged_bytes, std::uint64_t commits,
                             std::uint64_t committed_bytes) const;

@@ -70,7 +70,7 @@ void RowFolder::sync() const {
 
 void RowFolder::write(const Descriptor& file, std::string_view bytes, std::uint64_t at) {
     // The last free blocks are the log's.
-    if (space().free_bytes < reserved_bytes_ + bytes.size()) give(bytes.size());
+    if (free_bytes() < reserved_bytes_ + bytes.size()) give(bytes.size());
     const std::uint64_t all = bytes.size();
     while (!bytes.empty()) {
         const ssize_t written =
@@ -87,20 +87,18 @@ void RowFolder::write(const Descriptor& file, std::string_view bytes, std::uint6
     draft_bytes_ += all;
 }
 
-bool RowFolder::has_room_for(std::uint64_t bytes) const {
-    return space().free_bytes + reserved_bytes_ >= bytes;
-}
-
 void RowFolder::keep_reserve(std::uint64_t bytes, std::uint64_t bytes_max) {
     const std::lock_guard guard(mutex_);
-    const std::uint64_t wanted = std::min({bytes, bytes_max, space().free_bytes / 2});
+    const std::uint64_t wanted = std::min({bytes, bytes_max, free_bytes() / 2});
     if (reserved_bytes_ < wanted / 4 * 3) grow_reserve(wanted);
 }
 
 void RowFolder::refill_reserve() {
     const std::lock_guard guard(mutex_);
-    if (given_bytes_ != 0)
-        grow_reserve(reserved_bytes_ + std::min(given_bytes_, space().free_bytes));
+    const auto left = std::exchange(free_before_giving_, std::nullopt);
+    if (!left) return;
+    const std::uint64_t free = free_bytes();
+    grow_reserve(reserved_bytes_ + std::min(given_bytes_, free - std::min(free, *left)));
 }
 
 // False: it has none.
@@ -109,6 +107,7 @@ bool RowFolder::give(std::uint64_t bytes) {
     const std::lock_guard guard(mutex_);
     const std::uint64_t given = std::min<std::uint64_t>(
         reserved_bytes_, (bytes + block_bytes - 1) / block_bytes * block_bytes);
+    if (given != 0 && !free_before_giving_) free_before_giving_ = free_bytes();
     if (given == 0 || !cut_reserve(reserved_bytes_ - given)) return false;
     given_bytes_ += given;
     return true;
@@ -144,7 +143,18 @@ bool RowFolder::open_reserve() {
     return reserve_.get() >= 0;
 }
 
-Space::OfFile RowFolder::space() const { return space_beside(folder_.get(), reserved_bytes_); }
+// Under the lock, for blocks on their way into the reserve are in neither figure.
+Space::OfFile RowFolder::space() const {
+    const std::lock_guard guard(mutex_);
+    return space_beside(folder_.get(), reserved_bytes_);
+}
+
+std::uint64_t RowFolder::room() const {
+    const Space::OfFile now = space();
+    return now.free_bytes + now.file_bytes;
+}
+
+std::uint64_t RowFolder::free_bytes() const { return space_beside(folder_.get(), 0).free_bytes; }
 
 std::uint64_t RowFolder::device() const { return device_of(folder_.get()); }
 

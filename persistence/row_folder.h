@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -48,7 +49,7 @@ public:
     // Of the writes that went well, until their draft forgets them.
     std::uint64_t draft_bytes() const { return draft_bytes_; }
     void forget_draft(std::uint64_t bytes) { draft_bytes_ -= bytes; }
-    bool has_room_for(std::uint64_t bytes) const;
+    std::uint64_t room() const;  // Free, or in the reserve.
 
     // The reserve is to have so much, but grows only to `bytes_max`, and to half of what is free.
     void keep_reserve(std::uint64_t bytes, std::uint64_t bytes_max);
@@ -60,16 +61,19 @@ public:
     std::uint64_t device() const;
 
 private:
+    std::uint64_t free_bytes() const;
     bool give(std::uint64_t bytes);
     bool cut_reserve(std::uint64_t bytes);
     void grow_reserve(std::uint64_t bytes);
     bool open_reserve();
 
     Descriptor folder_;
-    std::mutex mutex_;  // Guards changes of the reserve.
+    mutable std::mutex mutex_;  // Guards changes of the reserve.
     Descriptor reserve_;
     std::atomic<std::uint64_t> reserved_bytes_ = 0;
     std::uint64_t given_bytes_ = 0;
+    // When it first gave some since the last refill. The log may need so much again.
+    std::optional<std::uint64_t> free_before_giving_;
     std::atomic<std::uint64_t> draft_bytes_ = 0;
 };
 

@@ -17,11 +17,22 @@ namespace {
 
 // A commit waits for one step at most.
 constexpr std::uint64_t merge_step_bytes = 8U << 20U;
+constexpr std::uint64_t to_its_end = std::numeric_limits<std::uint64_t>::max();
 constexpr std::size_t rows_between_calls = 512;
 
 std::uint64_t bytes_of_all(const RowFiles& files) {
     return std::accumulate(files.begin(), files.end(), std::uint64_t{0},
                            [](std::uint64_t sum, const auto& file) { return sum + file->bytes(); });
+}
+
+// About.
+std::uint64_t bytes_to_write(std::span<const statemachine::Row> rows) {
+    std::uint64_t bytes = 0;
+    for (const auto& [key, value] : rows) {
+        bytes += number_bytes + key.key.size();
+        if (!std::holds_alternative<std::monostate>(value)) bytes += proto::encode(value).size();
+    }
+    return bytes;
 }
 
 bool has_sound_blocks(const RowFile& file) {
@@ -70,6 +81,12 @@ void StateFiles::note_counted() {
     live_bytes_ = census_.bytes() + RowCensus::unit_bytes;
 }
 
+// A draft that is finished meanwhile counts twice rather than not at all.
+std::uint64_t StateFiles::file_bytes() const {
+    const std::uint64_t draft_bytes = folder_.draft_bytes();
+    return draft_bytes + chain_.bytes();
+}
+
 bool StateFiles::go_back(statemachine::Revision log_oldest, statemachine::Revision log_last) {
     std::size_t count = 0;
     {
@@ -92,16 +109,11 @@ void StateFiles::commit(std::span<const statemachine::Row> rows,
     chain_.sweep();
     count_rows();
     keep_pace(between);
+    make_room_for(rows, between);
     const RowFiles files = chain_.files();
     const std::uint64_t number = files.empty() ? 1 : files.back()->commits().last + 1;
     const FileEnding ending{globals, files.empty() ? 0 : files.back()->ending().replaced};
-    try {
-        write({number, number}, rows, ending, between);
-    } catch (const DiskError& error) {
-        if (!error.is_for_want_of_room()) throw;
-        lacks_room_ = true;
-        throw;
-    }
+    write({number, number}, rows, ending, between);
     if (merge_ == nullptr) return;
     ++merge_->commits_beside;
     merge_->bytes_beside += chain_.files().back()->bytes();
@@ -181,29 +193,47 @@ void StateFiles::tidy(const Between& between) {
     if (merge_ != nullptr) merge_up_to(merge_->rows.bytes_passed() + merge_step_bytes, between);
 }
 
-// Where commits leave no time for tidy(), each does its share first. After a commit that found no
-// room, only a whole merge can make some.
+// Where commits leave no time for tidy(), each does its share first.
 void StateFiles::keep_pace(const Between& between) {
-    const bool lacks_room = std::exchange(lacks_room_, false);
-    begin_merge(lacks_room);
+    begin_merge(false);
     if (merge_ == nullptr) return;
-    const std::uint64_t due = plan_for({}).bytes_due(bytes_of_all(merge_->rows.files()),
-                                                     merge_->commits_beside, merge_->bytes_beside);
-    merge_up_to(lacks_room ? std::numeric_limits<std::uint64_t>::max() : due, between);
+    merge_up_to(plan_for({}).bytes_due(bytes_of_all(merge_->rows.files()), merge_->commits_beside,
+                                       merge_->bytes_beside),
+                between);
 }
 
-void StateFiles::begin_merge(bool lacks_room) {
-    if (merge_ != nullptr || Clock::now() < no_merge_before_) return;
+// Stale rows that have taken the room of a merge would stay for ever.
+void StateFiles::make_room_for(std::span<const statemachine::Row> rows, const Between& between) {
+    // Commits stay far below this, so on most volumes their rows need not be measured.
+    constexpr std::uint64_t ample_bytes = 8ULL << 30U;
+    const auto is_pressing = [this](std::uint64_t commit_bytes) {
+        return plan_for(sizes()).must_merge_before(commit_bytes,
+                                                   folder_.room() + folder_.draft_bytes());
+    };
+    if (!is_pressing(ample_bytes)) return;
+    const std::uint64_t commit_bytes = bytes_to_write(rows);
+    // One that is under way may be of few files, or lack the latest commits.
+    for (int merges = 0; merges < 2 && is_pressing(commit_bytes); ++merges) {
+        begin_merge(true);
+        if (merge_ != nullptr) merge_up_to(to_its_end, between);
+    }
+}
+
+void StateFiles::begin_merge(bool all_are_due) {
+    if (merge_ != nullptr || (Clock::now() < no_merge_before_ && !all_are_due)) return;
     const auto all = sizes();
-    MergePlan plan = plan_for(all);
-    if (lacks_room) plan.room_bytes = 0;
-    const bool is_all_due = plan.merges_all();
-    const bool takes_all = is_all_due && folder_.has_room_for(live_bytes_ + live_bytes_ / 32);
-    const auto count = static_cast<std::ptrdiff_t>(takes_all ? all.size() : plan.newest_merged());
-    if (count == 0 && !is_all_due) return;
+    const MergePlan plan = plan_for(all);
+    std::size_t count = plan.newest_merged();
+    if (all_are_due || plan.merges_all()) {
+        const std::uint64_t room = folder_.room();
+        count = room >= plan.bytes_to_merge_all() ? all.size()
+                                                  : std::max(count, plan.newest_fitting(room));
+    } else if (count == 0) {
+        return;
+    }
     RowFiles files = chain_.files();
-    files.erase(files.begin(), files.end() - count);
-    if (!takes_all && (count == 0 || !folder_.has_room_for(bytes_of_all(files))))
+    files.erase(files.begin(), files.end() - static_cast<std::ptrdiff_t>(count));
+    if (count == 0 || folder_.room() < std::min(bytes_of_all(files), plan.bytes_to_merge_all()))
         return put_merges_off({});
     const auto began = Clock::now();
     try {

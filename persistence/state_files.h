@@ -46,7 +46,7 @@ public:
     const RowChain& chain() const { return chain_; }
     RowFolder& folder() { return folder_; }
     std::uint64_t live_bytes() const { return live_bytes_; }
-    std::uint64_t file_bytes() const { return folder_.draft_bytes() + chain_.bytes(); }
+    std::uint64_t file_bytes() const;
     void set_room(std::uint64_t bytes) { room_bytes_ = bytes; }
 
 private:
@@ -67,8 +67,9 @@ private:
     void note_counted();
     std::vector<std::uint64_t> sizes() const;
     MergePlan plan_for(std::span<const std::uint64_t> sizes) const;
-    void begin_merge(bool lacks_room);
+    void begin_merge(bool all_are_due);
     void merge_up_to(std::uint64_t bytes, const Between& between);
+    void make_room_for(std::span<const statemachine::Row> rows, const Between& between);
     void keep_pace(const Between& between);
     void end_merge();
     void put_merges_off(Clock::duration spent);
@@ -79,7 +80,6 @@ private:
     RowCensus census_;
     bool is_counted_ = false;
     std::unique_ptr<Merge> merge_;
-    bool lacks_room_ = false;              // The last try of a commit found none.
     Clock::time_point no_merge_before_{};  // The last one found no room.
     std::atomic<std::uint64_t> room_bytes_;
     std::atomic<std::uint64_t> live_bytes_;

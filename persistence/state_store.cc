@@ -179,7 +179,7 @@ std::optional<StorageError> StateStore::tidy(const std::stop_token& stop, const 
 std::optional<StorageError> StateStore::Impl::move_to_files(const std::stop_token& stop,
                                                             const Between& between) {
     // The log goes on growing meanwhile.
-    if (!files->folder().has_room_for(tables->bytes_used() / 4 * 5)) return std::nullopt;
+    if (files->folder().room() < tables->bytes_used() / 4 * 5) return std::nullopt;
     const auto state = tables->snapshot();
     if (!state) return state.error();
     auto error = files->take_over(**state, tables->replaced(), stop, between);

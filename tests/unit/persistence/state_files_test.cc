@@ -455,6 +455,29 @@ TEST(MergePlan, AllowsLessThatIsStaleWhereRoomIsShort) {
     EXPECT_EQ(allowed(100), 10U);
 }
 
+TEST(MergePlan, MergesBeforeACommitTakesTheRoomForIt) {
+    constexpr std::uint64_t mib = 1U << 20U;
+    const std::vector<std::uint64_t> files{64 * mib, 4 * mib};
+    const MergePlan plan{.file_bytes = files, .live_bytes = 64 * mib};
+
+    EXPECT_FALSE(plan.merges_all());
+    EXPECT_FALSE(plan.must_merge_before(4 * mib, 80 * mib));
+    EXPECT_TRUE(plan.must_merge_before(6 * mib, 80 * mib));
+    EXPECT_FALSE(
+        (MergePlan{.file_bytes = files, .live_bytes = 68 * mib}.must_merge_before(6 * mib, 0)))
+        << "nothing is stale";
+}
+
+TEST(MergePlan, TakesTheNewestFilesThatFitWhereAllDoNot) {
+    constexpr std::uint64_t mib = 1U << 20U;
+    const std::vector<std::uint64_t> files{900 * mib, 400 * mib, 40 * mib, 8 * mib, 8 * mib};
+    const MergePlan plan{.file_bytes = files};
+
+    EXPECT_EQ(plan.newest_fitting(800 * mib), 3U);
+    EXPECT_EQ(plan.newest_fitting(40 * mib), 2U);
+    EXPECT_EQ(plan.newest_fitting(20 * mib), 0U);
+}
+
 TEST(MergePlan, WritesEachRowOfAGrowingStateAFewTimes) {
     constexpr std::uint64_t commits = 100'000;
     std::vector<std::uint64_t> files;
