@@ -50,6 +50,7 @@ public:
     bool empty() const { return head_ == nullptr; }
     // Its first bytes are needed soon. Even to ask for its size would wait for them.
     [[gnu::always_inline]] void prefetch() const { gavel::prefetch(head_, 256); }
+    [[gnu::always_inline]] void prefetch_head() const { gavel::prefetch(head_, sizeof(Head)); }
 
     friend bool operator==(const Bytes& a, const Bytes& b) {
         return a.head_ == b.head_ || a.view() == b.view();

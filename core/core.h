@@ -356,6 +356,7 @@ private:
     void take_messages(std::vector<paxos::Envelope>& from, std::vector<Outgoing>& into);
     void begin_executing_anew();
     void execute_some();
+    void look_ahead();
     // False: it is left for the next turn.
     bool execute(const paxos::Chosen& chosen, bool may_wait);
     void note_named_slots();
@@ -477,6 +478,7 @@ private:
     std::size_t chosen_bytes_ = 0;
     std::uint64_t turn_weight_ = 0;
     paxos::Slot announced_{};  // Was known to be chosen when the last turn ended.
+    paxos::Slot expected_{};   // The state machine was told of the commands up to here.
     bool is_executing_ = false;
 
     // Own clients.

@@ -1,10 +1,13 @@
 // Core: what it does with a command that is chosen.
 
+#include <algorithm>
+#include <array>
 #include <utility>
 
 #include "core/core.h"
 #include "core/roster.h"
 #include "core/weight.h"
+#include "proto/codec.h"
 #include "statemachine/repeats.h"
 #include "statemachine/rows.h"
 
@@ -26,6 +29,7 @@ void Core::execute_some() {
         const bool may_wait = chosen_.size() <= limits.unexecuted &&
                               chosen_bytes_ <= limits.unexecuted_bytes && undecodable_.empty();
         if (may_wait && turn_weight_ >= limits.turn_weight) break;
+        if (chosen_.size() > 1 && chosen_.front().slot > expected_) look_ahead();
         paxos::Chosen next = std::move(chosen_.front());
         chosen_.pop_front();
         chosen_bytes_ -= next.value.command.size();
@@ -35,6 +39,17 @@ void Core::execute_some() {
         break;
     }
     is_executing_ = false;
+}
+
+void Core::look_ahead() {
+    std::array<std::string_view, statemachine::Machine::expected_max> keys{};
+    std::size_t count = 0;
+    for (std::size_t at = 0; at < std::min(chosen_.size(), keys.size()); ++at) {
+        expected_ = chosen_[at].slot;
+        keys[count] = proto::key_put_by(chosen_[at].value.command.view());
+        if (!keys[count].empty()) ++count;
+    }
+    machine_.expect(std::span(keys).first(count));
 }
 
 bool Core::execute(const paxos::Chosen& chosen, bool may_wait) {

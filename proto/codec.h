@@ -27,6 +27,8 @@ std::optional<std::string> encode_at(statemachine::FormatLevel level,
 // Refuses what that level lacks, as its programs do.
 Result<statemachine::Entry> decode_entry(
     std::string_view bytes, statemachine::FormatLevel level = statemachine::newest_level);
+// The key of a put, as a hint: nothing is verified. Empty: it is something else.
+std::string_view key_put_by(std::string_view entry);
 // The most that `with_stamp` adds.
 inline constexpr std::size_t stamp_bytes_max = 48;
 // What the leader says, set without decoding the rest: its stamp, whether room is spared, and its

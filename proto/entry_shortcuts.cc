@@ -194,6 +194,17 @@ bool decode_by_shortcut(std::string_view bytes, Entry& into) {
     return stamp && fields.has_read_all();
 }
 
+std::string_view key_put_by(std::string_view entry) {
+    using Schema = schema::Entry;
+    FieldsInOrder fields(entry);
+    fields.number(Schema::kMemberFieldNumber);
+    fields.number(Schema::kBootFieldNumber);
+    fields.number(Schema::kNumberFieldNumber);
+    fields.text(Schema::kIdempotencyFieldNumber);
+    return FieldsInOrder(fields.text(Schema::kPutKeyFieldNumber))
+        .text(schema::PutKey::kKeyFieldNumber);
+}
+
 std::string with_stamp(std::string_view entry, TimeMs stamp, bool spares_room,
                        const std::optional<Reading>& reading) {
     // The stamp is the last field of every entry, and has a fixed size.

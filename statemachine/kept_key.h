@@ -64,6 +64,7 @@ public:
         return labels_->session != 0 ? labels_->session : labels_->marks.holder;
     }
     Ptr<KeyValue> copy() const;
+    [[gnu::always_inline]] void prefetch_value() const { value_.prefetch(); }
 
 private:
     // The size of the name and its bytes follow the object. From here on the size is the sum of two

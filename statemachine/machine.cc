@@ -1,11 +1,13 @@
 #include "statemachine/machine.h"
 
 #include <algorithm>
+#include <array>
 #include <span>
 #include <type_traits>
 #include <utility>
 
 #include "base/invariant.h"
+#include "base/prefetch.h"
 #include "statemachine/access/judge.h"
 #include "statemachine/access/outlaws.h"
 #include "statemachine/access/registry.h"
@@ -509,6 +511,23 @@ Machine& Machine::operator=(Machine&&) noexcept = default;
 
 Applied Machine::apply(Revision slot, const Entry& entry) { return impl_->apply(slot, entry); }
 void Machine::apply_noop(Revision slot) { impl_->advance(slot); }
+
+// Each step follows the pointers that the one before has fetched.
+void Machine::expect(std::span<const std::string_view> keys) const {
+    std::array<const KeptKey*, expected_max> kept{};
+    std::array<const Versions::Record*, expected_max> pasts{};
+    const std::size_t count = std::min(keys.size(), expected_max);
+    for (std::size_t at = 0; at < count; ++at) {
+        kept[at] = impl_->keys_.guess(keys[at]);
+        prefetch(kept[at], sizeof(KeptKey) + keys[at].size());
+        pasts[at] = impl_->versions_.guess(keys[at]);
+        prefetch(pasts[at], sizeof(Versions::Record));
+    }
+    for (std::size_t at = 0; at < count; ++at) {
+        if (kept[at] != nullptr) kept[at]->prefetch_value();
+        if (pasts[at] != nullptr) pasts[at]->prefetch_parts();
+    }
+}
 
 void Machine::load(Row row) { impl_->load(std::move(row)); }
 void Machine::load_key(const KeyView& key) { impl_->load(key); }

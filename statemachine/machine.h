@@ -6,6 +6,7 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -53,6 +54,11 @@ public:
     Applied apply(Revision slot, const Entry& entry);
     // A no-op: only the applied slot moves.
     void apply_noop(Revision slot);
+
+    // Commands for these keys come next, `expected_max` at most. It changes nothing: the processor
+    // fetches what they need all at once, where each would wait for it in turn.
+    static constexpr std::size_t expected_max = 16;
+    void expect(std::span<const std::string_view> keys) const;
 
     // Restores a state from its rows, in any order (sorted by key is fastest), then its globals.
     // False from finish_load: the rows' hash differs from what the globals say, or no commands can

@@ -34,6 +34,14 @@ public:
         return at == shard.end() ? nullptr : &*at;
     }
 
+    // Mostly what find() gives, but it reads no name and so waits less. Only for fetching ahead.
+    const Handle* guess(std::string_view name) const {
+        const Sought sought = seek(name);
+        const Shard& shard = shards_[sought.shard()];
+        const auto at = shard.find(Guessed{sought});
+        return at == shard.end() ? nullptr : &*at;
+    }
+
     // Its name must be new, and stay the same until it is erased.
     void insert(Handle handle) {
         Shard& shard = shards_[seek(NameOf{}(handle)).shard()];
@@ -60,6 +68,7 @@ private:
         // The table itself goes by the highest and the lowest bits.
         std::size_t shard() const { return (hash >> 16U) % shard_count; }
     };
+    struct Guessed : Sought {};
     struct Hash {
         using is_transparent = void;
         using is_avalanching = void;
@@ -71,6 +80,7 @@ private:
         using is_transparent = void;
         static std::string_view of(const Sought& sought) { return sought.name; }
         static std::string_view of(const Handle& handle) { return NameOf{}(handle); }
+        bool operator()(const Guessed&, const Handle&) const { return true; }
         bool operator()(const auto& one, const auto& other) const { return of(one) == of(other); }
     };
     using Shard = boost::unordered_flat_set<Handle, Hash, HaveOneName>;

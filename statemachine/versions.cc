@@ -173,6 +173,27 @@ void Versions::forget_next(Step& step) {
     Record& record = *turns_.front().record;
     invariant(record.past.front().turn == turns_.begin(), "a past is forgotten from its beginning");
     forget_first(step, record);
+    prefetch_next_turns();
+}
+
+// The oldest pieces have long left the cache, and each is five pointers deep. So each call follows
+// one more pointer of each of the next five.
+[[gnu::always_inline]] inline void Versions::prefetch_next_turns() const {
+    constexpr std::size_t depth = 6;
+    if (turns_.size() < depth) return;
+    const auto old_value = [](const Turn& turn) {
+        return std::get_if<Ptr<KeyValue>>(&turn.record->past.front().version->change);
+    };
+    auto turn = turns_.begin();
+    if (const auto* value = old_value(*turn)) {
+        prefetch((*value)->key.data(), 1);
+        (*value)->value.prefetch_head();
+    }
+    if (const auto* value = old_value(*++turn)) prefetch_shared(*value);
+    prefetch_shared((++turn)->record->past.front().version);
+    (++turn)->record->prefetch_parts();
+    prefetch((++turn)->record, sizeof(Record));
+    prefetch(&*++turn, sizeof(Turn));
 }
 
 void Versions::forget_first(Step& step, Record& record) {

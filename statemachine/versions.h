@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/invariant.h"
+#include "base/prefetch.h"
 #include "statemachine/limits.h"
 #include "statemachine/name_index.h"
 #include "statemachine/past.h"
@@ -49,6 +50,12 @@ public:
         std::string key{};
         Past past{};
         bool ends_in_deletion{};
+
+        [[gnu::always_inline]] void prefetch_parts() const {
+            prefetch(key.data(), 1);
+            prefetch(&past.front(), 1);
+            prefetch(&past.back(), 2 * sizeof(Piece));
+        }
     };
 
     explicit Versions(const Limits& limits) : limits_(limits) {
@@ -79,6 +86,11 @@ public:
 
     // Null: nothing is kept of that key's past.
     const Past* find(std::string_view key) const;
+    // As NameIndex::guess().
+    const Record* guess(std::string_view key) const {
+        const auto* found = records_.guess(key);
+        return found != nullptr ? found->get() : nullptr;
+    }
     struct Named {
         std::string_view key{};
         const Past* past{};
@@ -110,6 +122,7 @@ private:
     void put_in_order();
     void forget_first(Step& step, Record& record);
     void forget_next(Step& step);
+    void prefetch_next_turns() const;
 
     const Limits& limits_;
     NameIndex<std::unique_ptr<Record>, NameOfRecord> records_;

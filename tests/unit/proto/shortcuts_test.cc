@@ -152,9 +152,12 @@ TEST(Shortcuts, ReadOnlyEntriesThatTheSchemaReadsAlike) {
     int taken = 0;
     for (int i = 0; i < 100'000; ++i) {
         const std::string bytes = forms.perhaps_damaged(encode_by_schema(forms.entry()));
+        const std::string_view hinted = key_put_by(bytes);
         statemachine::Entry entry;
         if (!decode_by_shortcut(bytes, entry)) continue;
         ++taken;
+        const auto* put = std::get_if<statemachine::PutKey>(&entry.command);
+        ASSERT_EQ(hinted, put != nullptr ? put->key : "") << i;
         const auto expected = decode_entry_by_schema(bytes);
         ASSERT_TRUE(expected && *expected == entry) << i;
     }
