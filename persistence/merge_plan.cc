@@ -28,6 +28,14 @@ bool MergePlan::must_merge_before(std::uint64_t commit_bytes, std::uint64_t free
            free_bytes < bytes_to_merge_all() + live_bytes / 16 + 2 * commit_bytes;
 }
 
+std::uint64_t MergePlan::bytes_beside_snapshots() const {
+    const std::uint64_t may_be_held = (room_bytes - std::min(room_bytes, live_bytes)) / 2;
+    const bool waits =
+        has_snapshots && stale_bytes() <= may_be_held && live_bytes + stale_bytes() > may_be_held;
+    return waits ? std::max(may_be_held / 2, not_worth_a_merge)
+                 : std::numeric_limits<std::uint64_t>::max();
+}
+
 std::size_t MergePlan::newest_fitting(std::uint64_t free_bytes) const {
     std::size_t merged = 0;
     std::uint64_t newer = 0;
@@ -41,13 +49,14 @@ std::size_t MergePlan::newest_fitting(std::uint64_t free_bytes) const {
 }
 
 // A file is written again only with as much that is newer, so each row is written a few times.
-std::size_t MergePlan::newest_merged() const {
+std::size_t MergePlan::newest_merged(std::uint64_t free_bytes) const {
     if (file_bytes.size() <= files_max) return 0;
-    std::size_t merged = 2;
+    std::size_t merged = 0;
     std::uint64_t newer = 0;
     for (std::size_t count = 1; count <= file_bytes.size(); ++count) {
         const std::uint64_t bytes = file_bytes[file_bytes.size() - count];
-        if (bytes <= newer) merged = std::max(merged, count);
+        if (newer + bytes > free_bytes) break;
+        if (count == 2 || (count > 2 && bytes <= newer)) merged = count;
         newer += bytes;
     }
     return merged;

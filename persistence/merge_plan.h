@@ -15,13 +15,18 @@ struct MergePlan {
     std::span<const std::uint64_t> file_bytes{};  // The oldest first.
     std::uint64_t live_bytes{};                   // Of the rows that are there.
     std::uint64_t room_bytes{};                   // For all files, a merged one included.
+    bool has_snapshots{};
 
     // What the files may hold beside the rows that are there.
     std::uint64_t stale_bytes_max() const;
     std::uint64_t stale_bytes() const;
     bool merges_all() const { return stale_bytes() > stale_bytes_max(); }
-    // Otherwise so many of the newest files, so that they stay few. 0: none.
-    std::size_t newest_merged() const;
+    // The most that a merge may take of the files now. A snapshot keeps the files that it reads,
+    // and is cut when they fill half of what the state leaves. So large merges wait for it, for a
+    // while.
+    std::uint64_t bytes_beside_snapshots() const;
+    // So many of the newest files, so that they stay few. 0: none.
+    std::size_t newest_merged(std::uint64_t free_bytes) const;
     // The same where a merge of all is due and does not fit: rows that change often stand in the
     // newest files, so these are mostly stale.
     std::size_t newest_fitting(std::uint64_t free_bytes) const;

@@ -118,12 +118,8 @@ void RowChain::sweep() {
     std::erase(replaced_, nullptr);
     lock.unlock();
     unread.clear();
-    // The volume shows the blocks as free only after a sync. Until then it would seem smaller.
-    try {
-        folder_.sync();
-    } catch (const DiskError& error) {
-        if (!error.is_for_want_of_room()) throw;
-    }
+    folder_.refill_reserve();
+    folder_.show_what_is_free();
     folder_.refill_reserve();
     lock.lock();
     bytes_ -= bytes;

@@ -113,7 +113,8 @@ std::string RowFile::read(std::uint64_t at, std::size_t bytes) const {
     for (std::size_t has = 0; has < bytes;) {
         const ssize_t more =
             ::pread(file_.get(), got.data() + has, bytes - has, static_cast<off_t>(at + has));
-        if (more == 0) throw DamagedFile{commits_};
+        // A bad sector shows itself so, and a block whose sum the file system knows to be wrong.
+        if (more == 0 || (more < 0 && errno == EIO)) throw DamagedFile{commits_};
         if (more < 0 && errno != EINTR) throw DiskError{"read a file of rows", errno};
         if (more > 0) has += static_cast<std::size_t>(more);
     }

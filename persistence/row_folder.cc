@@ -68,6 +68,14 @@ void RowFolder::sync() const {
     if (::fsync(folder_.get()) != 0) throw DiskError{"sync its folder", errno};
 }
 
+void RowFolder::show_what_is_free() const {
+    try {
+        sync();
+    } catch (const DiskError& error) {
+        if (!error.is_for_want_of_room()) throw;
+    }
+}
+
 void RowFolder::write(const Descriptor& file, std::string_view bytes, std::uint64_t at) {
     // The last free blocks are the log's.
     if (free_bytes() < reserved_bytes_ + bytes.size()) give(bytes.size());
@@ -95,10 +103,10 @@ void RowFolder::keep_reserve(std::uint64_t bytes, std::uint64_t bytes_max) {
 
 void RowFolder::refill_reserve() {
     const std::lock_guard guard(mutex_);
-    const auto left = std::exchange(free_before_giving_, std::nullopt);
-    if (!left) return;
+    has_given_ = false;
     const std::uint64_t free = free_bytes();
-    grow_reserve(reserved_bytes_ + std::min(given_bytes_, free - std::min(free, *left)));
+    grow_reserve(reserved_bytes_ +
+                 std::min(given_bytes_, free - std::min(free, free_before_giving_)));
 }
 
 // False: it has none.
@@ -107,14 +115,14 @@ bool RowFolder::give(std::uint64_t bytes) {
     const std::lock_guard guard(mutex_);
     const std::uint64_t given = std::min<std::uint64_t>(
         reserved_bytes_, (bytes + block_bytes - 1) / block_bytes * block_bytes);
-    if (given != 0 && !free_before_giving_) free_before_giving_ = free_bytes();
+    if (given != 0 && !std::exchange(has_given_, true)) free_before_giving_ = free_bytes();
     if (given == 0 || !cut_reserve(reserved_bytes_ - given)) return false;
     given_bytes_ += given;
     return true;
 }
 
-// The blocks lie behind the file's end, so that a copy of the directory does not grow by them. A
-// truncation frees only some of them if the file first covers them all.
+// The blocks lie behind the file's end at first, so that a copy of a roomy directory does not grow
+// by them. A truncation frees only some of them if the file first covers them all.
 bool RowFolder::cut_reserve(std::uint64_t bytes) {
     if (!open_reserve() ||
         ::ftruncate(reserve_.get(), static_cast<off_t>(reserved_bytes_.load())) != 0 ||

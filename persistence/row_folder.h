@@ -4,7 +4,6 @@
 #include <cstdint>
 #include <filesystem>
 #include <mutex>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -43,6 +42,9 @@ public:
     // A file that stays only takes room, and the next start tries again.
     void remove(const std::string& name) const noexcept;
     void sync() const;
+    // Some volumes show the blocks of a removed file as free only after a sync. Until then they
+    // would seem smaller.
+    void show_what_is_free() const;
 
     // Takes blocks from the reserve where the volume has few.
     void write(const Descriptor& file, std::string_view bytes, std::uint64_t at);
@@ -73,7 +75,8 @@ private:
     std::atomic<std::uint64_t> reserved_bytes_ = 0;
     std::uint64_t given_bytes_ = 0;
     // When it first gave some since the last refill. The log may need so much again.
-    std::optional<std::uint64_t> free_before_giving_;
+    std::uint64_t free_before_giving_ = 0;
+    bool has_given_ = false;  // Since the last refill.
     std::atomic<std::uint64_t> draft_bytes_ = 0;
 };
 

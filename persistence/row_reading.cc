@@ -15,7 +15,8 @@ namespace {
 
 class FilesReader final : public StateReader {
 public:
-    explicit FilesReader(RowFiles files) : files_(std::move(files)) {}
+    FilesReader(RowFiles files, std::shared_ptr<void> token)
+        : files_(std::move(files)), token_(std::move(token)) {}
 
     const statemachine::Globals& globals() const override {
         return files_.back()->ending().globals;
@@ -53,6 +54,7 @@ private:
     }
 
     RowFiles files_;
+    std::shared_ptr<void> token_;
     std::unique_ptr<MergedRows> rows_;  // It stands behind last_.
     statemachine::RowKey last_{};
 };
@@ -84,8 +86,8 @@ void load_rows(const RowFiles& files, RowCensus& census, const TakeRow& row, con
                   });
 }
 
-std::unique_ptr<StateReader> reader_of(RowFiles files) {
-    return std::make_unique<FilesReader>(std::move(files));
+std::unique_ptr<StateReader> reader_of(RowFiles files, std::shared_ptr<void> token) {
+    return std::make_unique<FilesReader>(std::move(files), std::move(token));
 }
 
 }  // namespace gavel::persistence

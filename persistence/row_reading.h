@@ -12,7 +12,7 @@ namespace gavel::persistence {
 // As StateStore::load(). It throws a DiskError or a DamagedFile.
 void load_rows(const RowFiles& files, RowCensus& census, const TakeRow& row, const TakeKey& key);
 
-// `files` is not empty.
-std::unique_ptr<StateReader> reader_of(RowFiles files);
+// `files` is not empty. It keeps `token` for as long as it lives.
+std::unique_ptr<StateReader> reader_of(RowFiles files, std::shared_ptr<void> token);
 
 }  // namespace gavel::persistence

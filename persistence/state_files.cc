@@ -47,8 +47,7 @@ bool has_sound_blocks(const RowFile& file) {
 }  // namespace
 
 StateFiles::Merge::Merge(RowFolder& folder, const Seal& seal, const RowFiles& files)
-    : rows(files, files.front()->commits().first == 1 ? MergedRows::Gone::skipped
-                                                      : MergedRows::Gone::shown),
+    : rows(files, MergedRows::Gone::shown),
       draft(folder, seal, {files.front()->commits().first, files.back()->commits().last}) {}
 
 StateFiles::StateFiles(const std::filesystem::path& place, const Identity& owner,
@@ -87,6 +86,11 @@ std::uint64_t StateFiles::file_bytes() const {
     return draft_bytes + chain_.bytes();
 }
 
+std::unique_ptr<StateReader> StateFiles::snapshot() const {
+    RowFiles files = chain_.files();
+    return files.empty() ? nullptr : reader_of(std::move(files), of_snapshots_);
+}
+
 bool StateFiles::go_back(statemachine::Revision log_oldest, statemachine::Revision log_last) {
     std::size_t count = 0;
     {
@@ -121,7 +125,7 @@ void StateFiles::commit(std::span<const statemachine::Row> rows,
 
 void StateFiles::replace(std::span<const statemachine::Row> rows,
                          const statemachine::Globals& globals) {
-    end_merge();
+    drop_merge();
     chain_.sweep();
     census_.clear();
     const std::uint64_t last = chain_.is_empty() ? 0 : chain_.files().back()->commits().last;
@@ -176,26 +180,30 @@ std::vector<std::uint64_t> StateFiles::sizes() const {
 }
 
 MergePlan StateFiles::plan_for(std::span<const std::uint64_t> sizes) const {
-    return {.file_bytes = sizes, .live_bytes = live_bytes_, .room_bytes = room_bytes_};
+    return {.file_bytes = sizes,
+            .live_bytes = live_bytes_,
+            .room_bytes = room_bytes_,
+            .has_snapshots = of_snapshots_.use_count() > 1};
 }
 
 bool StateFiles::wants_tidying() const {
     if (merge_ != nullptr || chain_.needs_sweeping()) return true;
     const auto all = sizes();
     const MergePlan plan = plan_for(all);
-    return Clock::now() >= no_merge_before_ && (plan.merges_all() || plan.newest_merged() != 0);
+    return Clock::now() >= std::max(no_merge_before_, no_look_before_) &&
+           (plan.merges_all() || all.size() > MergePlan::files_max);
 }
 
 void StateFiles::tidy(const Between& between) {
     chain_.sweep();
     count_rows();
-    begin_merge(false);
+    plan_merge();
     if (merge_ != nullptr) merge_up_to(merge_->rows.bytes_passed() + merge_step_bytes, between);
 }
 
 // Where commits leave no time for tidy(), each does its share first.
 void StateFiles::keep_pace(const Between& between) {
-    begin_merge(false);
+    plan_merge();
     if (merge_ == nullptr) return;
     merge_up_to(plan_for({}).bytes_due(bytes_of_all(merge_->rows.files()), merge_->commits_beside,
                                        merge_->bytes_beside),
@@ -214,27 +222,36 @@ void StateFiles::make_room_for(std::span<const statemachine::Row> rows, const Be
     const std::uint64_t commit_bytes = bytes_to_write(rows);
     // One that is under way may be of few files, or lack the latest commits.
     for (int merges = 0; merges < 2 && is_pressing(commit_bytes); ++merges) {
-        begin_merge(true);
+        if (merge_ == nullptr) begin_merge(true, to_its_end);
         if (merge_ != nullptr) merge_up_to(to_its_end, between);
     }
 }
 
-void StateFiles::begin_merge(bool all_are_due) {
-    if (merge_ != nullptr || (Clock::now() < no_merge_before_ && !all_are_due)) return;
+void StateFiles::plan_merge() {
     const auto all = sizes();
     const MergePlan plan = plan_for(all);
-    std::size_t count = plan.newest_merged();
-    if (all_are_due || plan.merges_all()) {
-        const std::uint64_t room = folder_.room();
-        count = room >= plan.bytes_to_merge_all() ? all.size()
-                                                  : std::max(count, plan.newest_fitting(room));
-    } else if (count == 0) {
+    const std::uint64_t input_bytes_max = stops_merging_ ? 0 : plan.bytes_beside_snapshots();
+    if (merge_ != nullptr && bytes_of_all(merge_->rows.files()) > input_bytes_max) drop_merge();
+    const bool is_due = plan.merges_all() || all.size() > MergePlan::files_max;
+    if (merge_ == nullptr && is_due && Clock::now() >= no_merge_before_)
+        begin_merge(plan.merges_all(), input_bytes_max);
+}
+
+void StateFiles::begin_merge(bool all_are_due, std::uint64_t input_bytes_max) {
+    RowFiles files = chain_.files();
+    const auto all = sizes();
+    const MergePlan plan = plan_for(all);
+    const std::uint64_t room = folder_.room();
+    const bool all_fit =
+        room >= plan.bytes_to_merge_all() && bytes_of_all(files) <= input_bytes_max;
+    const std::uint64_t fitting = std::min(room, input_bytes_max);
+    std::size_t count = plan.newest_merged(fitting);
+    if (all_are_due) count = all_fit ? all.size() : std::max(count, plan.newest_fitting(fitting));
+    if (count == 0) {
+        no_look_before_ = Clock::now() + std::chrono::seconds(1);
         return;
     }
-    RowFiles files = chain_.files();
     files.erase(files.begin(), files.end() - static_cast<std::ptrdiff_t>(count));
-    if (count == 0 || folder_.room() < std::min(bytes_of_all(files), plan.bytes_to_merge_all()))
-        return put_merges_off({});
     const auto began = Clock::now();
     try {
         merge_ = std::make_unique<Merge>(folder_, seal_, files);
@@ -248,24 +265,28 @@ void StateFiles::merge_up_to(std::uint64_t bytes, const Between& between) {
     const auto began = merge_->began;
     try {
         MergedRows& rows = merge_->rows;
+        const bool has_older_files = rows.files().front()->commits().first != 1;
         for (std::size_t count = 0; !rows.has_ended(); rows.next()) {
             if (rows.bytes_passed() >= bytes) return;
-            merge_->draft.add(rows.row());
+            if (has_older_files || !rows.row().is_gone) merge_->draft.add(rows.row());
             if (++count % rows_between_calls == 0) between();
         }
         auto file = merge_->draft.finish(rows.files().back()->ending());
-        end_merge();
-        if (file->is_removed()) return put_merges_off(Clock::now() - began);
-        chain_.add(std::move(file));
+        if (file->is_removed()) {
+            put_merges_off(Clock::now() - began);
+        } else {
+            chain_.add(std::move(file));
+        }
+        merge_.reset();
     } catch (const DiskError& error) {
-        end_merge();
+        drop_merge();
         if (!error.is_for_want_of_room()) throw;
         put_merges_off(Clock::now() - began);
     }
     chain_.sweep();
 }
 
-void StateFiles::end_merge() {
+void StateFiles::drop_merge() {
     if (std::exchange(merge_, nullptr) != nullptr) folder_.refill_reserve();
 }
 

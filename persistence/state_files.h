@@ -44,6 +44,8 @@ public:
 
     // From any thread.
     const RowChain& chain() const { return chain_; }
+    std::unique_ptr<StateReader> snapshot() const;  // Null: there is no file.
+    void stop_merging() { stops_merging_ = true; }
     RowFolder& folder() { return folder_; }
     std::uint64_t live_bytes() const { return live_bytes_; }
     std::uint64_t file_bytes() const;
@@ -67,11 +69,12 @@ private:
     void note_counted();
     std::vector<std::uint64_t> sizes() const;
     MergePlan plan_for(std::span<const std::uint64_t> sizes) const;
-    void begin_merge(bool all_are_due);
+    void plan_merge();
+    void begin_merge(bool all_are_due, std::uint64_t input_bytes_max);
     void merge_up_to(std::uint64_t bytes, const Between& between);
     void make_room_for(std::span<const statemachine::Row> rows, const Between& between);
     void keep_pace(const Between& between);
-    void end_merge();
+    void drop_merge();
     void put_merges_off(Clock::duration spent);
 
     RowFolder folder_;
@@ -81,6 +84,9 @@ private:
     bool is_counted_ = false;
     std::unique_ptr<Merge> merge_;
     Clock::time_point no_merge_before_{};  // The last one found no room.
+    Clock::time_point no_look_before_{};   // None fitted. A commit looks all the same.
+    std::shared_ptr<void> of_snapshots_ = std::make_shared<bool>();  // Each has a copy.
+    std::atomic<bool> stops_merging_ = false;
     std::atomic<std::uint64_t> room_bytes_;
     std::atomic<std::uint64_t> live_bytes_;
 };

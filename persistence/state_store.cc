@@ -5,12 +5,12 @@
 #include <chrono>
 #include <mutex>
 #include <system_error>
+#include <thread>
 #include <utility>
 
 #include "persistence/failure.h"
 #include "persistence/folder.h"
 #include "persistence/owner.h"
-#include "persistence/row_reading.h"
 #include "persistence/state_files.h"
 #include "persistence/state_tables.h"
 
@@ -46,6 +46,7 @@ struct StateStore::Impl {
     void mark(statemachine::FormatLevel level);
     std::optional<StorageError> move_to_files(const std::stop_token& stop, const Between& between);
     void empty_tables();
+    void close_tables();
     std::shared_ptr<VolumeFile> file_of_tables() const;
     void put_moving_off() { no_move_before = Clock::now() + std::chrono::seconds(10); }
 
@@ -57,6 +58,9 @@ struct StateStore::Impl {
     std::unique_ptr<StateFiles> files;
     std::atomic<bool> is_in_files = false;
     Clock::time_point no_move_before{};
+    bool has_told_of_room = false;
+    std::atomic<std::uint64_t> freeing_bytes =
+        0;  // Of the tables, until the volume shows them as free.
     // The writer changes these two under the lock. They go once the rows are in files.
     mutable std::mutex mutex;
     std::unique_ptr<StateTables> tables;
@@ -112,6 +116,7 @@ const Identity& StateStore::owner() const { return impl_->owner; }
 std::uint64_t StateStore::map_bytes() const { return impl_->map_bytes; }
 RoomWait& StateStore::room_wait() const { return impl_->room_wait; }
 bool StateStore::is_in_files() const { return impl_->is_in_files; }
+void StateStore::stop_merging() { impl_->files->stop_merging(); }
 statemachine::FormatLevel StateStore::marked() const { return impl_->marked; }
 
 // ---- Writing ------------------------------------------------------------------------------------
@@ -171,18 +176,24 @@ std::optional<StorageError> StateStore::tidy(const std::stop_token& stop, const 
             impl_->put_moving_off();
         }
     });
-    if (error) impl_->no_move_before = Impl::Clock::time_point::max();
+    if (error && error->is_final) impl_->no_move_before = Impl::Clock::time_point::max();
     return error;
 }
 
 // The name of the first file decides. From then on the tables are only in the way.
 std::optional<StorageError> StateStore::Impl::move_to_files(const std::stop_token& stop,
                                                             const Between& between) {
-    // The log goes on growing meanwhile.
-    if (files->folder().room() < tables->bytes_used() / 4 * 5) return std::nullopt;
+    // The file is smaller than the tables, and the log goes on growing meanwhile.
+    const std::uint64_t needed = tables->bytes_used() / 16 * 17;
+    if (const std::uint64_t room = files->folder().room(); room < needed) {
+        if (std::exchange(has_told_of_room, true)) return std::nullopt;
+        return StorageError{"it moves once the volume has " +
+                            std::to_string(((needed - room) >> 20U) + 1) + " MiB more free"};
+    }
     const auto state = tables->snapshot();
-    if (!state) return state.error();
-    auto error = files->take_over(**state, tables->replaced(), stop, between);
+    auto error =
+        state ? files->take_over(**state, tables->replaced(), stop, between) : state.error();
+    if (error) error->is_final = true;
     note_mark();
     return error;
 }
@@ -195,11 +206,13 @@ void StateStore::Impl::empty_tables() {
         const std::lock_guard guard(mutex);
         if (tables->has_snapshots()) return;
     }
+    const std::filesystem::path aside = place / emptied_folder;
+    std::error_code error;
+    std::filesystem::remove_all(aside, error);
     constexpr std::uint64_t empty_bytes_max = 1U << 20U;
-    if (tables->has_state() || tables_file->space().file_bytes > empty_bytes_max) {
-        const std::filesystem::path aside = place / emptied_folder;
-        std::error_code error;
-        std::filesystem::remove_all(aside, error);
+    const std::uint64_t bytes = tables_file->space().file_bytes;
+    const bool is_exchanged = tables->has_state() || bytes > empty_bytes_max;
+    if (is_exchanged) {
         const bool is_named =
             StateTables::make_empty(aside, owner, marked) &&
             files->folder().rename(emptied_folder + std::string("/data.mdb"), "data.mdb");
@@ -207,10 +220,20 @@ void StateStore::Impl::empty_tables() {
         if (!is_named) return put_moving_off();
         files->folder().sync();
     }
+    freeing_bytes = bytes;
+    close_tables();
+    if (is_exchanged) files->folder().show_what_is_free();
+    freeing_bytes = 0;
+}
+
+// Not under the lock: freeing a large file takes long.
+void StateStore::Impl::close_tables() {
     std::unique_lock lock(mutex);
     const auto old_tables = std::move(tables);
     const auto old_file = std::move(tables_file);
-    lock.unlock();  // Freeing a large file takes long.
+    lock.unlock();
+    // A look at the volume may still have the file open.
+    while (old_file.use_count() > 1) std::this_thread::sleep_for(std::chrono::milliseconds(1));
 }
 
 bool StateStore::go_back(statemachine::Revision log_oldest, statemachine::Revision log_last) {
@@ -248,7 +271,7 @@ Result<std::unique_ptr<StateReader>, StorageError> StateStore::snapshot() const 
     if (!is_in_files()) return impl_->tables->snapshot();
     const RowChain& chain = impl_->files->chain();
     if (const auto& damage = chain.damage()) return StorageError{*damage + join_anew};
-    return chain.is_empty() ? nullptr : reader_of(chain.files());
+    return impl_->files->snapshot();
 }
 
 statemachine::Revision StateStore::replaced() const {
@@ -281,7 +304,8 @@ Space::OfState StateStore::look() const {
     // First, so that files which go meanwhile count twice rather than not at all.
     const auto tables = impl_->file_of_tables();
     const std::uint64_t file_bytes =
-        impl_->files->file_bytes() + (tables != nullptr ? tables->space().file_bytes : 0);
+        impl_->files->file_bytes() +
+        (tables != nullptr ? tables->space().file_bytes : impl_->freeing_bytes.load());
     Space::OfState state{.space = impl_->files->folder().space(),
                          .device = impl_->files->folder().device(),
                          .lost_a_file = impl_->files->chain().has_lost_a_file()};

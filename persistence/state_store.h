@@ -51,11 +51,13 @@ public:
 
     // The writer's work between commits: the move to files, and a step of a merge. Neither call
     // may run beside another one of the writer, and the first does not touch the disk. What finds
-    // no room is put off. An error: the rows cannot move, and stay where they are.
+    // no room is put off. An error, told once: the rows cannot move, and stay where they are.
     bool wants_tidying() const;
     std::optional<StorageError> tidy(
         const std::stop_token& stop = {}, const Between& between = [] {});
     bool is_in_files() const;
+    // From now on commits merge only to keep room. From any thread.
+    void stop_merging();
 
     // Programs that do not know that level refuse the state from now on, and do not take it for
     // damaged. Durable when it returns. Globals of a newer level bring their mark along.

@@ -165,6 +165,7 @@ void Disk::keep_soon() {
 }
 
 void Disk::stop_keeping() {
+    state_.stop_merging();
     stopping_.request_stop();
     cutting_.request_stop();
 }
@@ -224,7 +225,7 @@ void Disk::tidy_state() {
     state_writer_.start([this] {
         const bool was_in_files = state_.is_in_files();
         const auto error = state_.tidy(stopping_.get_token(), [this] { right_of_way_.give_way(); });
-        if (error) log::error("the state cannot move to files", {{"reason", error->what}});
+        if (error) log::warning("the state stays in its tables", {{"reason", error->what}});
         if (state_.is_in_files() && !was_in_files) log::info("the state has moved to files");
         post_([this] {
             state_busy_ = false;

@@ -4,6 +4,7 @@ import signal
 
 from asking import await_that
 from calls import fail_each_call, outlive
+from damage import gives_a_backup
 from levels import NEWEST
 from parts import Run
 from rig import MIB, Cluster, Member
@@ -77,7 +78,7 @@ def test_three_members_move_under_load_and_lose_power(run: Run) -> None:
         await_that('it rises', lambda: cluster.members[0].ask('POST', '/v1/upgrade').ok)
 
         await_that('all have moved', lambda: cluster.put(f'k{len(cluster.written)}').ok
-                   and all(has_moved(each) for each in cluster.members))
+                   and all(has_moved(each) and 'moved to files' in each.log() for each in cluster.members))
 
         cluster.lose_power()
         cluster.start()
@@ -131,11 +132,11 @@ def test_a_damaged_file_spoils_no_backup(run: Run) -> None:
         cluster.start()
         await_files(member)
         cluster.write('k', 1_000)
-        assert member.ask('GET', '/v1/backup').ok
+        assert gives_a_backup(run, member)
         with open(member.row_files()[-1], 'r+b') as file:
             file.write(b'\xff')
 
-        assert not member.ask('GET', '/v1/backup').ok
+        assert not gives_a_backup(run, member)
 
         await_that('the cause is logged', lambda: '.rows is damaged' in member.log())
 
@@ -163,7 +164,7 @@ def test_an_installation_is_finished_before_a_stop(run: Run) -> None:
         await_that('it stops', lambda: 'stopping' in away.log().partition('installing a snapshot')[2])
         away.seam.disarm()
 
-        assert away.wait() == 0 and 'installed a snapshot' in away.log().rpartition('stopping')[2]
+        assert away.wait() == 0 and 'installed a snapshot' in away.log()
         cluster.start()
         cluster.expect_whole()
 

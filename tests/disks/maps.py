@@ -63,7 +63,7 @@ def test_a_history_that_fills_the_map_keeps_nobody_from_locks(run: Run) -> None:
 def test_a_newcomer_that_stalls_holds_no_pages_without_a_bound(run: Run) -> None:
     with Cluster(run, 1, ['--state-map-size=64MiB', '--log-map-size=64MiB']) as cluster:
         voter, = cluster.members
-        cluster.start()
+        cluster.start_in_tables()
         cluster.expect_whole()
         cluster.write('hot', MIB)
         newcomer = cluster.add('learner')

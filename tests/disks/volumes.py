@@ -146,25 +146,27 @@ def test_tables_go_on_in_their_reserve_and_move_to_files_once_there_is_room(run:
         delete_what_has_grown(cluster)
 
         assert member.stop() == 0, 'the state has found no room'
-        assert not member.row_files()
+        assert not member.row_files() and 'MiB more free' in member.log()
         member.free_volume()
         cluster.start()
         await_that('it has moved', member.row_files)
         cluster.expect_whole()
 
 
-def test_merges_go_on_in_the_reserve(run: Run) -> None:
+def test_merges_go_on_in_the_reserve_and_give_it_back(run: Run) -> None:
     with Cluster(run, 1, ['--log-map-size=32MiB'], volume_mib=1024) as cluster:
         member, = cluster.members
         cluster.start()
+        for number in range(30):
+            cluster.write(f'grown/{number}', MIB)
         for _ in range(120):  # Its past is full.
             cluster.write('hot', MIB // 8)
-        member.fill_volume()
 
-        for number in range(1_500):  # Several times the reserve.
-            cluster.write('hot', MIB // 8)
-            if number % 50 == 0:
-                member.fill_volume()
+        for _ in range(6):
+            await_that('no merge is under way', lambda: not any(member.directory.glob('state/*.new')))
+            member.fill_volume()
+            for _ in range(300):  # Enough for a merge of all files.
+                cluster.write('hot', MIB // 8)
 
         cluster.expect_whole()
 

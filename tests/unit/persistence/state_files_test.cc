@@ -266,6 +266,34 @@ TEST_F(StateInFiles, KeepsAndCountsWhatASnapshotReads) {
     EXPECT_LT(store().look().space.file_bytes, 10'000U);
 }
 
+TEST_F(StateInFiles, SparesASnapshotALargeMergeWhereRoomIsShort) {
+    commit(many(28, 1U << 20U));
+    const auto snapshot = store().snapshot().value();
+
+    for (int round = 0; round < 40; ++round) {
+        commit({{"k0", 1U << 20U}});
+        tidy();
+    }
+
+    EXPECT_EQ(store().bytes_held(), 0U);
+    EXPECT_LT(bytes_of_files(), small_map * 3 / 4);
+    commit(many(28, 1U << 20U));
+    tidy();
+    EXPECT_GT(store().bytes_held(), 28U << 20U) << "too much is stale by now";
+}
+
+TEST_F(StateInFiles, DropsAMergeAtAStop) {
+    for (int round = 0; round < 2; ++round) commit(many(12, 1U << 20U));
+    commit({{"k0", 1U << 20U}, {"k1", 1U << 20U}});
+    store().tidy();
+    ASSERT_EQ(names().count("1-3.rows.new"), 1U);
+
+    store().stop_merging();
+    commit({{"last", 1}});
+
+    EXPECT_THAT(names(), ElementsAre("1-1.rows", "2-2.rows", "3-3.rows", "4-4.rows"));
+}
+
 TEST_F(StateInFiles, IgnoresAndThenRemovesWhatACrashLeftOfAMerge) {
     commit(many(20, 100'000));
     const std::string merged_away = file_bytes(path_of("1-1.rows"));
@@ -478,6 +506,16 @@ TEST(MergePlan, TakesTheNewestFilesThatFitWhereAllDoNot) {
     EXPECT_EQ(plan.newest_fitting(20 * mib), 0U);
 }
 
+TEST(MergePlan, KeepsFilesFewWithWhatFits) {
+    std::vector<std::uint64_t> files{9'000, 6'000, 4'000};
+    files.resize(MergePlan::files_max + 1, 300);
+    const MergePlan plan{.file_bytes = files};
+
+    EXPECT_EQ(plan.newest_merged(30'000), 13U);
+    EXPECT_EQ(plan.newest_merged(5'000), 10U);
+    EXPECT_EQ(plan.newest_merged(500), 0U);
+}
+
 TEST(MergePlan, WritesEachRowOfAGrowingStateAFewTimes) {
     constexpr std::uint64_t commits = 100'000;
     std::vector<std::uint64_t> files;
@@ -485,7 +523,8 @@ TEST(MergePlan, WritesEachRowOfAGrowingStateAFewTimes) {
     for (std::uint64_t commit = 0; commit < commits; ++commit) {
         files.push_back(1);
         std::uint64_t merged = 0;
-        for (auto count = MergePlan{.file_bytes = files}.newest_merged(); count > 0; --count) {
+        for (auto count = MergePlan{.file_bytes = files}.newest_merged(commits); count > 0;
+             --count) {
             merged += files.back();
             files.pop_back();
         }
