@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "base/hash.h"
+#include "base/prefetch.h"
 #include "persistence/failure.h"
 #include "persistence/gentle_sync.h"
 #include "proto/codec.h"
@@ -25,19 +26,20 @@ constexpr std::size_t row_head_bytes = name_size_bytes + value_size_bytes;
 constexpr std::uint32_t size_of_gone = 0xFFFF'FFFF;
 constexpr std::size_t row_file_foot_bytes = number_bytes + Seal::bytes;
 
-// None: the bytes end within the row.
-std::optional<StoredRow> row_at_front(std::string_view bytes) {
-    if (bytes.size() < row_head_bytes) return std::nullopt;
+// False: the bytes end within the row. A start reads millions, so it fills the row where that lies.
+[[gnu::always_inline]] inline bool take_stored_row(std::string_view bytes, StoredRow& row) {
+    if (bytes.size() < row_head_bytes) return false;
     const auto* head = reinterpret_cast<const unsigned char*>(bytes.data());  // NOLINT
     const std::size_t name_size = boost::endian::load_little_u16(head);
     const std::uint32_t told = boost::endian::load_little_u32(head + name_size_bytes);
     const std::size_t value_size = told == size_of_gone ? 0 : told;
     const std::size_t size = row_head_bytes + name_size + value_size;
-    if (name_size == 0 || size > bytes.size()) return std::nullopt;
-    return StoredRow{.record = {bytes.data(), size},
-                     .name = {bytes.data() + row_head_bytes, name_size},
-                     .value = {bytes.data() + row_head_bytes + name_size, value_size},
-                     .is_gone = told == size_of_gone};
+    if (name_size == 0 || size > bytes.size()) return false;
+    row.record = {bytes.data(), size};
+    row.name = {bytes.data() + row_head_bytes, name_size};
+    row.value = {bytes.data() + row_head_bytes + name_size, value_size};
+    row.is_gone = told == size_of_gone;
+    return true;
 }
 
 }  // namespace
@@ -143,10 +145,9 @@ void RowCursor::next() {
         block_ = file_->read(file_->blocks()[next_block_++]);
         rest_ = *block_;
     }
-    const auto row = row_at_front(rest_);
-    if (!row) throw DamagedFile{file_->commits()};
-    row_ = *row;
+    if (!take_stored_row(rest_, row_)) throw DamagedFile{file_->commits()};
     rest_.remove_prefix(row_.record.size());
+    prefetch(rest_.data(), 512);
 }
 
 // ---- Writing ------------------------------------------------------------------------------------
@@ -173,7 +174,9 @@ StoredRow RowDraft::add(const statemachine::RowKey& key, std::optional<std::stri
     const std::size_t at = unwritten_.size();
     unwritten_.append(reinterpret_cast<const char*>(head.data()), head.size());  // NOLINT
     unwritten_.append(key.key).append(value.value_or(""));
-    return row_at_front(std::string_view(unwritten_).substr(at)).value_or(StoredRow{});
+    StoredRow row;
+    take_stored_row(std::string_view(unwritten_).substr(at), row);
+    return row;
 }
 
 void RowDraft::add(const StoredRow& row) {

@@ -71,7 +71,7 @@ private:
         return is_there;
     }
 
-    std::string_view take(std::uint64_t size) {
+    [[gnu::always_inline]] std::string_view take(std::uint64_t size) {
         demand(size <= rest_.size());
         if (!is_sound_) return {};
         const std::string_view taken = rest_.substr(0, size);
@@ -79,7 +79,7 @@ private:
         return taken;
     }
 
-    std::uint64_t varint(std::uint64_t most) {
+    [[gnu::always_inline]] std::uint64_t varint(std::uint64_t most) {
         const std::string_view rest = rest_;
         std::uint64_t value = 0;
         for (std::size_t at = 0; at < rest.size() && at < 10; ++at) {
