@@ -71,7 +71,7 @@ void write_member(Samples& samples, const Status& status) {
     samples.one("gavel_log_oldest_slot", "gauge", "The first that has not been cut.",
                 status.log_oldest);
     samples.one("gavel_log_bytes_max", "gauge", "Its largest size.", status.log_bytes_max);
-    samples.one("gavel_state_bytes", "gauge", "In use of the state environment.",
+    samples.one("gavel_state_bytes", "gauge", "Of the rows of the state on the disk.",
                 status.state_bytes);
     samples.one("gavel_state_bytes_max", "gauge", "Its largest size.", status.state_bytes_max);
     samples.one("gavel_volume_free_bytes", "gauge", "Free on the volume of the data directory.",

@@ -106,7 +106,9 @@ bool RowChain::needs_sweeping() const {
 
 void RowChain::sweep() {
     if (!needs_sweeping()) return;
-    for (const std::string& name : std::exchange(leftovers_, {})) folder_.remove(name);
+    std::uint64_t left_bytes = 0;
+    for (const std::string& name : std::exchange(leftovers_, {}))
+        left_bytes += folder_.remove(name);
     RowFiles unread;
     std::uint64_t bytes = 0;
     std::unique_lock lock(mutex_);
@@ -118,9 +120,9 @@ void RowChain::sweep() {
     std::erase(replaced_, nullptr);
     lock.unlock();
     unread.clear();
-    folder_.refill_reserve();
+    const std::uint64_t not_taken = folder_.refill_reserve(bytes + left_bytes);
     folder_.show_what_is_free();
-    folder_.refill_reserve();
+    folder_.refill_reserve(not_taken);
     lock.lock();
     bytes_ -= bytes;
 }

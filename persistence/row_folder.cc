@@ -15,6 +15,8 @@ namespace gavel::persistence {
 namespace {
 
 constexpr const char* reserve_name = "reserve";
+constexpr std::uint64_t wanted_at_first_bytes = 256U << 20U;
+constexpr std::uint64_t left_to_the_log_bytes = 16U << 20U;
 
 // Connections may have taken the descriptors. Those that are too many end soon.
 Descriptor open_patiently(int folder, const char* name, int flags) {
@@ -37,8 +39,10 @@ RowFolder::RowFolder(const std::filesystem::path& place)
     : folder_(open_patiently(AT_FDCWD, place.c_str(), O_RDONLY | O_DIRECTORY)) {
     if (folder_.get() < 0) throw DiskError{"open its folder", errno};
     struct stat facts {};
-    if (::fstatat(folder_.get(), reserve_name, &facts, AT_SYMLINK_NOFOLLOW) == 0)
-        reserved_bytes_ = static_cast<std::uint64_t>(facts.st_blocks) * S_BLKSIZE;
+    if (::fstatat(folder_.get(), reserve_name, &facts, AT_SYMLINK_NOFOLLOW) != 0) return;
+    reserved_bytes_ = static_cast<std::uint64_t>(facts.st_blocks) * S_BLKSIZE;
+    // Until it is told. What the last run has left in other files came from the reserve, too.
+    wanted_bytes_ = reserved_bytes_ + wanted_at_first_bytes;
 }
 
 Descriptor RowFolder::open(const std::string& name) const {
@@ -60,8 +64,11 @@ bool RowFolder::rename(const std::string& from, const std::string& to) const {
     return false;
 }
 
-void RowFolder::remove(const std::string& name) const noexcept {
-    ::unlinkat(folder_.get(), name.c_str(), 0);
+std::uint64_t RowFolder::remove(const std::string& name) const noexcept {
+    struct stat facts {};
+    ::fstatat(folder_.get(), name.c_str(), &facts, AT_SYMLINK_NOFOLLOW);
+    const bool is_gone = ::unlinkat(folder_.get(), name.c_str(), 0) == 0;
+    return is_gone ? static_cast<std::uint64_t>(facts.st_size) : 0;
 }
 
 void RowFolder::sync() const {
@@ -97,16 +104,21 @@ void RowFolder::write(const Descriptor& file, std::string_view bytes, std::uint6
 
 void RowFolder::keep_reserve(std::uint64_t bytes, std::uint64_t bytes_max) {
     const std::lock_guard guard(mutex_);
+    wanted_bytes_ = bytes;  // Files that go make room for more than `bytes_max`.
     const std::uint64_t wanted = std::min({bytes, bytes_max, free_bytes() / 2});
     if (reserved_bytes_ < wanted / 4 * 3) grow_reserve(wanted);
 }
 
-void RowFolder::refill_reserve() {
+std::uint64_t RowFolder::refill_reserve(std::uint64_t freed_bytes) {
     const std::lock_guard guard(mutex_);
     has_given_ = false;
+    const std::uint64_t before = reserved_bytes_;
     const std::uint64_t free = free_bytes();
-    grow_reserve(reserved_bytes_ +
-                 std::min(given_bytes_, free - std::min(free, free_before_giving_)));
+    const std::uint64_t spare = free - std::min({free, free_before_giving_, left_to_the_log_bytes});
+    // Files take whole blocks, and so do the gifts of the reserve.
+    const std::uint64_t rounded = freed_bytes + freed_bytes / 16 + (256U << 10U);
+    if (freed_bytes != 0) grow_reserve(std::min(wanted_bytes_, before + std::min(rounded, spare)));
+    return freed_bytes - std::min(freed_bytes, std::max(before, reserved_bytes_.load()) - before);
 }
 
 // False: it has none.
@@ -117,7 +129,6 @@ bool RowFolder::give(std::uint64_t bytes) {
         reserved_bytes_, (bytes + block_bytes - 1) / block_bytes * block_bytes);
     if (given != 0 && !std::exchange(has_given_, true)) free_before_giving_ = free_bytes();
     if (given == 0 || !cut_reserve(reserved_bytes_ - given)) return false;
-    given_bytes_ += given;
     return true;
 }
 
@@ -135,12 +146,10 @@ bool RowFolder::cut_reserve(std::uint64_t bytes) {
 
 // A file system that cannot reserve is left as it is.
 void RowFolder::grow_reserve(std::uint64_t bytes) {
-    const std::uint64_t before = reserved_bytes_;
-    if (bytes <= before || !open_reserve()) return;
+    if (bytes <= reserved_bytes_ || !open_reserve()) return;
     ::fallocate(reserve_.get(), FALLOC_FL_KEEP_SIZE, 0, static_cast<off_t>(bytes));
     // A call that fails may have taken some.
     reserved_bytes_ = std::min(bytes, allocated_bytes(reserve_.get()));
-    if (reserved_bytes_ > before) given_bytes_ -= std::min(given_bytes_, reserved_bytes_ - before);
 }
 
 bool RowFolder::open_reserve() {

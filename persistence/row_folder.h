@@ -39,8 +39,8 @@ public:
     Descriptor create(const std::string& name) const;
     // False: somebody has removed the file.
     bool rename(const std::string& from, const std::string& to) const;
-    // A file that stays only takes room, and the next start tries again.
-    void remove(const std::string& name) const noexcept;
+    // Gives the file's bytes. One that stays only takes room, and the next start tries again.
+    std::uint64_t remove(const std::string& name) const noexcept;
     void sync() const;
     // Some volumes show the blocks of a removed file as free only after a sync. Until then they
     // would seem smaller.
@@ -55,8 +55,9 @@ public:
 
     // The reserve is to have so much, but grows only to `bytes_max`, and to half of what is free.
     void keep_reserve(std::uint64_t bytes, std::uint64_t bytes_max);
-    // Files were removed: the reserve takes back what it gave, before another program does.
-    void refill_reserve();
+    // So much was freed: the reserve takes what it lacks, before another program does. Gives the
+    // rest.
+    std::uint64_t refill_reserve(std::uint64_t freed_bytes);
 
     // Of the reserve and the volume.
     Space::OfFile space() const;
@@ -73,8 +74,8 @@ private:
     mutable std::mutex mutex_;  // Guards changes of the reserve.
     Descriptor reserve_;
     std::atomic<std::uint64_t> reserved_bytes_ = 0;
-    std::uint64_t given_bytes_ = 0;
-    // When it first gave some since the last refill. The log may need so much again.
+    std::uint64_t wanted_bytes_ = 0;
+    // When it first gave some since the last refill. The log may need some of it again.
     std::uint64_t free_before_giving_ = 0;
     bool has_given_ = false;  // Since the last refill.
     std::atomic<std::uint64_t> draft_bytes_ = 0;

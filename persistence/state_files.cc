@@ -15,7 +15,7 @@
 namespace gavel::persistence {
 namespace {
 
-// A commit waits for one step at most.
+// A commit waits for the step under way.
 constexpr std::uint64_t merge_step_bytes = 8U << 20U;
 constexpr std::uint64_t to_its_end = std::numeric_limits<std::uint64_t>::max();
 constexpr std::size_t rows_between_calls = 512;
@@ -287,7 +287,10 @@ void StateFiles::merge_up_to(std::uint64_t bytes, const Between& between) {
 }
 
 void StateFiles::drop_merge() {
-    if (std::exchange(merge_, nullptr) != nullptr) folder_.refill_reserve();
+    if (merge_ == nullptr) return;
+    const std::uint64_t bytes = folder_.draft_bytes();
+    merge_.reset();
+    folder_.refill_reserve(bytes);
 }
 
 // Merges that are tried in vain take a fifth of the time at most.

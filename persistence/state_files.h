@@ -29,6 +29,10 @@ public:
 
     StateFiles(const std::filesystem::path& place, const Identity& owner, std::uint64_t room_bytes);
 
+    ~StateFiles() { drop_merge(); }
+    StateFiles(const StateFiles&) = delete;
+    StateFiles& operator=(const StateFiles&) = delete;
+
     // By the writer.
     void load(const TakeRow& row, const TakeKey& key);
     void commit(std::span<const statemachine::Row> rows, const statemachine::Globals& globals,

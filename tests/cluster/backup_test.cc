@@ -183,8 +183,7 @@ TEST_F(ClusterBackup, IsHadFromOneMemberWithoutALeader) {
     EXPECT_THAT(out, HasSubstr("1 key"));
 }
 
-// Pages that a backup holds are not used again: who takes it slowly must not fill the state's map,
-// which ends a member.
+// What a backup holds is not freed: who takes it slowly must not fill the room of the state.
 TEST(ClusterBackupTakenSlowly, DoesNotFillTheMapOfTheState) {
     constexpr int values = 6;
     RunningCluster cluster(1, {"--state-map-size=64MiB"});
@@ -198,7 +197,7 @@ TEST(ClusterBackupTakenSlowly, DoesNotFillTheMapOfTheState) {
     const auto durable = [&] {
         return client.call("GET", "/v1/status").json().at("durable_applied");
     };
-    write_all('a');
+    for (int round = 0; round < 3; ++round) write_all('a');  // A small state may be held whole.
     const auto written = client.call("GET", "/v1/status").json().at("applied");
     ASSERT_TRUE(eventually([&] { return durable() >= written; }));
 

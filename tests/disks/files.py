@@ -164,7 +164,9 @@ def test_an_installation_is_finished_before_a_stop(run: Run) -> None:
         await_that('it stops', lambda: 'stopping' in away.log().partition('installing a snapshot')[2])
         away.seam.disarm()
 
-        assert away.wait() == 0 and 'installed a snapshot' in away.log()
+        assert away.wait() == 0
+        installed, = away.row_files()
+        assert away.seam.fired().endswith(f'%{installed.name}.new')
         cluster.start()
         cluster.expect_whole()
 

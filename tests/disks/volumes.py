@@ -3,7 +3,7 @@ import time
 
 from asking import await_that
 from parts import Run
-from rig import FOR_LARGE_VALUES, MIB, SLOW, Cluster
+from rig import FOR_LARGE_VALUES, MIB, SLOW, Cluster, Member
 
 
 def grow_until_refused(cluster: Cluster) -> None:
@@ -153,22 +153,34 @@ def test_tables_go_on_in_their_reserve_and_move_to_files_once_there_is_room(run:
         cluster.expect_whole()
 
 
+def is_quiet(member: Member) -> bool:
+    status = member.status()
+    return status['durable_applied'] == status['applied'] and not any(member.directory.glob('state/*.new'))
+
+
 def test_merges_go_on_in_the_reserve_and_give_it_back(run: Run) -> None:
-    with Cluster(run, 1, ['--log-map-size=32MiB'], volume_mib=1024) as cluster:
-        member, = cluster.members
-        cluster.start()
-        for number in range(30):
-            cluster.write(f'grown/{number}', MIB)
-        for _ in range(120):  # Its past is full.
-            cluster.write('hot', MIB // 8)
-
-        for _ in range(6):
-            await_that('no merge is under way', lambda: not any(member.directory.glob('state/*.new')))
-            member.fill_volume()
-            for _ in range(300):  # Enough for a merge of all files.
+    for restarts in False, True:
+        with Cluster(run, 1, ['--log-map-size=32MiB'], volume_mib=1024) as cluster:
+            member, = cluster.members
+            cluster.start()
+            for number in range(30):
+                cluster.write(f'grown/{number}', MIB)
+            for _ in range(120):  # Its past is full.
                 cluster.write('hot', MIB // 8)
+            reserve = member.directory / 'state/reserve'
+            await_that('room is reserved', lambda: reserve.stat().st_blocks * 512 > 80 * MIB)
 
-        cluster.expect_whole()
+            for _ in range(6):
+                # Once it is quiet, or the filler could take what a merge has just freed.
+                await_that('it is quiet', lambda: is_quiet(member))
+                member.fill_volume()
+                for _ in range(300):  # Enough for a merge of all files.
+                    cluster.write('hot', MIB // 8)
+                if restarts:
+                    assert member.stop() == 0
+                    cluster.start()
+
+            cluster.expect_whole()
 
 
 def test_the_reserve_holds_what_is_not_written_yet(run: Run) -> None:
