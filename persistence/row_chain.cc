@@ -1,7 +1,6 @@
 #include "persistence/row_chain.h"
 
 #include <algorithm>
-#include <ranges>
 #include <string_view>
 #include <system_error>
 #include <utility>
@@ -88,8 +87,8 @@ void RowChain::add(std::shared_ptr<const RowFile> file) {
 // Leftovers go first, or one of them could take the place of a file that goes.
 void RowChain::cut_back(std::size_t count) {
     sweep();
-    for (const Commits& commits : std::exchange(beyond_damage_, {}) | std::views::reverse)
-        folder_.remove(commits.file_name());
+    for (; !beyond_damage_.empty(); beyond_damage_.pop_back())
+        folder_.remove(beyond_damage_.back().file_name());
     const std::lock_guard guard(mutex_);
     for (; files_.size() > count; files_.pop_back()) {
         folder_.remove(files_.back()->commits().file_name());
