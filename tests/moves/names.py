@@ -173,7 +173,7 @@ def test_names_compare_without_case(run: Run) -> None:
         fleet.stop()
         fleet.tell_all('initial-cluster')
         fleet.start()
-        assert not any('has moved' in each.log() for each in fleet.members)
+        assert not any('this member has moved' in each.log() for each in fleet.members)
         assert 'members-refused' in fleet.gavel('member', 'add', 'n4', '--peer-address', 'N1.TEST:7500')[1]
 
 

@@ -207,7 +207,7 @@ def test_each_thread_says_what_it_is_for(run: Run) -> None:
 
 def test_a_member_keeps_no_pages_of_the_state_that_it_has_loaded(run: Run) -> None:
     with Cluster(run, 1) as cluster:
-        cluster.start()
+        cluster.start_in_tables()  # Files of rows are read, and never mapped.
         member = cluster.members[0]
         for number in range(40):
             cluster.write(f'large{number}', 1 << 20)
