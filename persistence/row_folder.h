@@ -62,6 +62,7 @@ public:
     // Of the reserve and the volume.
     Space::OfFile space() const;
     std::uint64_t device() const;
+    bool is_removed() const { return has_no_name(folder_.get()); }
 
 private:
     std::uint64_t free_bytes() const;

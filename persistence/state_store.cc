@@ -129,9 +129,11 @@ void StateStore::Impl::mark(statemachine::FormatLevel level) {
         tables->mark(level);
         return note_mark();
     }
-    auto opened = StateTables::open(place, owner, map_bytes, room_wait);
-    if (!opened) end_process("gaveld: " + opened.error().what + ".\n");
-    opened->mark(level);
+    if (!files->folder().is_removed()) {
+        auto opened = StateTables::open(place, owner, map_bytes, room_wait);
+        if (!opened) end_process("gaveld: " + opened.error().what + ".\n");
+        opened->mark(level);
+    }
     marked = level;
 }
 

@@ -1,5 +1,7 @@
 #include "persistence/state_tables.h"
 
+#include <sys/stat.h>
+
 #include <algorithm>
 #include <array>
 #include <mutex>
@@ -230,15 +232,21 @@ Result<StateTables, StorageError> StateTables::open(const fs::path& place, const
 
 bool StateTables::make_empty(const fs::path& place, const Identity& owner,
                              statemachine::FormatLevel level) {
-    if (make_folder(place)) return false;
     constexpr std::uint64_t map_bytes = 1U << 20U;
-    const lmdb::Environment environment(place.string(), map_bytes, state_tables_max);
-    Transaction transaction(environment, Transaction::Kind::write);
-    const MDB_dbi meta = open_tables(transaction, MDB_CREATE).meta;
-    write_owner(transaction, meta, owner);
-    raise_level(transaction, meta, level);
-    transaction.commit();
-    return true;
+    // Not the folders above it: somebody may have removed the data directory.
+    if (::mkdir(place.c_str(), S_IRWXU) != 0) return false;
+    try {
+        const lmdb::Environment environment(place.string(), map_bytes, state_tables_max);
+        Transaction transaction(environment, Transaction::Kind::write);
+        const MDB_dbi meta = open_tables(transaction, MDB_CREATE).meta;
+        write_owner(transaction, meta, owner);
+        raise_level(transaction, meta, level);
+        transaction.commit();
+        return true;
+    } catch (const DiskError& error) {
+        if (error.code != ENOENT) throw;
+        return false;
+    }
 }
 
 StateTables::StateTables(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}

@@ -1,5 +1,4 @@
 """docs/page.md: members are lost, and one is replaced."""
-import shutil
 import signal
 
 from asking import await_that
@@ -111,6 +110,6 @@ def test_an_alarm_of_another_member_is_told(run: Run) -> None:
     with Cluster(run) as cluster, Tab(cluster.members[0]) as tab:
         cluster.start()
         tab.go('', 'All 3 members are well')
-        shutil.rmtree(cluster.members[2].directory / 'state')
+        cluster.members[2].lose('state')
         tab.sees('something needs you', 'n3: a file of the data directory was removed')
         tab.examine('alarm')

@@ -227,7 +227,7 @@ def test_a_member_whose_files_are_removed_takes_no_writes_and_gives_a_backup(run
         cluster.start()
         cluster.write('k')
 
-        shutil.rmtree(member.directory)
+        member.lose()
 
         await_that('it notices', lambda: member.has_alarm('was removed'))
         assert cluster.put('k').status == 503

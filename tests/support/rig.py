@@ -132,6 +132,13 @@ class Member:
         """The oldest first."""
         return sorted(self.directory.glob('state/*.rows'), key=lambda file: int(file.name.split('-')[0]))
 
+    def lose(self, folder: str = '') -> None:
+        """Removes its directory or a folder of it. It may make and rename files meanwhile."""
+        def is_gone() -> bool:
+            shutil.rmtree(self.directory / folder, ignore_errors=True)
+            return not (self.directory / folder).exists()
+        await_that('it is gone', is_gone)
+
     def fill_volume(self) -> None:
         """As another program would, to the last block."""
         assert self.volume.is_mount()

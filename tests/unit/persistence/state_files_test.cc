@@ -463,6 +463,27 @@ TEST_F(StateOnItsWayToFiles, LeavesItsTablesToASnapshotAndIgnoresThem) {
     EXPECT_LT(bytes_of_tables(), 1U << 20U);
 }
 
+TEST_F(StateOnItsWayToFiles, MakesNoRemovedFolderAnewForItsEmptyTables) {
+    auto snapshot = store().snapshot().value();
+    tidy();
+    std::filesystem::remove_all(path_of(""));
+    snapshot.reset();
+
+    tidy();
+
+    EXPECT_FALSE(std::filesystem::exists(path_of("")));
+    EXPECT_TRUE(read_whole(*store().snapshot().value()) == model);
+}
+
+TEST_F(StateOnItsWayToFiles, MakesNoRemovedFolderAnewForALaterMark) {
+    tidy();
+    std::filesystem::remove_all(path_of(""));
+
+    store().mark(statemachine::files_level + 1);
+
+    EXPECT_FALSE(std::filesystem::exists(path_of("")));
+}
+
 TEST_F(StateOnItsWayToFiles, StaysInItsTablesWhenARowIsDamaged) {
     ASSERT_GT(flip(path_of("data.mdb"), "vvvvvvv"), 0U);
 
