@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <chrono>
 #include <csignal>
+#include <cstdlib>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -45,6 +46,11 @@ constexpr int removed_signal = SIGUSR1;  // From this process to itself: it is n
 constexpr int exit_for_good = 78;        // EX_CONFIG of sysexits.h.
 constexpr milliseconds hand_over_patience{2'000};
 constexpr milliseconds drain_bound{5'000};
+#ifdef GAVEL_LOOKS_FOR_LEAKS
+constexpr bool looks_for_leaks = true;  // The sanitizer does so at an ordinary exit.
+#else
+constexpr bool looks_for_leaks = false;
+#endif
 constexpr std::size_t own_descriptors = 128;  // Peers, the files of the directory, the log.
 
 // Below these a member works, but forgets the past of keys early or makes others fetch its state.
@@ -398,6 +404,9 @@ int run_service(Options options, const ReadOptionsAgain& read_again) {
     persistence::end_soon(code);  // Though the line may find no reader.
     (*audit)->stop();
     log::stop();
+    server.reset();
+    // The node would wait for a commit under way, and free a large state key by key.
+    if (!looks_for_leaks) std::_Exit(code);
     return code;
 }
 

@@ -204,14 +204,14 @@ void Disk::commit_state(core::StateBatch batch) {
 
 void Disk::start_state() {
     if (!held_state_ || state_busy_ || durable_ < held_until_) return;
-    state_busy_ = true;
+    state_busy_ = writes_rows_ = true;
     auto batch = std::make_shared<core::StateBatch>(std::move(*held_state_));
     held_state_.reset();
     state_writer_.start([this, batch] {
         const auto rows = in_order(std::move(batch->rows), right_of_way_);
         state_.commit(rows, batch->globals, [this] { right_of_way_.give_way(); });
         post_([this, applied = batch->globals.applied] {
-            state_busy_ = false;
+            state_busy_ = writes_rows_ = false;
             room_.state_bytes = state_.bytes_used();
             state_bytes_coming_ = 0;
             durable_applied_ = applied;
@@ -221,14 +221,14 @@ void Disk::start_state() {
 
 void Disk::tidy_state() {
     if (!state_is_idle() || !state_.wants_tidying()) return;
-    state_busy_ = true;
+    state_busy_ = writes_rows_ = true;
     state_writer_.start([this] {
         const bool was_in_files = state_.is_in_files();
         const auto error = state_.tidy(stopping_.get_token(), [this] { right_of_way_.give_way(); });
         if (error) log::warning("the state stays in its tables", {{"reason", error->what}});
         if (state_.is_in_files() && !was_in_files) log::info("the state has moved to files");
         post_([this] {
-            state_busy_ = false;
+            state_busy_ = writes_rows_ = false;
             room_.state_bytes = state_.bytes_used();
         });
     });

@@ -111,7 +111,13 @@ public:
     // finds that starts from there.
     Result<paxos::Durable, persistence::StorageError> found(const statemachine::Globals& globals);
 
-    bool idle() const { return !log_busy_ && !keeping_ && collecting_.empty() && state_is_idle(); }
+    // For the end of the process: idle() no longer waits for a commit or a merge. They touch
+    // nothing but the state, which bears a crash at any moment.
+    void leave_state_behind() { is_state_left_behind_ = true; }
+    bool idle() const {
+        const bool may_be_left = is_state_left_behind_ && (!state_busy_ || writes_rows_);
+        return !log_busy_ && !keeping_ && collecting_.empty() && (state_is_idle() || may_be_left);
+    }
     std::uint64_t commits() const { return commits_; }
     persistence::LogStore& log() { return log_; }
     const persistence::LogStore& log() const { return log_; }
@@ -149,6 +155,8 @@ private:
     bool asked_in_vain_ = false;  // For what the tables have once the log is kept.
     bool notes_wait_ = false;
     bool state_busy_ = false;
+    bool writes_rows_ = false;  // It is busy with a commit or with tidying.
+    bool is_state_left_behind_ = false;
     std::uint64_t handed_ = 0;   // Batches given to the log's writer.
     std::uint64_t durable_ = 0;  // ... and known durable.
     std::uint64_t commits_ = 0;

@@ -77,7 +77,8 @@ public:
     void announce_stop();
     // Takes no new commands; hands leadership over if it can within the time. From any thread.
     void hand_over(std::chrono::milliseconds patience);
-    // Makes the state durable, then stops all threads. Callbacks still waiting get shutting_down.
+    // Makes the log durable, and the state if it lacks few commands. Callbacks still waiting get
+    // shutting_down. A commit of the state may go on until the node is destroyed.
     void stop();
 
     void submit(api::Submission submission, std::function<void(api::SubmitResult)> done) override;

@@ -12,6 +12,8 @@ class StateRhythm {
 public:
     using Time = std::chrono::steady_clock::time_point;
     static constexpr std::uint64_t commands_max = 50'000;
+    // With more, a stop leaves them to the next start: it then takes no longer than a crash.
+    static constexpr std::uint64_t commands_at_a_stop_max = 5'000;
     static constexpr std::size_t rows_max = 256U << 10U;      // LMDB holds their pages in memory.
     static constexpr std::uint64_t weight_max = 128U << 20U;  // core/weight.h
     // Commands with many rows or large values share few pages, so to gather more saves little. And

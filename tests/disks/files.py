@@ -1,6 +1,7 @@
 """The state in files of rows: its merges, its damage, and the way there from LMDB's tables."""
 import shutil
 import signal
+import subprocess
 
 from asking import await_that
 from calls import fail_each_call, outlive
@@ -139,6 +140,31 @@ def test_a_damaged_file_spoils_no_backup(run: Run) -> None:
         assert not gives_a_backup(run, member)
 
         await_that('the cause is logged', lambda: '.rows is damaged' in member.log())
+
+
+def test_a_stop_writes_few_commands_and_leaves_many_to_the_next_start(run: Run) -> None:
+    with Cluster(run, 1, seam=True) as cluster:
+        member, = cluster.members
+        cluster.start()
+        await_files(member)
+        cluster.write('few')
+        assert member.stop() == 0
+        assert any(cluster.written['few'] in each.read_bytes() for each in member.row_files())
+
+        cluster.start()
+        member.seam.arm(1, 'stall-alone', 'sync:root%data%state%')
+        cluster.write('few')
+        await_that('a commit stalls', member.seam.fired)
+        subprocess.run([run.programs / 'gavel-bench', 'fill', '--endpoint', f'127.0.0.1:{member.port}',
+                        '--keys', '5001', '-c', '64'], check=True, capture_output=True)
+        cluster.write('many')
+
+        assert member.stop() == 0 and 'stopped' in member.log().splitlines()[-1]
+
+        member.seam.disarm()
+        cluster.lose_power()
+        cluster.start()
+        cluster.expect_whole()
 
 
 def stall_an_installation(cluster: Cluster) -> Member:
