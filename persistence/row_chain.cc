@@ -118,7 +118,7 @@ void RowChain::sweep() {
     }
     std::erase(replaced_, nullptr);
     lock.unlock();
-    unread.clear();
+    for (auto& file : unread) std::exchange(file, nullptr)->free_blocks();
     const std::uint64_t not_taken = folder_.refill_reserve(bytes + left_bytes);
     folder_.show_what_is_free();
     folder_.refill_reserve(not_taken);

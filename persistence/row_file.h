@@ -70,6 +70,8 @@ public:
     const FileEnding& ending() const { return ending_; }
     std::uint64_t bytes() const { return bytes_; }
     bool is_removed() const { return has_no_name(file_.get()); }
+    // For its last reader, just before the file is closed. One that still has a name stays whole.
+    void free_blocks() const;
 
     const std::vector<Block>& blocks() const { return blocks_; }
     std::shared_ptr<const std::string> read(const Block& block) const;  // Verified.

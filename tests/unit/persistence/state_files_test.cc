@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <filesystem>
+#include <fstream>
 #include <map>
 #include <optional>
 #include <set>
@@ -244,6 +245,22 @@ TEST_F(StateInFiles, CountsTheRowsThatAreThereAndGivesTheRoomOfOthersBack) {
     EXPECT_LT(store().bytes_used(), 10'000U);
     tidy();
     EXPECT_LT(bytes_of_files(), 1'000U);
+}
+
+TEST_F(StateInFiles, FreesAReplacedFileBitByBitUnlessItHasAnotherName) {
+    commit(many(70, 100'000));
+    commit(many(60, 100'000));
+    open();
+    std::ifstream unnamed(path_of("1-1.rows"));
+    std::filesystem::create_hard_link(path_of("2-2.rows"), folder.path() / "link");
+    const auto linked_bytes = std::filesystem::file_size(folder.path() / "link");
+
+    replace({{"other", 1}});
+    tidy();
+
+    EXPECT_THAT(std::streamoff(unnamed.seekg(0, std::ios::end).tellg()),
+                testing::AllOf(testing::Gt(0), testing::Le(2 << 20)));
+    EXPECT_EQ(std::filesystem::file_size(folder.path() / "link"), linked_bytes);
 }
 
 TEST_F(StateInFiles, KeepsAndCountsWhatASnapshotReads) {
