@@ -7,8 +7,8 @@ from typing import NamedTuple
 
 PERIOD_S = 0.001  # Of the timer that samples each core, busy or idle.
 SLOW_SYNC_S = 0.002
-# LMDB writes with the last two.
-CALLS = 'fdatasync', 'sync_file_range', 'ftruncate', 'writev', 'pwrite64'
+# With these a commit writes, names and frees its files.
+CALLS = 'fdatasync', 'fsync', 'sync_file_range', 'writev', 'pwrite64', 'ftruncate', 'unlinkat', 'close'
 EVENTS = [f'cpu-clock/period={round(PERIOD_S * 1e9)}/',
           *(f'syscalls:sys_{edge}_{call}' for call in CALLS for edge in ('enter', 'exit'))]
 FIELDS = 'comm,tid,cpu,time,event'  # Of perf script.

@@ -8,11 +8,6 @@
 #include "persistence/failure.h"
 
 namespace gavel::persistence {
-namespace {
-
-bool is_unread(const std::shared_ptr<const RowFile>& file) { return file.use_count() == 1; }
-
-}  // namespace
 
 RowChain::RowChain(const std::filesystem::path& place, RowFolder& folder, const Seal& seal)
     : folder_(folder) {
@@ -67,21 +62,14 @@ bool RowChain::is_empty() const {
 
 void RowChain::add(std::shared_ptr<const RowFile> file) {
     const Commits commits = file->commits();
-    std::vector<std::string> names;
-    {
-        const std::lock_guard guard(mutex_);
-        const auto first_of = [](const auto& each) { return each->commits().first; };
-        const auto begin = std::ranges::lower_bound(files_, commits.first, {}, first_of);
-        const auto end = std::ranges::upper_bound(files_, commits.last, {}, first_of);
-        for (auto at = begin; at != end; ++at) {
-            // Their names are all that a later start finds.
-            if (!file->is_removed()) names.push_back((*at)->commits().file_name());
-            replaced_.push_back(*at);
-        }
-        bytes_ += file->bytes();
-        files_.insert(files_.erase(begin, end), std::move(file));
-    }
-    for (const std::string& name : names) folder_.remove(name);
+    const bool has_a_name = !file->is_removed();
+    const std::lock_guard guard(mutex_);
+    const auto first_of = [](const auto& each) { return each->commits().first; };
+    const auto begin = std::ranges::lower_bound(files_, commits.first, {}, first_of);
+    const auto end = std::ranges::upper_bound(files_, commits.last, {}, first_of);
+    for (auto at = begin; at != end; ++at) replaced_.push_back({*at, has_a_name});
+    bytes_ += file->bytes();
+    files_.insert(files_.erase(begin, end), std::move(file));
 }
 
 // Leftovers go first, or one of them could take the place of a file that goes.
@@ -100,7 +88,7 @@ void RowChain::cut_back(std::size_t count) {
 
 bool RowChain::needs_sweeping() const {
     const std::lock_guard guard(mutex_);
-    return !leftovers_.empty() || std::ranges::any_of(replaced_, is_unread);
+    return !leftovers_.empty() || std::ranges::any_of(replaced_, &Replaced::is_unread);
 }
 
 void RowChain::sweep() {
@@ -108,17 +96,20 @@ void RowChain::sweep() {
     std::uint64_t left_bytes = 0;
     for (const std::string& name : std::exchange(leftovers_, {}))
         left_bytes += folder_.remove(name);
-    RowFiles unread;
+    std::vector<Replaced> unread;
     std::uint64_t bytes = 0;
     std::unique_lock lock(mutex_);
-    for (auto& file : replaced_) {
-        if (!is_unread(file)) continue;
-        bytes += file->bytes();
-        unread.push_back(std::move(file));
+    for (Replaced& each : replaced_) {
+        if (!each.is_unread()) continue;
+        bytes += each.file->bytes();
+        unread.push_back(std::move(each));
     }
-    std::erase(replaced_, nullptr);
+    std::erase_if(replaced_, [](const Replaced& each) { return each.file == nullptr; });
     lock.unlock();
-    for (auto& file : unread) std::exchange(file, nullptr)->free_blocks();
+    for (Replaced& each : unread) {
+        if (each.may_go) folder_.remove(each.file->commits().file_name());
+        std::exchange(each.file, nullptr)->free_blocks();
+    }
     const std::uint64_t not_taken = folder_.refill_reserve(bytes + left_bytes);
     folder_.show_what_is_free();
     folder_.refill_reserve(not_taken);
@@ -134,7 +125,7 @@ std::uint64_t RowChain::bytes() const {
 std::uint64_t RowChain::bytes_held() const {
     const std::lock_guard guard(mutex_);
     std::uint64_t bytes = 0;
-    for (const auto& file : replaced_) bytes += is_unread(file) ? 0 : file->bytes();
+    for (const Replaced& each : replaced_) bytes += each.is_unread() ? 0 : each.file->bytes();
     return bytes;
 }
 

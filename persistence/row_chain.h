@@ -38,6 +38,15 @@ public:
     bool has_lost_a_file() const;
 
 private:
+    // It keeps its name while it is read. If the process ends meanwhile, the next start finds it,
+    // and gives its blocks to the reserve.
+    struct Replaced {
+        std::shared_ptr<const RowFile> file;
+        bool may_go{};  // False: what replaces it has no name, so a later start needs this one.
+
+        bool is_unread() const { return file.use_count() == 1; }
+    };
+
     void follow(std::vector<Commits> named, const Seal& seal);
 
     RowFolder& folder_;
@@ -46,7 +55,7 @@ private:
     std::vector<std::string> leftovers_;  // Of a run that ended in a merge or a commit.
     mutable std::mutex mutex_;            // Guards what follows.
     RowFiles files_;
-    RowFiles replaced_;
+    std::vector<Replaced> replaced_;
     std::uint64_t bytes_ = 0;
 };
 

@@ -179,7 +179,8 @@ RowDraft::RowDraft(RowFolder& folder, const Seal& seal, Commits commits)
 RowDraft::~RowDraft() {
     if (made_ != nullptr) {
         folder_.remove(name_);
-        made_->free_blocks();
+        // A power failure may bring the name back, and a start reads all but drafts.
+        if (name_.ends_with(draft_ending)) made_->free_blocks();
     }
     made_.reset();
     folder_.forget_draft(written_bytes_);

@@ -41,6 +41,7 @@ RowFolder::RowFolder(const std::filesystem::path& place)
     struct stat facts {};
     if (::fstatat(folder_.get(), reserve_name, &facts, AT_SYMLINK_NOFOLLOW) != 0) return;
     reserved_bytes_ = static_cast<std::uint64_t>(facts.st_blocks) * S_BLKSIZE;
+    open_reserve();  // So its blocks stay, if somebody removes it.
     // Until it is told. What the last run has left in other files came from the reserve, too.
     wanted_bytes_ = reserved_bytes_ + wanted_at_first_bytes;
 }

@@ -130,6 +130,7 @@ void StateFiles::replace(std::span<const statemachine::Row> rows,
     census_.clear();
     const std::uint64_t last = chain_.is_empty() ? 0 : chain_.files().back()->commits().last;
     write({1, last + 1}, rows, {globals, globals.applied}, [] {});
+    chain_.sweep();
 }
 
 void StateFiles::write(Commits commits, std::span<const statemachine::Row> rows, FileEnding ending,
@@ -247,7 +248,8 @@ void StateFiles::begin_merge(bool all_are_due, std::uint64_t input_bytes_max) {
     const std::uint64_t fitting = std::min(room, input_bytes_max);
     std::size_t count = plan.newest_merged(fitting);
     if (all_are_due) count = all_fit ? all.size() : std::max(count, plan.newest_fitting(fitting));
-    if (count == 0) {
+    // Without a folder a merge would only take memory.
+    if (count == 0 || folder_.is_removed()) {
         no_look_before_ = Clock::now() + std::chrono::seconds(1);
         return;
     }

@@ -185,6 +185,7 @@ std::optional<StorageError> StateStore::tidy(const std::stop_token& stop, const 
 // The name of the first file decides. From then on the tables are only in the way.
 std::optional<StorageError> StateStore::Impl::move_to_files(const std::stop_token& stop,
                                                             const Between& between) {
+    if (files->folder().is_removed()) return std::nullopt;  // The file would only take memory.
     // The file is smaller than the tables, and the log goes on growing meanwhile.
     const std::uint64_t needed = tables->bytes_used() / 16 * 17;
     if (const std::uint64_t room = files->folder().room(); room < needed) {

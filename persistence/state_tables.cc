@@ -244,7 +244,8 @@ bool StateTables::make_empty(const fs::path& place, const Identity& owner,
         transaction.commit();
         return true;
     } catch (const DiskError& error) {
-        if (error.code != ENOENT) throw;
+        // Or connections have taken the descriptors for a while.
+        if (error.code != ENOENT && error.code != EMFILE && error.code != ENFILE) throw;
         return false;
     }
 }

@@ -49,7 +49,7 @@ Space Volume::look(const Space::OfState& state) const {
     return {.log = log_.space(),
             .state = state.space,
             .is_one_volume = log_.device() == state.device,
-            .lost_a_file = journal_.is_removed() || log_.is_removed() || state.lost_a_file};
+            .lost_a_file = has_lost_the_log() || state.lost_a_file};
 }
 
 void Volume::reserve_for_log(std::uint64_t bytes_max) {

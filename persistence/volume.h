@@ -60,6 +60,8 @@ public:
     explicit Volume(const std::filesystem::path& folder);
 
     Space look(const Space::OfState& state) const;
+    // Somebody has removed a file of it. This call is quick, and for any thread.
+    bool has_lost_the_log() const { return journal_.is_removed() || log_.is_removed(); }
     // So the member can cut and vote when another program has filled the volume.
     void reserve_for_log(std::uint64_t bytes_max);
 

@@ -170,6 +170,13 @@ void Disk::stop_keeping() {
     cutting_.request_stop();
 }
 
+bool Disk::leave_state_behind(paxos::Slot chosen) {
+    if (!state_.is_in_files() || waits_for_room() || volume_.has_lost_the_log()) return false;
+    is_state_left_behind_ = true;
+    append({paxos::PrefixRecord{chosen}}, {});
+    return true;
+}
+
 // Bounded transactions: the next batch may come to wait for one.
 void Disk::start_keeping() {
     if (keeping_ || stopping_.stop_requested()) return;

@@ -111,9 +111,10 @@ public:
     // finds that starts from there.
     Result<paxos::Durable, persistence::StorageError> found(const statemachine::Globals& globals);
 
-    // For the end of the process: idle() no longer waits for a commit or a merge. They touch
-    // nothing but the state, which bears a crash at any moment.
-    void leave_state_behind() { is_state_left_behind_ = true; }
+    // For the end of the process: idle() no longer waits for a commit or a merge, for files of rows
+    // bear a crash at any moment. The log notes that everything up to `chosen` is chosen, so the
+    // next start knows all that this run knew. False: the log cannot stand in for the state.
+    bool leave_state_behind(paxos::Slot chosen);
     bool idle() const {
         const bool may_be_left = is_state_left_behind_ && (!state_busy_ || writes_rows_);
         return !log_busy_ && !keeping_ && collecting_.empty() && (state_is_idle() || may_be_left);

@@ -370,11 +370,10 @@ void Node::Impl::finish() {
     // What others go on sending would keep the disk busy for ever.
     peers_->stop();
     if (core_) turn();
-    if (core_ &&
-        globals().applied - disk_.durable_applied() > StateRhythm::commands_at_a_stop_max) {
-        disk_.leave_state_behind();
+    const bool lacks_many =
+        core_ && globals().applied - disk_.durable_applied() > StateRhythm::commands_at_a_stop_max;
+    if (lacks_many && !cannot_write() && disk_.leave_state_behind(core_->replica().chosen_prefix()))
         return once_disk_is_idle([this] { end_loop(); });
-    }
     // Twice: an earlier part of the state may be on its way to the disk.
     once_disk_is_idle([this] {
         if (core_) hand_state_over(true);

@@ -142,29 +142,51 @@ def test_a_damaged_file_spoils_no_backup(run: Run) -> None:
         await_that('the cause is logged', lambda: '.rows is damaged' in member.log())
 
 
-def test_a_stop_writes_few_commands_and_leaves_many_to_the_next_start(run: Run) -> None:
-    with Cluster(run, 1, seam=True) as cluster:
-        member, = cluster.members
-        cluster.start()
-        await_files(member)
-        cluster.write('few')
-        assert member.stop() == 0
-        assert any(cluster.written['few'] in each.read_bytes() for each in member.row_files())
+def put_many(cluster: Cluster, through: Member) -> None:
+    """More than a stop writes."""
+    subprocess.run([cluster.run.programs / 'gavel-bench', 'fill', '--endpoint', f'127.0.0.1:{through.port}',
+                    '--keys', '5001', '-c', '64'], check=True, capture_output=True)
+    cluster.write('last', through=through)
 
+
+def has_in_its_files(member: Member, value: bytes) -> bool:
+    return any(value in each.read_bytes() for each in member.row_files())
+
+
+def test_a_stop_after_many_commands_waits_for_no_commit_and_forgets_nothing(run: Run) -> None:
+    with Cluster(run, seam=True) as cluster:
         cluster.start()
-        member.seam.arm(1, 'stall-alone', 'sync:root%data%state%')
-        cluster.write('few')
+        member = next(each for each in cluster.members if each is not cluster.leader())
+        await_files(member)
+        member.seam.arm(1, 'stall-alone', '.rows.new')
+        cluster.write('first')
         await_that('a commit stalls', member.seam.fired)
-        subprocess.run([run.programs / 'gavel-bench', 'fill', '--endpoint', f'127.0.0.1:{member.port}',
-                        '--keys', '5001', '-c', '64'], check=True, capture_output=True)
-        cluster.write('many')
+        put_many(cluster, member)
 
         assert member.stop() == 0 and 'stopped' in member.log().splitlines()[-1]
 
         member.seam.disarm()
         cluster.lose_power()
+        member.start()
+        assert member.comes_to('/livez')
+        assert member.ask('GET', '/v1/config/last?consistency=stale').body == cluster.written['last']
         cluster.start()
         cluster.expect_whole()
+
+
+def test_a_stop_writes_the_state_after_few_commands_or_without_a_log(run: Run) -> None:
+    with Cluster(run, 1) as cluster:
+        member, = cluster.members
+        cluster.start()
+        await_files(member)
+        cluster.write('few')
+        assert member.stop() == 0 and has_in_its_files(member, cluster.written['few'])
+
+        cluster.start()
+        put_many(cluster, member)
+        member.lose('log')
+
+        assert member.stop() == 0 and has_in_its_files(member, cluster.written['last'])
 
 
 def stall_an_installation(cluster: Cluster) -> Member:

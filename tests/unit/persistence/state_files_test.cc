@@ -2,7 +2,9 @@
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <sys/resource.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
 #include <map>
@@ -272,13 +274,14 @@ TEST_F(StateInFiles, KeepsAndCountsWhatASnapshotReads) {
     replace({{"other", 1}});
     tidy();
 
-    EXPECT_THAT(names(), ElementsAre("1-2.rows"));
+    EXPECT_THAT(names(), ElementsAre("1-1.rows", "1-2.rows")) << "a start after a kill frees it";
     EXPECT_EQ(store().bytes_held(), bytes);
     EXPECT_GT(store().look().space.file_bytes, bytes);
     EXPECT_FALSE(store().look().lost_a_file);
     EXPECT_TRUE(read_whole(*snapshot) == before);
     snapshot.reset();
     tidy();
+    EXPECT_THAT(names(), ElementsAre("1-2.rows"));
     EXPECT_EQ(store().bytes_held(), 0U);
     EXPECT_LT(store().look().space.file_bytes, 10'000U);
 }
@@ -424,6 +427,34 @@ TEST_F(StateInFiles, GivesABackupAfterItsFolderWasRemoved) {
     EXPECT_TRUE(read_whole(*store().snapshot().value()) == model);
 }
 
+TEST_F(StateInFiles, MergesNothingIntoMemoryAfterItsFolderWasRemoved) {
+    commit(many(100, 100'000));
+    commit(many(60, 100'000));
+    commit(many(60, 100'000));
+    ASSERT_TRUE(store().wants_tidying());
+    std::filesystem::remove_all(path_of(""));
+    const std::uint64_t bytes = store().look().space.file_bytes;
+
+    store().tidy();
+
+    EXPECT_LE(store().look().space.file_bytes, bytes);
+    EXPECT_FALSE(store().wants_tidying());
+}
+
+TEST_F(StateInFiles, HoldsTheReserveOfItsLastRunAgainstARemoval) {
+    commit({{"a", 1}});
+    store().reserve(4U << 20U, 0);
+    open();
+    std::filesystem::remove(path_of("reserve"));
+
+    const auto is_the_reserve = [](const std::filesystem::directory_entry& descriptor) {
+        std::error_code closed;
+        return std::filesystem::read_symlink(descriptor, closed).filename() == "reserve (deleted)";
+    };
+    EXPECT_TRUE(
+        std::ranges::any_of(std::filesystem::directory_iterator("/proc/self/fd"), is_the_reserve));
+}
+
 class StateOnItsWayToFiles : public StateInFiles {
 protected:
     void SetUp() override {
@@ -490,6 +521,24 @@ TEST_F(StateOnItsWayToFiles, MakesNoRemovedFolderAnewForItsEmptyTables) {
 
     EXPECT_FALSE(std::filesystem::exists(path_of("")));
     EXPECT_TRUE(read_whole(*store().snapshot().value()) == model);
+}
+
+TEST_F(StateOnItsWayToFiles, KeepsItsTablesWhileNoDescriptorIsLeft) {
+    auto snapshot = store().snapshot().value();
+    tidy();
+    snapshot.reset();
+    rlimit usual{};
+    ASSERT_EQ(::getrlimit(RLIMIT_NOFILE, &usual), 0);
+    const rlimit none{.rlim_cur = 0, .rlim_max = usual.rlim_max};
+
+    ASSERT_EQ(::setrlimit(RLIMIT_NOFILE, &none), 0);
+    tidy();
+    ::setrlimit(RLIMIT_NOFILE, &usual);
+
+    EXPECT_GT(bytes_of_tables(), 2'000'000U);
+    open();
+    tidy();
+    EXPECT_LT(bytes_of_tables(), 1U << 20U);
 }
 
 TEST_F(StateOnItsWayToFiles, MakesNoRemovedFolderAnewForALaterMark) {
