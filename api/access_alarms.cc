@@ -1,6 +1,7 @@
 #include "api/access_alarms.h"
 
 #include "base/address.h"
+#include "statemachine/access/book.h"
 
 namespace gavel::api {
 
