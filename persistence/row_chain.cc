@@ -22,6 +22,11 @@ RowChain::RowChain(const std::filesystem::path& place, RowFolder& folder, const 
     }
     if (error) throw DiskError{"list its folder", error.value()};
     follow(std::move(named), seal);
+    for (const std::string& name : leftovers_) {
+        const std::uint64_t bytes = std::filesystem::file_size(place / name, error);
+        if (!error) leftover_bytes_ += bytes;
+    }
+    bytes_ += leftover_bytes_;
 }
 
 void RowChain::follow(std::vector<Commits> named, const Seal& seal) {
@@ -93,11 +98,12 @@ bool RowChain::needs_sweeping() const {
 
 void RowChain::sweep() {
     if (!needs_sweeping()) return;
-    std::uint64_t left_bytes = 0;
+    // After each file, for what is free belongs to nobody if the process ends.
+    std::uint64_t not_taken = 0;
     for (const std::string& name : std::exchange(leftovers_, {}))
-        left_bytes += folder_.remove(name);
+        not_taken += folder_.refill_reserve(folder_.remove(name));
     std::vector<Replaced> unread;
-    std::uint64_t bytes = 0;
+    std::uint64_t bytes = std::exchange(leftover_bytes_, 0);
     std::unique_lock lock(mutex_);
     for (Replaced& each : replaced_) {
         if (!each.is_unread()) continue;
@@ -108,9 +114,11 @@ void RowChain::sweep() {
     lock.unlock();
     for (Replaced& each : unread) {
         if (each.may_go) folder_.remove(each.file->commits().file_name());
-        std::exchange(each.file, nullptr)->free_blocks();
+        const std::uint64_t freed_bytes = each.file->bytes();
+        each.file->free_blocks();
+        each.file = nullptr;
+        not_taken += folder_.refill_reserve(freed_bytes);
     }
-    const std::uint64_t not_taken = folder_.refill_reserve(bytes + left_bytes);
     folder_.show_what_is_free();
     folder_.refill_reserve(not_taken);
     lock.lock();

@@ -33,7 +33,7 @@ public:
     bool needs_sweeping() const;
     void sweep();
 
-    std::uint64_t bytes() const;       // With the files that were replaced, and are still open.
+    std::uint64_t bytes() const;       // With the files that wait for sweep().
     std::uint64_t bytes_held() const;  // Of those that snapshots keep open.
     bool has_lost_a_file() const;
 
@@ -53,7 +53,8 @@ private:
     std::optional<std::string> damage_;
     std::vector<Commits> beyond_damage_;
     std::vector<std::string> leftovers_;  // Of a run that ended in a merge or a commit.
-    mutable std::mutex mutex_;            // Guards what follows.
+    std::uint64_t leftover_bytes_ = 0;
+    mutable std::mutex mutex_;  // Guards what follows.
     RowFiles files_;
     std::vector<Replaced> replaced_;
     std::uint64_t bytes_ = 0;

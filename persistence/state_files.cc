@@ -57,7 +57,7 @@ StateFiles::StateFiles(const std::filesystem::path& place, const Identity& owner
       chain_(place, folder_, seal_),
       census_(owner.incarnation),
       room_bytes_(room_bytes),
-      live_bytes_(chain_.bytes()) {}
+      live_bytes_(bytes_of_all(chain_.files())) {}
 
 void StateFiles::load(const TakeRow& row, const TakeKey& key) {
     census_.clear();

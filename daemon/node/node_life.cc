@@ -3,6 +3,7 @@
 #include <boost/asio/post.hpp>
 #include <cstdlib>
 #include <future>
+#include <tuple>
 
 #include "base/thread_name.h"
 #include "core/roster.h"
@@ -12,6 +13,7 @@
 #include "daemon/node/node_impl.h"
 #include "daemon/undecodable.h"
 #include "persistence/failure.h"
+#include "proto/codec.h"
 
 namespace gavel::daemon {
 namespace {
@@ -45,6 +47,9 @@ std::future<Tail> read_log_ahead(persistence::LogStore& log, const persistence::
 Result<std::unique_ptr<Node>, persistence::StorageError> Node::open(Options options,
                                                                     persistence::LogStore log,
                                                                     persistence::StateStore state) {
+    // Protobuf sets itself up at its first use. Two threads at once would alarm the thread
+    // sanitizer, which does not see into that library.
+    std::ignore = proto::decode_globals({});
     const auto blank = [&] {
         return statemachine::Machine(options.state_limits, log.identity().alpha,
                                      options.initial_members);

@@ -326,9 +326,11 @@ TEST_F(StateInFiles, IgnoresAndThenRemovesWhatACrashLeftOfAMerge) {
 
     expect_the_model(open());
     EXPECT_EQ(names().size(), 4U) << "a start that may yet be refused removes nothing";
+    EXPECT_GT(store().look().space.file_bytes, merged_away.size()) << "they are its own";
     tidy();
 
     EXPECT_THAT(names(), ElementsAre("1-2.rows", "notes.rows"));
+    EXPECT_LT(store().look().space.file_bytes, merged_away.size());
 }
 
 TEST_F(StateInFiles, NoticesEachDamagedByteAndEachShorterFile) {
