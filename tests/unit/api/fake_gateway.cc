@@ -7,6 +7,7 @@
 
 #include "proto/codec.h"
 #include "proto/levels.h"
+#include "statemachine/access/book.h"
 #include "statemachine/repeats.h"
 
 namespace gavel::api::testing {
