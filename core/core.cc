@@ -98,7 +98,8 @@ void Core::spend(paxos::Effects effects) {
         chosen_bytes_ += chosen.value.command.size();
         chosen_.push_back(std::move(chosen));
     }
-    if (!effects.chosen.empty()) execute_some();
+    // Commands are cheaper to execute in a row, at the end of the turn.
+    if (!effects.chosen.empty() && is_far_behind()) execute_some();
     for (const auto& read : effects.reads) on_read_confirmed(read);
 }
 
@@ -159,6 +160,7 @@ Turn Core::end_turn() {
         pump();
         step(paxos::Flush{});
     }
+    execute_some();  // Votes that came early may have been counted just now.
     dirty_.merge_latest();
     serve_ready_reads();
     answer_hand_overs();

@@ -185,7 +185,8 @@ public:
     // refuses new commands from now on.
     void begin_shutdown();
 
-    // No other input is waiting: everything the inputs since the last turn led to.
+    // No other input is waiting: executes what was chosen, and gives everything that the inputs
+    // since the last turn led to.
     Turn end_turn();
 
     // What the state's writer is to make durable next; only when every record of earlier turns is.
@@ -355,6 +356,7 @@ private:
     void spend(paxos::Effects effects);
     void take_messages(std::vector<paxos::Envelope>& from, std::vector<Outgoing>& into);
     void begin_executing_anew();
+    bool is_far_behind() const;
     void execute_some();
     void look_ahead();
     // False: it is left for the next turn.

@@ -20,15 +20,18 @@ void Core::begin_executing_anew() {
     if (!chosen_.empty()) announced_ = chosen_.back().slot;
 }
 
+bool Core::is_far_behind() const {
+    return chosen_.size() > config_.limits.unexecuted ||
+           chosen_bytes_ > config_.limits.unexecuted_bytes;
+}
+
 // A turn ends in time for heartbeats and for others. But a member that falls too far behind takes
 // nothing in until it has caught up: that is what slows its leader down.
 void Core::execute_some() {
     if (std::exchange(is_executing_, true)) return;
-    const Limits& limits = config_.limits;
     while (!chosen_.empty()) {
-        const bool may_wait = chosen_.size() <= limits.unexecuted &&
-                              chosen_bytes_ <= limits.unexecuted_bytes && undecodable_.empty();
-        if (may_wait && turn_weight_ >= limits.turn_weight) break;
+        const bool may_wait = !is_far_behind() && undecodable_.empty();
+        if (may_wait && turn_weight_ >= config_.limits.turn_weight) break;
         if (chosen_.size() > 1 && chosen_.front().slot > expected_) look_ahead();
         paxos::Chosen next = std::move(chosen_.front());
         chosen_.pop_front();

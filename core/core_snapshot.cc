@@ -39,7 +39,7 @@ void Core::on(MemberId from, proto::SnapshotChunk chunk) {
 
 // A newcomer. What it was met by may well be there and, unlike the leader, has time.
 void Core::fetch_rather_than_learn() {
-    if (machine_.applied() != 0 || learns_later_until_) return;
+    if (machine_.applied() != 0 || !chosen_.empty() || learns_later_until_) return;
     const Slot prefix = replica_.chosen_prefix();
     if (replica_.known_chosen() <= prefix + config_.limits.replayed) return;
     const MemberId leader = replica_.leader();

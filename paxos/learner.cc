@@ -26,7 +26,7 @@ Effects Learner::on_chosen(Slot slot, Value value) {
     Effects effects;
     hear_of(slot);
     if (knows(slot)) return effects;
-    above_.emplace(slot, std::move(value));
+    take(slot, std::move(value), effects);
     hand_out_consecutive(effects);
     return effects;
 }
@@ -49,18 +49,26 @@ Effects Learner::on_notice(Ballot ballot, Slot notice, const Acceptor& acceptor)
         if (above_.contains(slot)) continue;
         const Proposal* accepted = acceptor.accepted(slot);
         if (accepted == nullptr || accepted->ballot != ballot) break;
-        above_.emplace(slot, accepted->value);
+        take(slot, accepted->value, effects);
     }
     hand_out_consecutive(effects);
     return effects;
 }
 
+void Learner::take(Slot slot, Value value, Effects& effects) {
+    if (slot != prefix_.next()) {
+        above_.emplace(slot, std::move(value));
+        return;
+    }
+    prefix_ = slot;
+    remember(value);
+    effects.chosen.push_back({slot, std::move(value)});
+}
+
 void Learner::hand_out_consecutive(Effects& effects) {
     while (!above_.empty() && above_.begin()->first == prefix_.next()) {
         auto node = above_.extract(above_.begin());
-        prefix_ = node.key();
-        remember(node.mapped());
-        effects.chosen.push_back({node.key(), std::move(node.mapped())});
+        take(node.key(), std::move(node.mapped()), effects);
     }
 }
 

@@ -44,6 +44,8 @@ public:
     const std::map<Slot, Value>& above_prefix() const { return above_; }
 
 private:
+    // Hands the value out if it is the next one, and else keeps it.
+    void take(Slot slot, Value value, Effects& effects);
     void hand_out_consecutive(Effects& effects);
     void remember(Value value);
 

@@ -138,6 +138,7 @@ TEST(CoreBounds, AMemberWithoutAStateFetchesOneRatherThanToExecuteTheWholeLog) {
     const auto tells_the_first = [&] {
         member.core.receive(leader, paxos::Message(paxos::LearnAnswer{
                                         .from = {1}, .chosen_prefix = {101}, .values = {{}}}));
+        member.end_turn();
     };
 
     beats(100);

@@ -92,6 +92,7 @@ TEST(CoreSkipping, GoesForWhatIsLearnedFromOthersToo) {
     skipping.receive({1}, learned);
     unaware.receive({1}, learned);
 
+    EXPECT_TRUE(skipping.end_turn().undecodable.empty());
     EXPECT_EQ(skipping.machine().applied(), 3U);
     EXPECT_THAT(unaware.end_turn().undecodable, ElementsAre(Slot{2}));
 }

@@ -185,6 +185,21 @@ TEST(CoreTurn, LeavesChosenCommandsToTheNextOneWhenItHasDoneEnough) {
     EXPECT_THAT(keys_by_turn({.turn_weight = 1, .unexecuted = 2}), ElementsAre(3, 4, 5));
 }
 
+TEST(CoreTurn, ExecutesInARowAtItsEnd) {
+    CoreCluster cluster(1);
+    Core& core = cluster.core(cluster.leader());
+    cluster.settle();
+    core.submit(1, {.command = put("a", "v"), .timeout = 1s});
+    core.submit(2, {.command = put("b", "v"), .timeout = 1s});
+    for (auto& own : core.end_turn().once_durable) core.receive({1}, std::move(own.message));
+    EXPECT_EQ(core.machine().key_count(), 0U);
+
+    const Turn turn = core.end_turn();
+
+    EXPECT_EQ(turn.answers.size(), 2U);
+    EXPECT_FALSE(turn.has_more);
+}
+
 TEST(CoreTurn, EndsBeforeALongCommandSoThatTheOthersHearOfItFirst) {
     CoreCluster cluster(1, {}, {.turn_weight = 8U << 10U});
     Core& core = cluster.core(cluster.leader());
