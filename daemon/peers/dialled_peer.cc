@@ -288,11 +288,18 @@ bool DialledPeer::send(Urgency urgency, std::string_view message, std::optional<
     return false;
 }
 
+// Each look is a system call, and copies are due only after whole heartbeats.
+void DialledPeer::note_arrivals() {
+    constexpr std::chrono::milliseconds look_interval{4};
+    const auto now = std::chrono::steady_clock::now();
+    if (now - looked_at_ < look_interval) return;
+    looked_at_ = now;
+    under_way_.on_arrived(connection_->bytes_arrived(), now);
+}
+
 void DialledPeer::flush() {
     if (!up_) return;
-    if (!under_way_.empty()) {
-        under_way_.on_arrived(connection_->bytes_arrived(), std::chrono::steady_clock::now());
-    }
+    if (!under_way_.empty()) note_arrivals();
     if (connection_->writing() || queue_.empty()) return;
     // Said now, it includes what the messages rest on, which became durable before they were sent.
     auto [pieces, cargoes] = queue_.take();

@@ -79,6 +79,7 @@ private:
     void retry();
     void await(std::chrono::milliseconds delay, void (DialledPeer::*then)());
     void give_up_attempt();
+    void note_arrivals();
 
     boost::asio::io_context& io_;
     const Peers::Options& options_;
@@ -96,6 +97,7 @@ private:
     Backoff backoff_;
     OutQueue queue_;
     UnderWay under_way_;
+    std::chrono::steady_clock::time_point looked_at_{};  // For what has arrived.
     std::shared_ptr<void> dialling_{};
     std::shared_ptr<Connection> connection_{};
     std::chrono::steady_clock::time_point up_since_{};
