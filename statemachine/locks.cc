@@ -306,7 +306,7 @@ std::vector<Locks::Table::iterator> Locks::parts_of(Table::iterator at, Revision
 
 // It is held or waited for from now on: its turn to be forgotten does not come.
 Locks::Table::iterator Locks::wake(const std::string& name) {
-    const auto at = locks_.try_emplace(name).first;
+    const auto at = locks_.find_or_add(name);
     const auto& record = at->second.record;
     if (record && record->last_release) idle_.erase({record->last_release->revision, at->first});
     return at;

@@ -16,6 +16,7 @@
 #include "statemachine/commands.h"
 #include "statemachine/limits.h"
 #include "statemachine/machine.h"
+#include "statemachine/named_table.h"
 #include "statemachine/sessions.h"
 #include "statemachine/step.h"
 #include "statemachine/touches.h"
@@ -107,7 +108,7 @@ private:
         std::size_t sharing{};  // Who share it or wait to.
         std::uint64_t limit{};  // Theirs.
     };
-    using Table = std::map<std::string, Entry, std::less<>>;
+    using Table = NamedTable<Entry>;
     struct Asked {  // An acquire.
         SessionId session{};
         std::span<const Wanted> locks{};

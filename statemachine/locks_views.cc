@@ -9,13 +9,13 @@
 namespace gavel::statemachine {
 
 void Locks::load(Ptr<Lock> lock, std::uint64_t hash) {
-    Entry& entry = locks_.try_emplace(lock->name).first->second;
+    Entry& entry = locks_.find_or_add(lock->name)->second;
     entry.record = std::move(lock);
     entry.hash = hash;
 }
 
 void Locks::load(Ptr<Holder> holder, std::uint64_t hash) {
-    Entry& entry = locks_.try_emplace(holder->lock).first->second;
+    Entry& entry = locks_.find_or_add(holder->lock)->second;
     const std::pair key{holder->token, holder->session};
     entry.holders.insert_or_assign(key, Held{std::move(holder), hash});
 }
@@ -29,7 +29,7 @@ bool Locks::finish_load() {
     });
     for (auto& waiter : std::exchange(loaded_waiters_, {})) {
         if (!sessions_.contains(waiter->session)) return false;
-        const auto at = locks_.try_emplace(waiter->lock).first;
+        const auto at = locks_.find_or_add(waiter->lock);
         claims_.wait(waiter->session, at->first, waiter->place);
         several_[waiter->place].insert(waiter->lock);
         at->second.queue.insert({waiter->place, waiter});
