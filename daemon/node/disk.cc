@@ -27,15 +27,20 @@ std::size_t bytes_of(const paxos::Record& record) {
     return bytes;
 }
 
-std::vector<statemachine::Row> in_order(core::RowPile pile, RightOfWay& right_of_way) {
+std::vector<statemachine::Row> in_order(core::RowPile pile, const std::function<void()>& between) {
+    constexpr std::size_t steps_between_calls = 1'024;
+    std::size_t steps = 0;
+    const auto step = [&] {
+        if (++steps % steps_between_calls == 0) between();
+    };
     std::vector<statemachine::Row> rows;
     rows.reserve(pile.size());
     for (; !pile.empty(); pile.pop_front()) {
-        right_of_way.give_way();
+        step();
         rows.push_back(std::move(pile.front()));
     }
-    std::sort(rows.begin(), rows.end(), [&right_of_way](const auto& one, const auto& other) {
-        right_of_way.give_way();
+    std::sort(rows.begin(), rows.end(), [&step](const auto& one, const auto& other) {
+        step();
         return one.key < other.key;
     });
     return rows;
@@ -165,6 +170,7 @@ void Disk::keep_soon() {
 }
 
 void Disk::stop_keeping() {
+    leisure_.grant(false);
     state_.stop_merging();
     stopping_.request_stop();
     cutting_.request_stop();
@@ -215,8 +221,10 @@ void Disk::start_state() {
     auto batch = std::make_shared<core::StateBatch>(std::move(*held_state_));
     held_state_.reset();
     state_writer_.start([this, batch] {
-        const auto rows = in_order(std::move(batch->rows), right_of_way_);
-        state_.commit(rows, batch->globals, [this] { right_of_way_.give_way(); });
+        leisure_.begin();
+        const std::function<void()> between = [this] { make_way(); };
+        const auto rows = in_order(std::move(batch->rows), between);
+        state_.commit(rows, batch->globals, between);
         post_([this, applied = batch->globals.applied] {
             state_busy_ = writes_rows_ = false;
             room_.state_bytes = state_.bytes_used();
@@ -226,12 +234,19 @@ void Disk::start_state() {
     });
 }
 
+// On the writer's thread, between small steps of its work.
+void Disk::make_way() {
+    right_of_way_.give_way();
+    leisure_.rest_if_due();
+}
+
 void Disk::tidy_state() {
     if (!state_is_idle() || !state_.wants_tidying()) return;
     state_busy_ = writes_rows_ = true;
     state_writer_.start([this] {
         const bool was_in_files = state_.is_in_files();
-        const auto error = state_.tidy(stopping_.get_token(), [this] { right_of_way_.give_way(); });
+        leisure_.begin();
+        const auto error = state_.tidy(stopping_.get_token(), [this] { make_way(); });
         if (error) log::warning("the state stays in its tables", {{"reason", error->what}});
         if (state_.is_in_files() && !was_in_files) log::info("the state has moved to files");
         post_([this] {

@@ -11,6 +11,7 @@
 
 #include "core/core.h"
 #include "core/snapshot_source.h"
+#include "daemon/node/leisure.h"
 #include "daemon/node/right_of_way.h"
 #include "daemon/node/room.h"
 #include "daemon/node/writer.h"
@@ -54,6 +55,7 @@ public:
     const Room& room() const { return room_; }
     void look_at_volume(std::uint64_t unwritten_bytes);
     RightOfWay& right_of_way() { return right_of_way_; }
+    Leisure& leisure() { return leisure_; }
     // A writer has found the volume full, and tries again until it is not.
     bool waits_for_room() const {
         return log_.room_wait().is_waiting() || state_.room_wait().is_waiting();
@@ -136,6 +138,7 @@ private:
     void start_keeping();
     void keep_soon();
     void start_state();
+    void make_way();
     void start_aside();
     void on_log_durable(Batch batch);
 
@@ -143,6 +146,7 @@ private:
     persistence::StateStore state_;
     Post post_;
     RightOfWay right_of_way_;  // Of the core, before the writer of the state.
+    Leisure leisure_;
     persistence::Volume volume_;
     Room room_;
     bool looking_ = false;

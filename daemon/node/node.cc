@@ -76,6 +76,7 @@ void Node::Impl::tick() {
         core_->on_state_durable(disk_.durable_applied());
         disk_.cut(core_->cut_point(options_.log_retain, source_.fetched()));
     }
+    disk_.leisure().grant(core_ && writer_may_rest());
     source_.tick(monotonic_now());
     serve_backups();
     note_others();
@@ -276,6 +277,18 @@ void Node::Impl::hand_state_over(bool now) {
     bound_snapshots();
     growth_committing_ = growth_to_commit();
     disk_.commit_state(core_->take_state_batch());
+}
+
+bool Node::Impl::writer_may_rest() {
+    const bool is_awaited =
+        state_wanted_ > disk_.durable_applied() || wanted_level() > disk_.marked() || leaving_;
+    const bool needs_room = room_is_tight() || disk_.log().is_crowded() || lacks_room();
+    return rhythm_.allows_rests({.applied = globals().applied,
+                                 .weight = core_->dirty_weight(),
+                                 .is_a_commit = disk_.state_bytes_coming() > 0,
+                                 .is_owed = core_->owes_a_commit(),
+                                 .is_urgent = is_awaited || needs_room},
+                                Clock::now());
 }
 
 // ---- The doors, on the core thread --------------------------------------------------------------

@@ -125,6 +125,7 @@ private:
     void turn();
     void release(std::vector<core::Outgoing> messages);
     void hand_state_over(bool now);
+    bool writer_may_rest();
 
     // Room on the disk.
     enum class VolumeIs : std::uint8_t { roomy, filling, short_of_room, full, without_a_file };

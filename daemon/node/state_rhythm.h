@@ -3,6 +3,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 
 namespace gavel::daemon {
 
@@ -26,6 +27,13 @@ public:
     static constexpr std::chrono::seconds brisk{2};
     static constexpr std::chrono::seconds longest{60};
 
+    // The writer rests only while so little has gathered for the next commit. A start has to
+    // execute again what comes during a commit, but nothing more for a slow merge.
+    static constexpr std::uint64_t weight_beside_a_slow_commit = weight_max / 8;
+    static constexpr std::uint64_t weight_beside_a_slow_merge = weight_max / 2;
+    static constexpr std::chrono::milliseconds rests_after_a_command{100};
+    static constexpr std::chrono::seconds rests_while_owed{2};
+
     struct Unwritten {
         std::uint64_t from{};  // The slot of the state on the disk.
         std::uint64_t to{};
@@ -33,6 +41,16 @@ public:
         std::uint64_t weight{};
         // Only a commit tells how large the state is, and lets the log be cut.
         bool room_is_tight{};
+    };
+
+    struct Writing {
+        std::uint64_t applied{};
+        std::uint64_t weight{};  // Of the commands since the latest commit began.
+        bool is_a_commit{};
+        // A change of members waits for a commit. All members write then, so nobody's log would
+        // have a free disk without rests.
+        bool is_owed{};
+        bool is_urgent{};
     };
 
     // Members take turns, so that a majority has its disks free for the log.
@@ -43,8 +61,7 @@ public:
           moved_at_(now) {}
 
     bool is_due(const Unwritten& state, Time now) {
-        if (seen_ != state.to) moved_at_ = now;
-        seen_ = state.to;
+        note(state.to, now);
         const auto round_of = [this](std::uint64_t slot) { return (slot + shift_) / commands_max; };
         if (round_of(state.to) != round_of(state.from)) return true;
         if (state.rows >= rows_max || state.weight >= weight_max) return true;
@@ -57,12 +74,28 @@ public:
     }
     void on_written(Time now) { written_at_ = now; }
 
+    // To be asked at each tick.
+    bool allows_rests(const Writing& writing, Time now) {
+        note(writing.applied, now);
+        owed_since_ = writing.is_owed ? std::optional(owed_since_.value_or(now)) : std::nullopt;
+        if (writing.is_urgent || now - owed_since_.value_or(now) >= rests_while_owed) return false;
+        return now - moved_at_ < rests_after_a_command &&
+               writing.weight <
+                   (writing.is_a_commit ? weight_beside_a_slow_commit : weight_beside_a_slow_merge);
+    }
+
 private:
+    void note(std::uint64_t applied, Time now) {
+        if (seen_ != applied) moved_at_ = now;
+        seen_ = applied;
+    }
+
     std::uint64_t shift_;
     std::uint64_t thirds_;  // Of what is gathered in bulk.
     std::uint64_t seen_ = 0;
     Time written_at_;
     Time moved_at_;
+    std::optional<Time> owed_since_;
 };
 
 }  // namespace gavel::daemon

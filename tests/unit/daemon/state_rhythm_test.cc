@@ -76,5 +76,39 @@ TEST(StateRhythm, GathersLessOfLargeValuesAndEachMemberAnotherAmount) {
     EXPECT_FALSE(is_due(1, 20'000, 40));
 }
 
+TEST(StateRhythm, LetsTheWriterRestOnlyWhileCommandsCome) {
+    const StateRhythm::Time start{};
+    StateRhythm rhythm(1, start);
+
+    EXPECT_TRUE(rhythm.allows_rests({.applied = 1}, start + 5s));
+    EXPECT_TRUE(rhythm.allows_rests({.applied = 1}, start + 5'099ms));
+    EXPECT_FALSE(rhythm.allows_rests({.applied = 1}, start + 5'100ms));
+    EXPECT_TRUE(rhythm.allows_rests({.applied = 2}, start + 6s));
+    EXPECT_FALSE(rhythm.allows_rests({.applied = 3, .is_urgent = true}, start + 6s));
+}
+
+TEST(StateRhythm, HurriesACommitSoonerThanAMergeWhenMuchGathers) {
+    const auto rests = [](std::uint64_t mib, bool is_a_commit) {
+        return StateRhythm(1, {}).allows_rests(
+            {.applied = 1, .weight = mib << 20U, .is_a_commit = is_a_commit}, {});
+    };
+
+    EXPECT_TRUE(rests(15, true));
+    EXPECT_FALSE(rests(16, true));
+    EXPECT_TRUE(rests(63, false));
+    EXPECT_FALSE(rests(64, false));
+}
+
+TEST(StateRhythm, LetsEachChangeOfMembersWaitTwoSecondsForRests) {
+    const StateRhythm::Time start{};
+    StateRhythm rhythm(1, start);
+
+    EXPECT_TRUE(rhythm.allows_rests({.applied = 1, .is_owed = true}, start + 5s));
+    EXPECT_TRUE(rhythm.allows_rests({.applied = 2, .is_owed = true}, start + 6'999ms));
+    EXPECT_FALSE(rhythm.allows_rests({.applied = 3, .is_owed = true}, start + 7s));
+    EXPECT_TRUE(rhythm.allows_rests({.applied = 4}, start + 8s));
+    EXPECT_TRUE(rhythm.allows_rests({.applied = 5, .is_owed = true}, start + 9s));
+}
+
 }  // namespace
 }  // namespace gavel::daemon
