@@ -14,7 +14,7 @@ EVENTS = [f'cpu-clock/period={round(PERIOD_S * 1e9)}/',
 FIELDS = 'comm,tid,cpu,time,event'  # Of perf script.
 LINE = re.compile(r'\s*(?P<name>.+?)\s+(?P<thread>-?\d+)\s+\[(?P<core>\d+)\]\s+'
                   r'(?P<time>[\d.]+):\s+(?P<event>\S+)')
-LOG, COMMITTERS = 'gaveld-log', ('gaveld-state', 'gaveld-keeper')
+LOG, STATE, KEEPER = 'gaveld-log', 'gaveld-state', 'gaveld-keeper'
 
 Span = tuple[float, float]
 
@@ -23,15 +23,16 @@ class Shares(NamedTuple):
     """Seconds of one answer. Each moment counts for the first of these that applies."""
 
     machine: float  # A core gave no samples, so it did not run.
-    commit: float  # Most logs were in a slow sync, while a commit wrote to the same disk.
-    disk: float  # The same without a commit.
+    commit: float  # Most logs were in a slow sync, while a state was written to the same disk.
+    cut: float  # The same while a log was cut, or its journal moved to its tables.
+    disk: float  # The same without either.
     rest: float
     threads: Counter[str]  # Samples during the rest, by the name of the thread.
 
     @property
     def own(self) -> float:
         """What neither the machine nor the disk explains."""
-        return self.commit + self.rest
+        return self.commit + self.cut + self.rest
 
 
 def where_at_least(count: int, spans: Iterable[Span]) -> list[Span]:
@@ -59,7 +60,7 @@ class Trace:
         self.samples: list[tuple[float, str]] = []
         self.syncs: list[Span] = []  # Of the logs.
         stalls: list[Span] = []
-        commits: list[Span] = []
+        writes: dict[str, list[Span]] = {STATE: [], KEEPER: []}
         sampled: dict[str, float] = {}
         entered: dict[str, float] = {}
         for line in filter(None, map(LINE.match, lines)):
@@ -71,13 +72,14 @@ class Trace:
                 sampled[core] = time
             elif 'sys_enter' in line['event']:
                 entered[thread] = time
-            elif thread in entered and name in COMMITTERS:
-                commits.append((entered.pop(thread), time))
+            elif thread in entered and name in writes:
+                writes[name].append((entered.pop(thread), time))
             elif thread in entered and name == LOG and 'fdatasync' in line['event']:
                 self.syncs.append((entered.pop(thread), time))
         self.samples.sort()
         self.stalls = where_at_least(1, stalls)
-        self.commits = where_at_least(1, commits)
+        self.commits = where_at_least(1, writes[STATE])
+        self.cuts = where_at_least(1, writes[KEEPER])
         self.waits = where_at_least(majority, ((a, b) for a, b in self.syncs if b - a > SLOW_SYNC_S))
 
     def has(self, answer: Span) -> bool:
@@ -86,9 +88,11 @@ class Trace:
     def cause_at(self, time: float) -> str:
         if covers(self.stalls, time):
             return 'machine'
-        if covers(self.waits, time):
-            return 'commit' if covers(self.commits, time) else 'disk'
-        return 'rest'
+        if not covers(self.waits, time):
+            return 'rest'
+        if covers(self.commits, time):
+            return 'commit'
+        return 'cut' if covers(self.cuts, time) else 'disk'
 
     def shares_of(self, answer: Span) -> Shares:
         begin, end = answer
@@ -97,5 +101,5 @@ class Trace:
         causes = Counter(self.cause_at(begin + (i + 0.5) * step) for i in range(steps))
         first, last = (bisect.bisect_left(self.samples, (time, '')) for time in answer)
         threads = Counter(name for time, name in self.samples[first:last] if self.cause_at(time) == 'rest')
-        return Shares(causes['machine'] * step, causes['commit'] * step, causes['disk'] * step,
-                      causes['rest'] * step, threads)
+        return Shares(causes['machine'] * step, causes['commit'] * step, causes['cut'] * step,
+                      causes['disk'] * step, causes['rest'] * step, threads)

@@ -30,7 +30,7 @@ def shares(*lines: str) -> Any:
 
 
 def in_ms(*lines: str) -> list[int]:
-    return [round(1000 * each) for each in shares(*lines)[:4]]
+    return [round(1000 * each) for each in shares(*lines)[:5]]
 
 
 IDLE = samples(0) + samples(1)
@@ -40,29 +40,33 @@ TWO_SLOW_LOGS = call('gaveld-log', 1, 12, 24) + call('gaveld-log', 2, 14, 28)
 class Causes(unittest.TestCase):
     def test_a_core_without_samples_is_the_machine_and_two_count_once(self) -> None:
         self.assertEqual(in_ms(*samples(0, without=range(12, 20)), *samples(1, without=range(15, 22))),
-                         [10, 0, 0, 10])
+                         [10, 0, 0, 0, 10])
 
     def test_the_disk_holds_up_only_while_most_logs_wait(self) -> None:
-        self.assertEqual(in_ms(*IDLE, *call('gaveld-log', 1, 12, 24)), [0, 0, 0, 20])
-        self.assertEqual(in_ms(*IDLE, *TWO_SLOW_LOGS), [0, 0, 10, 10])
+        self.assertEqual(in_ms(*IDLE, *call('gaveld-log', 1, 12, 24)), [0, 0, 0, 0, 20])
+        self.assertEqual(in_ms(*IDLE, *TWO_SLOW_LOGS), [0, 0, 0, 10, 10])
 
     def test_quick_syncs_are_no_excuse(self) -> None:
         self.assertEqual(in_ms(*IDLE, *call('gaveld-log', 1, 12, 13.5), *call('gaveld-log', 2, 12, 13.5)),
-                         [0, 0, 0, 20])
+                         [0, 0, 0, 0, 20])
 
     def test_a_slow_sync_beside_a_commit_is_gavels_own(self) -> None:
         lines = *IDLE, *TWO_SLOW_LOGS, *call('gaveld-state', 3, 20, 40, 'sync_file_range')
-        self.assertEqual(in_ms(*lines), [0, 4, 6, 10])
+        self.assertEqual(in_ms(*lines), [0, 4, 0, 6, 10])
         self.assertAlmostEqual(shares(*lines).own, 0.014)
 
-    def test_a_write_belongs_to_a_commit_but_is_no_sync_of_a_log(self) -> None:
-        self.assertEqual(in_ms(*IDLE, *TWO_SLOW_LOGS, *call('gaveld-keeper', 3, 5, 18, 'pwrite64')),
-                         [0, 4, 6, 10])
+    def test_the_keeper_is_told_apart_and_a_commit_comes_first(self) -> None:
+        lines = *IDLE, *TWO_SLOW_LOGS, *call('gaveld-keeper', 3, 5, 18, 'pwrite64')
+        self.assertEqual(in_ms(*lines), [0, 0, 4, 6, 10])
+        self.assertAlmostEqual(shares(*lines).own, 0.014)
+        self.assertEqual(in_ms(*lines, *call('gaveld-state', 4, 17, 20)), [0, 3, 3, 4, 10])
+
+    def test_a_write_is_no_sync_of_a_log(self) -> None:
         self.assertEqual(causes.Trace(call('gaveld-log', 1, 12, 24, 'pwrite64'), majority=2).syncs, [])
 
     def test_a_sync_in_a_paused_machine_is_not_the_disk(self) -> None:
         self.assertEqual(in_ms(*samples(0), *samples(1, without=range(14, 24)), *TWO_SLOW_LOGS),
-                         [10, 0, 0, 10])
+                         [10, 0, 0, 0, 10])
 
     def test_the_rest_names_its_threads(self) -> None:
         found = shares(*samples(0, 'Web Content'), *samples(1, without=range(5, 20)))
