@@ -45,6 +45,14 @@ bool asks_for_something(const proto::PeerMessage& message) {
     return std::visit(asks, message);
 }
 
+// These come by the hundred, and none depends on what the ones before it have got chosen.
+bool is_of_the_stream(const proto::PeerMessage& message) {
+    const auto* inner = std::get_if<paxos::Message>(&message);
+    if (inner == nullptr) return std::holds_alternative<proto::Forward>(message);
+    return std::holds_alternative<paxos::Accept>(*inner) ||
+           std::holds_alternative<paxos::Accepted>(*inner);
+}
+
 }  // namespace
 
 Core::Core(Config config, statemachine::Machine machine, const paxos::Durable& durable, Tick now,
@@ -98,7 +106,7 @@ void Core::spend(paxos::Effects effects) {
         chosen_bytes_ += chosen.value.command.size();
         chosen_.push_back(std::move(chosen));
     }
-    // Commands are cheaper to execute in a row, at the end of the turn.
+    // Commands are cheaper to execute in a row, so they wait for what else the turn brings.
     if (!effects.chosen.empty() && is_far_behind()) execute_some();
     for (const auto& read : effects.reads) on_read_confirmed(read);
 }
@@ -115,6 +123,7 @@ void Core::take_messages(std::vector<paxos::Envelope>& from, std::vector<Outgoin
 void Core::tick(Tick now, statemachine::TimeMs wall) {
     now_ = std::max(now_, now);
     wall_ = wall;
+    execute_some();  // What is chosen must not be given up as late.
     tend_clocks();
     step(paxos::TimePassed{now_});
     rise_.tick(now_, machine_.globals());
@@ -129,6 +138,8 @@ void Core::tick(Tick now, statemachine::TimeMs wall) {
 }
 
 void Core::receive(MemberId from, proto::PeerMessage message) {
+    // A hand-over, for one, may rest on the change of members that came just before it.
+    if (!is_of_the_stream(message)) execute_some();
     // A number that the state has not given out may be a newer member's, or anybody's.
     const bool is_unknown = from != config_.self && from.number >= machine_.globals().next_member;
     if (is_unknown && asks_for_something(message)) return;

@@ -200,6 +200,24 @@ TEST(CoreTurn, ExecutesInARowAtItsEnd) {
     EXPECT_FALSE(turn.has_more);
 }
 
+TEST(CoreTurn, ExecutesBeforeAHandOverOrATick) {
+    CoreCluster cluster(1);
+    Core& core = cluster.core(cluster.leader());
+    cluster.settle();
+    const auto choose = [&core](std::uint64_t ticket) {
+        core.submit(ticket, {.command = put(std::to_string(ticket), "v"), .timeout = 1s});
+        for (auto& own : core.end_turn().once_durable) core.receive({1}, std::move(own.message));
+    };
+
+    choose(1);
+    core.receive({1}, paxos::Message(paxos::HandOver{}));
+    EXPECT_EQ(core.machine().key_count(), 1U);
+
+    choose(2);
+    core.tick({}, cluster.true_time());
+    EXPECT_EQ(core.machine().key_count(), 2U);
+}
+
 TEST(CoreTurn, EndsBeforeALongCommandSoThatTheOthersHearOfItFirst) {
     CoreCluster cluster(1, {}, {.turn_weight = 8U << 10U});
     Core& core = cluster.core(cluster.leader());
