@@ -18,7 +18,25 @@ namespace {
 // A commit waits for the step under way.
 constexpr std::uint64_t merge_step_bytes = 8U << 20U;
 constexpr std::uint64_t to_its_end = std::numeric_limits<std::uint64_t>::max();
-constexpr std::size_t rows_between_calls = 512;
+
+// Calls `between` after like amounts of work, be the rows small or large.
+class WorkMeter {
+public:
+    explicit WorkMeter(const StateFiles::Between& between) : between_(between) {}
+
+    void count_row(std::uint64_t bytes) {
+        constexpr std::uint64_t row_work = 256;
+        constexpr std::uint64_t work_between_calls = 128U << 10U;
+        work_ += row_work + bytes;
+        if (work_ < work_between_calls) return;
+        work_ = 0;
+        between_();
+    }
+
+private:
+    const StateFiles::Between& between_;
+    std::uint64_t work_ = 0;
+};
 
 std::uint64_t bytes_of_all(const RowFiles& files) {
     return std::accumulate(files.begin(), files.end(), std::uint64_t{0},
@@ -136,12 +154,15 @@ void StateFiles::replace(std::span<const statemachine::Row> rows,
 void StateFiles::write(Commits commits, std::span<const statemachine::Row> rows, FileEnding ending,
                        const Between& between) {
     RowDraft draft(folder_, seal_, commits);
+    WorkMeter meter(between);
     for (std::size_t at = 0; at < rows.size(); ++at) {
         prefetch_rows(rows.subspan(at));
         const auto& [key, value] = rows[at];
         const bool is_gone = std::holds_alternative<std::monostate>(value);
-        census_.note(is_gone ? draft.add(key, std::nullopt) : draft.add(key, proto::encode(value)));
-        if (at % rows_between_calls == 0) between();
+        const StoredRow stored =
+            is_gone ? draft.add(key, std::nullopt) : draft.add(key, proto::encode(value));
+        census_.note(stored);
+        meter.count_row(stored.record.size());
     }
     chain_.add(draft.finish(std::move(ending)));
     note_counted();
@@ -268,10 +289,10 @@ void StateFiles::merge_up_to(std::uint64_t bytes, const Between& between) {
     try {
         MergedRows& rows = merge_->rows;
         const bool has_older_files = rows.files().front()->commits().first != 1;
-        for (std::size_t count = 0; !rows.has_ended(); rows.next()) {
+        for (WorkMeter meter(between); !rows.has_ended(); rows.next()) {
             if (rows.bytes_passed() >= bytes) return;
             if (has_older_files || !rows.row().is_gone) merge_->draft.add(rows.row());
-            if (++count % rows_between_calls == 0) between();
+            meter.count_row(rows.row().record.size());
         }
         auto file = merge_->draft.finish(rows.files().back()->ending());
         if (file->is_removed()) {

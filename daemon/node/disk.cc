@@ -237,6 +237,7 @@ void Disk::start_state() {
 // On the writer's thread, between small steps of its work.
 void Disk::make_way() {
     right_of_way_.give_way();
+    if (right_of_way_.has_to_make_up()) return leisure_.begin();
     leisure_.rest_if_due();
 }
 

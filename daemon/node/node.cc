@@ -279,10 +279,13 @@ void Node::Impl::hand_state_over(bool now) {
     disk_.commit_state(core_->take_state_batch());
 }
 
+// Not in LMDB: no commit can be made during the whole move to files.
 bool Node::Impl::writer_may_rest() {
+    if (!disk_.state().is_in_files()) return false;
     const bool is_awaited =
         state_wanted_ > disk_.durable_applied() || wanted_level() > disk_.marked() || leaving_;
-    const bool needs_room = room_is_tight() || disk_.log().is_crowded() || lacks_room();
+    const bool needs_room = room_is_tight() || disk_.log().is_crowded() || lacks_room() ||
+                            core_->dirty_bytes() >= disk_.room().for_a_commit() / 4;
     return rhythm_.allows_rests({.applied = globals().applied,
                                  .weight = core_->dirty_weight(),
                                  .is_a_commit = disk_.state_bytes_coming() > 0,

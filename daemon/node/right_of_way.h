@@ -24,6 +24,8 @@ public:
     void give_way() {
         if (is_claimed_.load(std::memory_order_relaxed)) pause();
     }
+    // For that thread: it has paused, and not yet worked for as long.
+    bool has_to_make_up() const { return Clock::now() < works_until_; }
 
 private:
     void pause();

@@ -36,7 +36,9 @@ TEST(RightOfWay, LetsTheWriterWorkBetweenPausesThoughTheClaimNeverEnds) {
     RightOfWay way(longest);
     way.claim(true);
 
+    EXPECT_FALSE(way.has_to_make_up());
     EXPECT_GE(time_to_pass(way), longest);
+    EXPECT_TRUE(way.has_to_make_up());
     EXPECT_LT(time_to_pass(way), longest);
 }
 

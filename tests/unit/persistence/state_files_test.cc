@@ -12,6 +12,7 @@
 #include <set>
 #include <stdexcept>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/prng.h"
@@ -622,6 +623,23 @@ TEST(MergePlan, WritesEachRowOfAGrowingStateAFewTimes) {
         ASSERT_LE(files.size(), MergePlan::files_max);
     }
     EXPECT_LT(written, 12 * commits);
+}
+
+TEST_F(StateInFiles, LetsItsWriterPauseBetweenLargeRows) {
+    constexpr std::size_t keys = 20;
+    std::size_t calls = 0;
+    const auto count = [&calls] { ++calls; };
+    commit(many(keys, 200'000));
+    commit(many(keys, 200'000));
+    const auto rows = rows_for(many(keys, 200'000));
+
+    store().commit(rows, {.applied = slot}, count);
+    EXPECT_GE(std::exchange(calls, 0), keys);
+
+    ASSERT_TRUE(store().wants_tidying());
+    while (store().wants_tidying()) ASSERT_FALSE(store().tidy({}, count));
+    EXPECT_GE(calls, keys);
+    expect_the_model(store());
 }
 
 }  // namespace
