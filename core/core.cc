@@ -45,12 +45,11 @@ bool asks_for_something(const proto::PeerMessage& message) {
     return std::visit(asks, message);
 }
 
-// These come by the hundred, and none depends on what the ones before it have got chosen.
+// These come by the hundred. Chosen commands wait while they do, and are executed in a row.
 bool is_of_the_stream(const proto::PeerMessage& message) {
     const auto* inner = std::get_if<paxos::Message>(&message);
-    if (inner == nullptr) return std::holds_alternative<proto::Forward>(message);
-    return std::holds_alternative<paxos::Accept>(*inner) ||
-           std::holds_alternative<paxos::Accepted>(*inner);
+    return std::get_if<paxos::Accept>(inner) != nullptr ||
+           std::get_if<paxos::Accepted>(inner) != nullptr;
 }
 
 }  // namespace
@@ -123,7 +122,7 @@ void Core::take_messages(std::vector<paxos::Envelope>& from, std::vector<Outgoin
 void Core::tick(Tick now, statemachine::TimeMs wall) {
     now_ = std::max(now_, now);
     wall_ = wall;
-    execute_some();  // What is chosen must not be given up as late.
+    execute_some();  // Or a command that was chosen in time might be given up as late.
     tend_clocks();
     step(paxos::TimePassed{now_});
     rise_.tick(now_, machine_.globals());

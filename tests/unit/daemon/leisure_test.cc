@@ -19,14 +19,14 @@ Leisure::Clock::duration rest_after(Leisure& leisure, Leisure::Clock::duration w
     return Leisure::Clock::now() - began;
 }
 
-TEST(Leisure, RestsThreeTimesAsLongAsItWorked) {
+TEST(Leisure, RestsAtLeastThreeTimesAsLongAsItWorked) {
     Leisure leisure(1h);
     leisure.grant(true);
 
     EXPECT_GE(rest_after(leisure, 20ms), 60ms);
 }
 
-// Each of the next three would rest for 1.5 s without its rule.
+// Each of the next two would rest for 1.5 s without its rule.
 
 TEST(Leisure, DoesNotRestUnlessThatIsGranted) {
     Leisure leisure(1h);
@@ -44,12 +44,14 @@ TEST(Leisure, RestsOnlyBrieflyBehindASlowDisk) {
 TEST(Leisure, EndsARestThatIsNoLongerGranted) {
     Leisure leisure(1h);
     leisure.grant(true);
-    auto rest = std::async(std::launch::async, [&leisure] { return rest_after(leisure, 500ms); });
-    ASSERT_EQ(rest.wait_for(600ms), std::future_status::timeout);
+    leisure.begin();
+    std::this_thread::sleep_for(1s);
+    auto rest = std::async(std::launch::async, [&leisure] { leisure.rest_if_due(); });
+    ASSERT_EQ(rest.wait_for(200ms), std::future_status::timeout);
 
     leisure.grant(false);
 
-    EXPECT_LT(rest.get(), 1400ms);
+    EXPECT_EQ(rest.wait_for(2s), std::future_status::ready) << "the whole rest takes 3 s";
 }
 
 }  // namespace
