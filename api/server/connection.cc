@@ -1,5 +1,6 @@
 #include <bit>
 #include <boost/asio/buffer.hpp>
+#include <boost/asio/post.hpp>
 #include <boost/asio/write.hpp>
 #include <cstring>
 #include <optional>
@@ -249,9 +250,18 @@ private:
             if (worker_->draining()) return close();
             if (filled_ == 0) give_back_room();
             set_deadline(services.options.idle_time);
-            return read();
+            return read_after_the_others();
         }
         parse();
+    }
+
+    // Right behind an answer a read finds nothing, and costs a system call all the same. Behind the
+    // other answers of this round it often finds the next request.
+    void read_after_the_others() {
+        if (reading_) return;
+        asio::post(worker_->context(), [me = self()] {
+            if (me->phase_ == Phase::reading) me->read();
+        });
     }
 
     // An idle connection holds little.
