@@ -66,6 +66,8 @@ struct ReadOptions {
     std::chrono::milliseconds timeout{};
     bool large{};    // The query takes long: all others are served first.
     bool watches{};  // Its client waits for what follows: a member that stands still is of no use.
+    // The one key that the query looks at, if known. Its bytes must live as long as the query.
+    std::string_view key{};
 };
 // Runs on the core thread against the state at the right slot: copies out what it needs (the views'
 // Ptrs may be kept) and returns at once. Null: the read failed, `failure` says why.

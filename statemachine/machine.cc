@@ -529,6 +529,18 @@ void Machine::expect(std::span<const std::string_view> keys) const {
     }
 }
 
+void Machine::expect_reads(std::span<const std::string_view> keys) const {
+    std::array<const KeptKey*, expected_max> kept{};
+    const std::size_t count = std::min(keys.size(), expected_max);
+    for (std::size_t at = 0; at < count; ++at) {
+        kept[at] = impl_->keys_.guess(keys[at]);
+        prefetch(kept[at], sizeof(KeptKey) + keys[at].size());
+    }
+    for (std::size_t at = 0; at < count; ++at) {
+        if (kept[at] != nullptr) kept[at]->prefetch_value();
+    }
+}
+
 void Machine::load(Row row) { impl_->load(std::move(row)); }
 void Machine::load_key(const KeyView& key) { impl_->load(key); }
 bool Machine::finish_load(const Globals& globals) { return impl_->finish_load(globals); }

@@ -59,6 +59,8 @@ public:
     // fetches what they need all at once, where each would wait for it in turn.
     static constexpr std::size_t expected_max = 16;
     void expect(std::span<const std::string_view> keys) const;
+    // The same before key().
+    void expect_reads(std::span<const std::string_view> keys) const;
 
     // Restores a state from its rows, in any order (sorted by key is fastest), then its globals.
     // False from finish_load: the rows' hash differs from what the globals say, or no commands can

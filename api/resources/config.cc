@@ -249,8 +249,10 @@ void get_key(const CallPtr& call) {
     if (wait->value_or(std::chrono::milliseconds(0)).count() > 0 && conditions->if_none_match) {
         return wait_for_key(call, *options, **wait);
     }
+    ReadOptions of_key = *options;
+    of_key.key = call->name;
     read(
-        call, *options,
+        call, of_key,
         [call, conditions = *std::move(conditions)](const Machine& state) {
             return KeyAsked{.at = {state.key(call->name), true}, .conditions = conditions};
         },

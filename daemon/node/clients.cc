@@ -1,6 +1,7 @@
 #include "daemon/node/clients.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 namespace gavel::daemon {
@@ -12,6 +13,12 @@ using Waiting = Clients::Waiting;
 
 constexpr std::chrono::milliseconds rest_max{100};  // The process may have been stopped meanwhile.
 
+api::Query& query_of(Waiting& waiting) {
+    if (auto* read = std::get_if<Clients::KeyRead>(&waiting)) return read->query;
+    if (auto* read = std::get_if<Clients::LargeRead>(&waiting)) return read->query;
+    return std::get<api::Query>(waiting);
+}
+
 // What an answer of the core is to him who waits for one of that kind.
 
 void tell(Waiting& waiting, core::Turn::Submitted& answer, const Machine&) {
@@ -22,8 +29,7 @@ void tell(Waiting& waiting, core::Turn::ReadReady& answer, const Machine& machin
     if (large != nullptr && !answer.failure && std::chrono::steady_clock::now() > large->deadline) {
         answer.failure = Failure{Failure::Kind::overloaded};
     }
-    auto& query = large != nullptr ? large->query : std::get<api::Query>(waiting);
-    query(answer.failure ? nullptr : &machine, answer.failure);
+    query_of(waiting)(answer.failure ? nullptr : &machine, answer.failure);
 }
 void tell(Waiting& waiting, core::Turn::KeptAlive& answer, const Machine&) {
     std::get<std::function<void(api::KeepAliveResult)>>(waiting)(std::move(answer.result));
@@ -41,6 +47,7 @@ void give_up(std::function<void(api::SubmitResult)>& done, Failure::Kind) {
     done(Failure{Failure::Kind::outcome_unknown});
 }
 void give_up(api::Query& query, Failure::Kind why) { query(nullptr, Failure{why}); }
+void give_up(Clients::KeyRead& read, Failure::Kind why) { give_up(read.query, why); }
 void give_up(Clients::LargeRead& read, Failure::Kind why) { give_up(read.query, why); }
 void give_up(std::function<void(api::KeepAliveResult)>& done, Failure::Kind why) {
     done(Failure{why});
@@ -75,6 +82,13 @@ void Clients::call_all() {
 std::uint64_t Clients::await(Waiting waiting) {
     waiting_.emplace(++last_ticket_, std::move(waiting));
     return last_ticket_;
+}
+
+std::uint64_t Clients::await_read(const api::ReadOptions& options, api::Query query) {
+    if (options.large)
+        return await(LargeRead{std::move(query), callbacks_.now() + options.timeout});
+    if (options.key.empty()) return await(std::move(query));
+    return await(KeyRead{std::move(query), options.key});
 }
 
 void Clients::deliver(core::Turn::Answer answer, const Machine& machine) {
@@ -117,9 +131,23 @@ bool Clients::is_large(const core::Turn::ReadReady& read) const {
     return found != waiting_.end() && std::holds_alternative<LargeRead>(found->second);
 }
 
+// Each read of a key would wait for memory three times in turn.
+void Clients::fetch_ahead(const Reads& reads, const Machine& machine) const {
+    if (reads.size() == 1) return;
+    std::array<std::string_view, Machine::expected_max> keys;
+    std::size_t count = 0;
+    for (std::size_t at = 0; at < std::min(reads.size(), keys.size()); ++at) {
+        const auto found = waiting_.find(reads[at].ticket);
+        const auto* read = found == waiting_.end() ? nullptr : std::get_if<KeyRead>(&found->second);
+        if (read != nullptr) keys[count++] = read->key;
+    }
+    machine.expect_reads({keys.data(), count});
+}
+
 void Clients::serve(Reads& reads, const Machine& machine,
                     std::chrono::steady_clock::time_point end) {
-    while (!reads.empty()) {
+    for (std::size_t served = 0; !reads.empty(); ++served) {
+        if (served % Machine::expected_max == 0) fetch_ahead(reads, machine);
         deliver(reads.front(), machine);
         reads.pop_front();
         if (callbacks_.now() >= end) break;

@@ -7,6 +7,7 @@
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <string_view>
 #include <variant>
 #include <vector>
 
@@ -30,10 +31,15 @@ public:
         api::Query query{};
         std::chrono::steady_clock::time_point deadline{};
     };
+    // api::ReadOptions::key.
+    struct KeyRead {
+        api::Query query{};
+        std::string_view key{};
+    };
     static constexpr std::size_t large_reads_max = 256;
     // One that waits for an answer of the core, by what it is told.
     using Waiting =
-        std::variant<std::function<void(api::SubmitResult)>, api::Query, LargeRead,
+        std::variant<std::function<void(api::SubmitResult)>, api::Query, LargeRead, KeyRead,
                      std::function<void(api::KeepAliveResult)>, std::function<void(api::Leases)>,
                      std::function<void(api::HandOverResult)>>;
 
@@ -50,6 +56,7 @@ public:
 
     // The ticket under which the core is to answer.
     std::uint64_t await(Waiting waiting);
+    std::uint64_t await_read(const api::ReadOptions& options, api::Query query);
     // To whom it belongs, if he still waits; what was read is as `machine` is now.
     void deliver(core::Turn::Answer answer, const statemachine::Machine& machine);
     // All of a turn. Some reads take long, and meanwhile nobody hears of this member: one is
@@ -74,6 +81,7 @@ private:
 
     void call_all();
     bool is_large(const core::Turn::ReadReady& read) const;
+    void fetch_ahead(const Reads& reads, const statemachine::Machine& machine) const;
     void serve(Reads& reads, const statemachine::Machine& machine,
                std::chrono::steady_clock::time_point end);
     void tell_sinks(const Changes& changes);

@@ -326,11 +326,7 @@ void Node::Impl::read(const api::ReadOptions& options, api::Query query) {
     }
     if (!core_ || (options.stale && lacks_state()) || (is_left_behind() && !takes_any))
         return query(nullptr, api::Failure{unavailable()});
-    const std::uint64_t ticket =
-        options.large
-            ? clients_.await(Clients::LargeRead{std::move(query), Clock::now() + options.timeout})
-            : clients_.await(std::move(query));
-    core_->read(ticket, options);
+    core_->read(clients_.await_read(options, std::move(query)), options);
 }
 
 void Node::Impl::keep_alive(statemachine::SessionId session, statemachine::Caller caller,
