@@ -200,7 +200,7 @@ TEST(CoreTurn, ExecutesInARowAtItsEnd) {
     EXPECT_FALSE(turn.has_more);
 }
 
-TEST(CoreTurn, ExecutesBeforeAHandOverOrATick) {
+TEST(CoreTurn, ExecutesBeforeAHandOverATickOrAForwardedCommand) {
     CoreCluster cluster(1);
     Core& core = cluster.core(cluster.leader());
     cluster.settle();
@@ -216,6 +216,10 @@ TEST(CoreTurn, ExecutesBeforeAHandOverOrATick) {
     choose(2);
     core.tick({}, cluster.true_time());
     EXPECT_EQ(core.machine().key_count(), 2U);
+
+    choose(3);  // It might be the rise to the level that the forwarded command needs.
+    core.receive({1}, proto::Forward{});
+    EXPECT_EQ(core.machine().key_count(), 3U);
 }
 
 TEST(CoreTurn, EndsBeforeALongCommandSoThatTheOthersHearOfItFirst) {
