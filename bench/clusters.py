@@ -167,7 +167,7 @@ class Bound(Cluster):
 
     name = 'bound'
     backend = 'gavel'
-    scenarios = ('put', 'get', 'lock', 'handoff')
+    scenarios = ('put', 'get', 'lock', 'handoff', 'watch')
 
     def __init__(self, folder, binaries):
         super().__init__(folder)

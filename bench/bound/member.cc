@@ -59,6 +59,7 @@ Member::Member(const Options& options)
         peers_.push_back(wires_.dial(options.leaders_port, on_peer));
         tell(0, {});
     }
+    wires_.on_closed = [this](Wires::Id client) { std::erase(watchers_, client); };
     wires_.listen(options.port,
                   [this](Wires::Id from, auto bytes) { return on_request(from, bytes); });
 }
@@ -80,6 +81,9 @@ std::size_t Member::on_request(Wires::Id client, std::string_view bytes) {
     const bool puts = bytes.starts_with("PUT");
     if (name.starts_with("/v1/locks/")) {
         collect(puts ? Kind::lock : Kind::unlock, client, name, {});
+    } else if (name == "/v1/watch") {
+        Wires::send(client, "HTTP/1.1 200 OK\r\n\r\n");
+        watchers_.push_back(client);
     } else if (!name.starts_with("/v1/config/")) {
         respond(client, R"({"id":"s)" + std::to_string(++sessions_) + "\"}");
     } else if (puts) {
@@ -176,11 +180,20 @@ void Member::execute_chosen() {
             rest.remove_prefix(command.name_bytes + command.value_bytes);
         }
     }
+    if (events_.empty()) return;
+    for (const Wires::Id watcher : watchers_) Wires::send(watcher, events_);
+    events_.clear();
 }
 
 void Member::execute(const Command& command, const std::string& name, std::string_view value) {
     if (command.kind == Kind::put) {
         keys_[name] = value;
+        ++revision_;
+        if (!watchers_.empty()) {
+            events_.append("event: put\ndata: {\"revision\":").append(std::to_string(revision_));
+            events_.append(R"(,"key":")").append(name).append(R"(","value":")").append(value);
+            events_.append("\"}\n\n");
+        }
         return grant(command.asker);
     }
     std::deque<Asker>& queue = locks_[name];
@@ -195,7 +208,8 @@ void Member::execute(const Command& command, const std::string& name, std::strin
 }
 
 void Member::grant(const Asker& asker) const {
-    if (asker.member == number_) respond(asker.client, R"({"revision":1})");
+    if (asker.member != number_) return;
+    respond(asker.client, R"({"revision":)" + std::to_string(revision_) + "}");
 }
 
 }  // namespace gavel::bound

@@ -73,6 +73,9 @@ private:
     bool others_wait_ = false;  // Their clients must hear at once of what is chosen.
     std::vector<Read> coming_reads_, reads_in_round_;
     std::uint64_t sessions_ = 0;
+    std::uint64_t revision_ = 0;       // Puts so far.
+    std::vector<Wires::Id> watchers_;  // Of every key.
+    std::string events_;               // That they have not been sent.
     std::unordered_map<std::string, std::string> keys_;
     std::unordered_map<std::string, std::deque<Asker>> locks_;  // The holder first.
 };

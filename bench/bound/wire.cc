@@ -94,6 +94,7 @@ void Wires::read(Id socket, Wire& wire) {
     if (count <= 0) {
         ::close(socket);
         wires_.erase(socket);
+        if (on_closed) on_closed(socket);
         return;
     }
     wire.unread.append(buffer.data(), static_cast<std::size_t>(count));

@@ -27,6 +27,8 @@ public:
     // Waits for input, and reads all that has come.
     void read_some();
 
+    std::function<void(Id)> on_closed;
+
 private:
     struct Wire {
         Reader reader{};

@@ -16,10 +16,10 @@ set_tests_properties(neighbours-crowds PROPERTIES TIMEOUT 120 LABELS cluster
 
 # The minimal members serve each of their rows without an error.
 add_test(NAME neighbours-bound COMMAND ${CMAKE_SOURCE_DIR}/bench/compare --systems bound --keys 1000
-  --scenarios put,get,lock,handoff --duration 200ms --bin $<TARGET_FILE_DIR:gavel-bound>
+  --scenarios put,get,lock,handoff,watch --duration 200ms --bin $<TARGET_FILE_DIR:gavel-bound>
   --dir ${CMAKE_CURRENT_BINARY_DIR})
 set_tests_properties(neighbours-bound PROPERTIES TIMEOUT 120 LABELS cluster
-  PASS_REGULAR_EXPRESSION "handoff 16 +/s +[0-9]" FAIL_REGULAR_EXPRESSION "Traceback|note:")
+  PASS_REGULAR_EXPRESSION "handoff 16 +/s +[0-9].*watch 1000 +/s +[0-9]" FAIL_REGULAR_EXPRESSION "Traceback|note:")
 
 # The load outlasts the restarts of a follower.
 add_test(NAME neighbours-restarts COMMAND ${CMAKE_SOURCE_DIR}/bench/compare --systems gavel
