@@ -81,7 +81,7 @@ public:
     }
 
     void drain() override {
-        if (phase_ == Phase::reading && parser_ == nullptr && !has_begun()) return close();
+        if (phase_ == Phase::reading && parser_ == nullptr && !has_begun()) return end_idle();
         if (phase_ == Phase::handling && waiting != nullptr) {
             fail({ProblemCode::shutting_down,
                   "the wait is over here; ask another member, a place in the queue is kept"});
@@ -247,7 +247,7 @@ private:
         continued_ = false;
         skip_empty_lines();
         if (!has_begun()) {
-            if (worker_->draining()) return close();
+            if (worker_->draining()) return end_idle();
             if (filled_ == 0) give_back_room();
             set_deadline(services.options.idle_time);
             return read_after_the_others();
@@ -624,6 +624,9 @@ private:
         drained();
         if (phase_ == Phase::streaming) streaming_->events.on_drained = std::move(drained);
     }
+
+    // The rest of the last answer may still be in the kernel, and the next request on its way.
+    void end_idle() { has_unsent_bytes(stream_.socket()) ? linger() : close(); }
 
     // Closing while the client still sends would reset the connection and could take the answer
     // with it; so what comes is read and dropped for a while.

@@ -68,6 +68,12 @@ inline std::size_t bytes_unacknowledged(Worker::Socket& socket) {
                                                                   : 0;
 }
 
+// False for a Unix socket, whose writes go straight to the client's end.
+inline bool has_unsent_bytes(Worker::Socket& socket) {
+    int bytes = 0;
+    return ::ioctl(socket.native_handle(), SIOCOUTQNSD, &bytes) == 0 && bytes > 0;
+}
+
 // The kernel takes about so much that it cannot send yet. 0: as much as it likes.
 inline void bound_unsent(Worker::Socket& socket, int bytes) {
     ::setsockopt(socket.native_handle(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, &bytes, sizeof bytes);

@@ -787,6 +787,28 @@ TEST(Server, FinishesWhatIsUnderWayWhenItStops) {
     EXPECT_FALSE(running.client().connected());
 }
 
+TEST(Server, LetsAnAnswerArriveWhenItStopsThoughTheNextRequestIsSentAhead) {
+    // The kernel takes the first at once. The second is still being written.
+    for (const std::size_t bytes : {200'000U, 1'000'000U}) {
+        Running running({.linger_time = milliseconds(20'000)});
+        running.gateway.put("large", std::string(bytes, 'v') + "end");
+        auto idle = running.client();
+        idle.ask(get("/livez"));
+        std::optional<RawClient> reader(std::in_place, running.port);
+        reader->send(get("/v1/config/large"));
+        reader->read_until("200 OK");
+        std::thread stopping([&] { running.server.stop(milliseconds(20'000)); });
+        idle.read_to_end();
+        running.client().ask(get("/livez"));  // All connections have heard of the stop by now.
+
+        reader->send(get("/livez"));
+
+        EXPECT_TRUE(reader->read_to_end().ends_with("vend")) << bytes;
+        reader.reset();
+        stopping.join();
+    }
+}
+
 // A server that hangs cannot be taken down, so the test must not go on with it.
 void stop_or_die(Server& server, milliseconds bound, milliseconds patience) {
     std::promise<void> stopped;
