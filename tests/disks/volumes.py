@@ -215,7 +215,8 @@ def test_the_reserve_holds_what_is_not_written_yet(run: Run) -> None:
 
             delete_what_has_grown(cluster, 'bench')
 
-            assert cluster.members[0].stop() == 0, 'the state has found no room'
+            # A stop would leave so many commands to the next start.
+            await_that('the state has found room', lambda: is_quiet(cluster.members[0]))
             return
     raise AssertionError('each time the values were written too soon')
 
