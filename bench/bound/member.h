@@ -27,7 +27,7 @@ public:
     [[noreturn]] void run();
 
 private:
-    enum class Kind : std::uint32_t { put, lock, unlock };
+    enum class Kind : std::uint32_t { put, lock, unlock, watch };
     struct Asker {
         std::uint32_t member{};
         Wires::Id client{};
