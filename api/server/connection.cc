@@ -65,6 +65,7 @@ public:
 
     void sweep(steady_clock::time_point now) override {
         if (is_sending()) note_progress(now);
+        if (lingers_until_taken_ && bytes_unacknowledged(stream_.socket()) == 0) return close();
         if (now >= deadline_ || is_in_the_way(now)) return on_deadline();
         stream_.keep_caller_known(now);
         if (phase_ == Phase::streaming) witness_.keep_known(*this, now);
@@ -626,7 +627,12 @@ private:
     }
 
     // The rest of the last answer may still be in the kernel, and the next request on its way.
-    void end_idle() { has_unsent_bytes(stream_.socket()) ? linger() : close(); }
+    void end_idle() {
+        if (!has_unsent_bytes(stream_.socket())) return close();
+        linger();
+        lingers_until_taken_ = true;
+        deadline_ = steady_clock::time_point::max();  // The stop has a limit of its own.
+    }
 
     // Closing while the client still sends would reset the connection and could take the answer
     // with it; so what comes is read and dropped for a while.
@@ -649,6 +655,7 @@ private:
     bool closing_{};      // The connection ends with the present answer.
     bool continued_{};    // 100 was sent for the present request.
     bool half_closed_{};  // The client sends no more.
+    bool lingers_until_taken_{};
     bool awaits_judgement_{};
     bool is_untold_{};
     Witness witness_{};

@@ -788,24 +788,26 @@ TEST(Server, FinishesWhatIsUnderWayWhenItStops) {
 }
 
 TEST(Server, LetsAnAnswerArriveWhenItStopsThoughTheNextRequestIsSentAhead) {
-    // The kernel takes the first at once. The second is still being written.
     for (const std::size_t bytes : {200'000U, 1'000'000U}) {
-        Running running({.linger_time = milliseconds(20'000)});
+        Running running({.linger_time = milliseconds(40)});
         running.gateway.put("large", std::string(bytes, 'v') + "end");
         auto idle = running.client();
         idle.ask(get("/livez"));
-        std::optional<RawClient> reader(std::in_place, running.port);
-        reader->send(get("/v1/config/large"));
-        reader->read_until("200 OK");
-        std::thread stopping([&] { running.server.stop(milliseconds(20'000)); });
+        auto reader = running.client();
+        reader.send(get("/v1/config/large"));
+        reader.read_until("200 OK");
+        const auto started = steady_clock::now();
+        std::thread stopping([&] { running.server.stop(milliseconds(60'000)); });
         idle.read_to_end();
-        running.client().ask(get("/livez"));  // All connections have heard of the stop by now.
+        auto later = running.client();
+        later.ask(get("/livez"));
+        EXPECT_TRUE(eventually([&] { return !later.send("x"); })) << "others have ceased to linger";
 
-        reader->send(get("/livez"));
+        reader.send(get("/livez"));
 
-        EXPECT_TRUE(reader->read_to_end().ends_with("vend")) << bytes;
-        reader.reset();
+        EXPECT_TRUE(reader.read_to_end().ends_with("vend")) << bytes;
         stopping.join();
+        EXPECT_LT(steady_clock::now() - started, milliseconds(50'000)) << "it need not hang up";
     }
 }
 
