@@ -82,6 +82,8 @@ std::size_t Member::on_request(Wires::Id client, std::string_view bytes) {
     if (name.starts_with("/v1/locks/")) {
         collect(puts ? Kind::lock : Kind::unlock, client, name, {});
     } else if (name == "/v1/watch") {
+        Wires::send(client, "HTTP/1.1 200 OK\r\n\r\n");
+        watchers_.push_back(client);
         collect(Kind::watch, client, {}, {});  // So the leader learns that somebody waits here.
     } else if (!name.starts_with("/v1/config/")) {
         respond(client, R"({"id":"s)" + std::to_string(++sessions_) + "\"}");
@@ -185,11 +187,7 @@ void Member::execute_chosen() {
 }
 
 void Member::execute(const Command& command, const std::string& name, std::string_view value) {
-    if (command.kind == Kind::watch) {
-        if (command.asker.member != number_) return;
-        Wires::send(command.asker.client, "HTTP/1.1 200 OK\r\n\r\n");
-        return watchers_.push_back(command.asker.client);
-    }
+    if (command.kind == Kind::watch) return;
     if (command.kind == Kind::put) {
         keys_[name] = value;
         ++revision_;
