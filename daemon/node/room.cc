@@ -11,9 +11,10 @@ std::uint64_t less_by(std::uint64_t whole, std::uint64_t part) {
     return whole - std::min(whole, part);
 }
 
-// Less than half: a state that is taken over stands beside the old one, and each may have grown by
-// two commits before anything was refused.
-std::uint64_t state_share(std::uint64_t room) { return room / 5 * 2; }
+// Well below half: a merge or a snapshot writes the state once more, beside the old one and its
+// stale rows. Each may have grown by two commits before anything was refused, and a member that
+// catches up makes large ones.
+std::uint64_t state_share(std::uint64_t room) { return room / 3; }
 
 bool is_nearly_gone(const persistence::Space::OfFile& space) {
     return space.free_bytes < std::min(space.volume_bytes / 10, 1'024 * one_mib);

@@ -365,10 +365,10 @@ TEST(RoomOnAVolume, IsAQuarterForTheLogAndTheRestForTheState) {
 }
 
 TEST(RoomOnAVolume, IsFillingBeforeItIsShort) {
-    EXPECT_FALSE(room_of(0, 239, 761).is_filling());
-    EXPECT_TRUE(room_of(0, 240, 760).is_filling());
-    EXPECT_FALSE(room_of(0, 299, 701).is_short());
-    EXPECT_TRUE(room_of(0, 300, 700).is_short());
+    EXPECT_FALSE(room_of(0, 199, 801).is_filling());
+    EXPECT_TRUE(room_of(0, 200, 800).is_filling());
+    EXPECT_FALSE(room_of(0, 249, 751).is_short());
+    EXPECT_TRUE(room_of(0, 250, 750).is_short());
     EXPECT_TRUE(room_of(0, 1, 99).is_filling()) << "others fill it";
 }
 
