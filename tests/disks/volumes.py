@@ -1,5 +1,6 @@
 """Small file systems fill up and are freed. No member ends."""
 import subprocess
+import time
 
 from asking import await_that
 from parts import Run
@@ -184,41 +185,33 @@ def test_merges_go_on_in_the_reserve_and_give_it_back(run: Run) -> None:
             cluster.expect_whole()
 
 
-def fill_the_volume_before_the_state_is_written(cluster: Cluster) -> bool:
-    """False: the member was quicker. It writes after a minute, or when the machine pauses for a second."""
-    member, = cluster.members
-    # Large values alone would be written sooner. Python may need more than the minute for so many.
-    for keys, size in (5_000, 16), (9_900, 5_000):
-        subprocess.run([cluster.run.programs / 'gavel-bench', 'fill', f'--endpoint=127.0.0.1:{member.port}',
-                        f'--keys={keys}', f'--value-size={size}', '--clients=16'],
-                       stdout=subprocess.DEVNULL, check=True, timeout=300)
-
-    def is_written() -> bool:
-        return member.file_bytes('state') >= 16 * MIB
-
-    def has_reserved() -> bool:
-        cluster.write('busy')  # A quiet member would write its state.
-        return (member.directory / 'state/reserve').stat().st_blocks * 512 > 110 * MIB
-    await_that('room is reserved', lambda: has_reserved() or is_written(), 9)
-    await_that('the volume is full', member.shrink_volume, 9)
-    return not is_written()
-
-
 def test_the_reserve_holds_what_is_not_written_yet(run: Run) -> None:
-    for _ in range(3):
-        # A state whose slots pass a round number would be written.
-        with Cluster(run, 1, options=['--first-revision=1'], volume_mib=16_384) as cluster:
-            cluster.start()
-            # The thread sanitizer may always need more than a minute for these values.
-            if not fill_the_volume_before_the_state_is_written(cluster) and not SLOW:
-                continue
+    # Large values alone would be written sooner, and so would a state whose slots pass a round number.
+    with Cluster(run, 1, options=['--first-revision=1'], volume_mib=16_384) as cluster:
+        member, = cluster.members
+        began = time.monotonic()
+        cluster.start()
+        # On a busy machine Python needs more than a minute for so many puts.
+        for keys, size in (5_000, 16), (9_900, 5_000):
+            subprocess.run([run.programs / 'gavel-bench', 'fill', f'--endpoint=127.0.0.1:{member.port}',
+                            f'--keys={keys}', f'--value-size={size}', '--clients=16'],
+                           stdout=subprocess.DEVNULL, check=True, timeout=300)
+        reserve = member.directory / 'state/reserve'
 
-            delete_what_has_grown(cluster, 'bench')
+        def has_reserved() -> bool:
+            cluster.write('busy')  # A quiet member would write its state.
+            return reserve.stat().st_blocks * 512 > 110 * MIB
+        await_that('room is reserved', has_reserved, 9)
+        await_that('the volume is full', member.shrink_volume, 9)
+        # A state is written after a minute, and the thread sanitizer may need longer for these values.
+        is_overdue = SLOW and time.monotonic() - began > 60
+        assert member.file_bytes('state') < 16 * MIB or is_overdue, 'the values are written already'
 
-            # A stop would leave so many commands to the next start.
-            await_that('the state has found room', lambda: is_quiet(cluster.members[0]))
-            return
-    raise AssertionError('each time the values were written too soon')
+        delete_what_has_grown(cluster, 'bench')
+
+        # A stop would leave so many commands to the next start.
+        await_that('the state has found room', lambda: is_quiet(member))
+        assert member.stop() == 0
 
 
 def test_members_that_can_write_nothing_wait_and_heed_a_stop(run: Run) -> None:
