@@ -22,10 +22,20 @@ std::uint64_t MergePlan::stale_bytes() const {
     return file_bytes.size() > 1 ? all - std::min(all, live_bytes) : 0;
 }
 
+bool MergePlan::is_worth_a_merge() const {
+    return stale_bytes() > std::max(not_worth_a_merge, live_bytes / 64);
+}
+
 // The commit takes its bytes twice: as a file, and in the merge that follows.
 bool MergePlan::must_merge_before(std::uint64_t commit_bytes, std::uint64_t free_bytes) const {
-    return stale_bytes() > std::max(not_worth_a_merge, live_bytes / 64) &&
+    return is_worth_a_merge() &&
            free_bytes < bytes_to_merge_all() + live_bytes / 16 + 2 * commit_bytes;
+}
+
+// A step writes the largest row at least, and a note with the index of the part.
+bool MergePlan::must_merge_in_place_before(std::uint64_t bytes, std::uint64_t free_bytes) const {
+    constexpr std::uint64_t step_bytes = 8U << 20U;
+    return is_worth_a_merge() && free_bytes < bytes + step_bytes + live_bytes / 32;
 }
 
 std::uint64_t MergePlan::bytes_beside_snapshots() const {

@@ -32,8 +32,11 @@ struct MergePlan {
     std::size_t newest_fitting(std::uint64_t free_bytes) const;
     // What a merge of all files writes, at most.
     std::uint64_t bytes_to_merge_all() const { return live_bytes + live_bytes / 32; }
+    bool is_worth_a_merge() const;  // Where a write needs the room.
     // Behind such a commit a merge of all would no longer fit, and no later one either.
     bool must_merge_before(std::uint64_t commit_bytes, std::uint64_t free_bytes) const;
+    // Behind such a file not even the steps of a merge in place would fit.
+    bool must_merge_in_place_before(std::uint64_t bytes, std::uint64_t free_bytes) const;
     // How much of its files a merge must have read, once such commits have followed its beginning.
     std::uint64_t bytes_due(std::uint64_t merged_bytes, std::uint64_t commits,
                             std::uint64_t committed_bytes) const;

@@ -34,6 +34,7 @@ public:
     void next();
 
     const RowFiles& files() const { return files_; }
+    std::uint64_t rest_at(std::size_t file) const { return cursors_[file].rest_at(); }
     std::uint64_t bytes_passed() const { return bytes_passed_; }
 
 private:

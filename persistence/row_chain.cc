@@ -1,6 +1,7 @@
 #include "persistence/row_chain.h"
 
 #include <algorithm>
+#include <span>
 #include <string_view>
 #include <system_error>
 #include <utility>
@@ -8,20 +9,47 @@
 #include "persistence/failure.h"
 
 namespace gavel::persistence {
+namespace {
+
+bool has_sources(const RowFiles& files, const MergeNote& note) {
+    const auto is_it = [](const auto& file, const MergeNote::Source& source) {
+        return file->commits() == source.commits;
+    };
+    return std::ranges::mismatch(files, note.sources, is_it).in2 == note.sources.end();
+}
+
+std::uint64_t bytes_beside_views(std::span<const std::shared_ptr<const RowFile>> files) {
+    std::uint64_t bytes = 0;
+    for (const auto& file : files) bytes += file->bytes_beside_view();
+    return bytes;
+}
+
+}  // namespace
 
 RowChain::RowChain(const std::filesystem::path& place, RowFolder& folder, const Seal& seal)
     : folder_(folder) {
     std::vector<Commits> named;
+    std::vector<Commits> notes;
     std::error_code error;
     for (std::filesystem::directory_iterator at(place, error), end; !error && at != end;
          at.increment(error)) {
         const std::string name = at->path().filename();
         if (const auto commits = Commits::in(name)) named.push_back(*commits);
-        if (name.ends_with(draft_ending) && Commits::in(at->path().stem().native()))
+        const auto commits = Commits::in(at->path().stem().native());
+        if (!commits) continue;
+        if (name.ends_with(note_ending)) notes.push_back(*commits);
+        if (name.ends_with(note_ending) || name.ends_with(part_ending) ||
+            name.ends_with(draft_ending))
             leftovers_.push_back(name);
     }
     if (error) throw DiskError{"list its folder", error.value()};
+    // Once a file holds all its commits, the merge has ended or was overtaken.
+    std::erase_if(notes, [&named](Commits note) {
+        return std::ranges::any_of(
+            named, [note](Commits file) { return file.first == 1 && file.last >= note.last; });
+    });
     follow(std::move(named), seal);
+    if (!notes.empty()) follow_note(std::ranges::max(notes, {}, &Commits::last), seal);
     for (const std::string& name : leftovers_) {
         const std::uint64_t bytes = std::filesystem::file_size(place / name, error);
         if (!error) leftover_bytes_ += bytes;
@@ -55,6 +83,55 @@ void RowChain::follow(std::vector<Commits> named, const Seal& seal) {
     }
 }
 
+// The sources have lost rows, so only all these files together are a state.
+void RowChain::follow_note(Commits commits, const Seal& seal) {
+    const std::string part_name = commits.file_name().append(part_ending);
+    std::erase(leftovers_, MergeNote::file_name(commits));
+    std::optional<std::string> damage;
+    try {
+        if (std::erase(leftovers_, part_name) == 0) {
+            damage = "the state's file " + part_name + " is missing";
+        } else if (const auto note = MergeNote::read(folder_, seal, commits);
+                   has_sources(files_, note)) {
+            return take(note);
+        } else {
+            damage = damage_.value_or("a state's file that " + part_name + " needs is missing");
+        }
+    } catch (const DamagedFile& damaged) {
+        damage = damaged.explained();
+    }
+    damage_ = std::move(damage);
+    files_.clear();
+}
+
+void RowChain::advance(const MergeNote& note) {
+    const std::lock_guard guard(mutex_);
+    take(note);
+}
+
+void RowChain::take(const MergeNote& note) {
+    if (files_in_place_ != 0) {
+        bytes_ -= files_.front()->bytes();
+        files_.erase(files_.begin());
+    }
+    for (std::size_t at = 0; at < note.sources.size(); ++at) {
+        bytes_ -= files_[at]->bytes();
+        files_[at] = files_[at]->rest(note.last_name, note.sources[at].rest_at);
+        bytes_ += files_[at]->bytes();
+    }
+    files_.insert(files_.begin(), note.part);
+    bytes_ += note.part->bytes();
+    files_in_place_ = 1 + note.sources.size();
+    has_unsynced_names_ = true;
+    has_fronts_to_free_ = true;
+    bytes_beside_views_ = bytes_beside_views(std::span(files_).first(files_in_place_));
+}
+
+std::size_t RowChain::files_in_place() const {
+    const std::lock_guard guard(mutex_);
+    return files_in_place_;
+}
+
 RowFiles RowChain::files() const {
     const std::lock_guard guard(mutex_);
     return files_;
@@ -72,7 +149,19 @@ void RowChain::add(std::shared_ptr<const RowFile> file) {
     const auto first_of = [](const auto& each) { return each->commits().first; };
     const auto begin = std::ranges::lower_bound(files_, commits.first, {}, first_of);
     const auto end = std::ranges::upper_bound(files_, commits.last, {}, first_of);
-    for (auto at = begin; at != end; ++at) replaced_.push_back({*at, has_a_name});
+    if (commits.first == 1 && files_in_place_ != 0) {
+        if (has_a_name) leftovers_.push_back(MergeNote::file_name(files_.front()->commits()));
+        has_unsynced_names_ = true;
+        files_in_place_ = 0;
+        has_fronts_to_free_ = false;
+    }
+    for (auto at = begin; at != end; ++at) {
+        if ((*at)->is_view_of(*file)) {
+            bytes_ -= (*at)->bytes();
+        } else {
+            replaced_.push_back({*at, has_a_name});
+        }
+    }
     bytes_ += file->bytes();
     files_.insert(files_.erase(begin, end), std::move(file));
 }
@@ -93,13 +182,42 @@ void RowChain::cut_back(std::size_t count) {
 
 bool RowChain::needs_sweeping() const {
     const std::lock_guard guard(mutex_);
-    return !leftovers_.empty() || std::ranges::any_of(replaced_, &Replaced::is_unread);
+    return !leftovers_.empty() || std::ranges::any_of(replaced_, &Replaced::is_unread) ||
+           may_free_fronts();
+}
+
+// A snapshot may have an older view of the sources.
+bool RowChain::may_free_fronts() const {
+    return has_fronts_to_free_ &&
+           std::ranges::all_of(std::span(files_).first(files_in_place_),
+                               [](const auto& file) { return file->is_only_view(); });
+}
+
+// Gives the bytes.
+std::uint64_t RowChain::free_fronts() {
+    std::unique_lock lock(mutex_);
+    if (!may_free_fronts()) return 0;
+    has_fronts_to_free_ = false;
+    const auto files = std::span(files_).first(files_in_place_);
+    lock.unlock();
+    std::uint64_t freed_bytes = 0;
+    for (const auto& file : files) {
+        const std::uint64_t before = file->bytes_beside_view();
+        // What a failure leaves goes with the next step. A hard link keeps a file whole.
+        if (file->rest_at() != 0 && file->names() == 1)
+            folder_.free_front(file->name(), file->rest_at());
+        freed_bytes += before - std::min(before, file->bytes_beside_view());
+    }
+    return freed_bytes;
 }
 
 void RowChain::sweep() {
     if (!needs_sweeping()) return;
+    if (has_unsynced_names_) folder_.sync();
+    has_unsynced_names_ = false;
     // After each file, for what is free belongs to nobody if the process ends.
-    std::uint64_t not_taken = 0;
+    const std::uint64_t front_bytes = free_fronts();
+    std::uint64_t not_taken = front_bytes == 0 ? 0 : folder_.refill_reserve(front_bytes);
     for (const std::string& name : std::exchange(leftovers_, {}))
         not_taken += folder_.refill_reserve(folder_.remove(name));
     std::vector<Replaced> unread;
@@ -113,7 +231,7 @@ void RowChain::sweep() {
     std::erase_if(replaced_, [](const Replaced& each) { return each.file == nullptr; });
     lock.unlock();
     for (Replaced& each : unread) {
-        if (each.may_go) folder_.remove(each.file->commits().file_name());
+        if (each.may_go) folder_.remove(each.file->name());
         const std::uint64_t freed_bytes = each.file->bytes();
         each.file->free_blocks();
         each.file = nullptr;
@@ -121,13 +239,15 @@ void RowChain::sweep() {
     }
     folder_.show_what_is_free();
     folder_.refill_reserve(not_taken);
+    const std::uint64_t beside = bytes_beside_views(std::span(files_).first(files_in_place_));
     lock.lock();
     bytes_ -= bytes;
+    bytes_beside_views_ = beside;
 }
 
 std::uint64_t RowChain::bytes() const {
     const std::lock_guard guard(mutex_);
-    return bytes_;
+    return bytes_ + bytes_beside_views_;
 }
 
 std::uint64_t RowChain::bytes_held() const {

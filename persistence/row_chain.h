@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "persistence/merge_note.h"
 #include "persistence/merged_rows.h"
 
 namespace gavel::persistence {
@@ -21,15 +22,20 @@ public:
 
     RowFiles files() const;
     bool is_empty() const;  // Not even a damaged file is there.
+    // So many of the oldest are the part of a merge in place and its sources. 0: there is none.
+    std::size_t files_in_place() const;
     // What is wrong with the file that would follow files().
     const std::optional<std::string>& damage() const { return damage_; }
 
     // It takes the place of the files whose commits it holds.
     void add(std::shared_ptr<const RowFile> file);
+    // A merge in place has written that note.
+    void advance(const MergeNote& note);
     // Removes all files but the oldest `count`.
     void cut_back(std::size_t count);
 
-    // Files that are of no use any more. Freeing a large one takes long, so only sweep() does it.
+    // Files and blocks that are of no use any more. Freeing many takes long, so only sweep() does
+    // it.
     bool needs_sweeping() const;
     void sweep();
 
@@ -44,20 +50,28 @@ private:
         std::shared_ptr<const RowFile> file;
         bool may_go{};  // False: what replaces it has no name, so a later start needs this one.
 
-        bool is_unread() const { return file.use_count() == 1; }
+        bool is_unread() const { return file.use_count() == 1 && file->is_only_view(); }
     };
 
     void follow(std::vector<Commits> named, const Seal& seal);
+    void follow_note(Commits commits, const Seal& seal);
+    void take(const MergeNote& note);
+    bool may_free_fronts() const;
+    std::uint64_t free_fronts();
 
     RowFolder& folder_;
     std::optional<std::string> damage_;
     std::vector<Commits> beyond_damage_;
     std::vector<std::string> leftovers_;  // Of a run that ended in a merge or a commit.
     std::uint64_t leftover_bytes_ = 0;
-    mutable std::mutex mutex_;  // Guards what follows.
+    bool has_unsynced_names_ = false;  // What they replace must stay until the folder's sync.
+    mutable std::mutex mutex_;         // Guards what follows.
     RowFiles files_;
     std::vector<Replaced> replaced_;
     std::uint64_t bytes_ = 0;
+    std::size_t files_in_place_ = 0;
+    bool has_fronts_to_free_ = false;
+    std::uint64_t bytes_beside_views_ = 0;  // Of the files in place.
 };
 
 }  // namespace gavel::persistence

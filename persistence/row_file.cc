@@ -59,9 +59,7 @@ std::string Commits::file_name() const {
     return std::to_string(first) + '-' + std::to_string(last) + ".rows";
 }
 
-std::string DamagedFile::explained() const {
-    return "the state's file " + commits.file_name() + " is damaged";
-}
+std::string DamagedFile::explained() const { return "the state's file " + name + " is damaged"; }
 
 std::string StoredRow::name_of(const statemachine::RowKey& key) {
     return static_cast<char>(key.table) + key.key;
@@ -69,27 +67,89 @@ std::string StoredRow::name_of(const statemachine::RowKey& key) {
 
 // ---- Reading ------------------------------------------------------------------------------------
 
+std::string read_exactly(const Descriptor& file, const std::string& name, std::uint64_t at,
+                         std::size_t bytes) {
+    std::string got(bytes, '\0');
+    for (std::size_t has = 0; has < bytes;) {
+        const ssize_t more =
+            ::pread(file.get(), got.data() + has, bytes - has, static_cast<off_t>(at + has));
+        // A bad sector shows itself so, and a block whose sum the file system knows to be wrong.
+        if (more == 0 || (more < 0 && errno == EIO)) throw DamagedFile{name};
+        if (more < 0 && errno != EINTR) throw DiskError{"read a file of rows", errno};
+        if (more > 0) has += static_cast<std::size_t>(more);
+    }
+    return got;
+}
+
 std::shared_ptr<const RowFile> RowFile::open(const RowFolder& folder, const Seal& seal,
                                              Commits commits) {
+    const std::string name = commits.file_name();
     auto file = std::make_shared<RowFile>();
+    file->name_ = name;
     file->commits_ = commits;
-    file->file_ = folder.open(commits.file_name());
-    struct stat facts {};
-    if (::fstat(file->file_.get(), &facts) != 0) throw DiskError{"look at a file of rows", errno};
-    file->bytes_ = static_cast<std::uint64_t>(facts.st_size);
-    if (file->bytes_ < row_file_foot_bytes) throw DamagedFile{commits};
+    file->file_ = std::make_shared<Descriptor>(folder.open(name));
+    file->end_ = size_of(*file->file_);
+    if (file->end_ < row_file_foot_bytes) throw DamagedFile{name};
 
-    const std::uint64_t foot_at = file->bytes_ - row_file_foot_bytes;
-    const std::string foot = file->read(foot_at, row_file_foot_bytes);
+    const std::uint64_t foot_at = file->end_ - row_file_foot_bytes;
+    const std::string foot = read_exactly(*file->file_, name, foot_at, row_file_foot_bytes);
     const std::uint64_t index_bytes = number_at_front(foot);
-    if (index_bytes > foot_at) throw DamagedFile{commits};
-    const std::string index = file->read(foot_at - index_bytes, index_bytes);
+    if (index_bytes > foot_at) throw DamagedFile{name};
+    const std::string index = read_exactly(*file->file_, name, foot_at - index_bytes, index_bytes);
     const auto sum = number_at_front(std::string_view(foot).substr(number_bytes), Seal::bytes);
-    if (sum != seal.sum(commits.file_name(), index) ||
-        !file->take_index(index, foot_at - index_bytes)) {
-        throw DamagedFile{commits};
-    }
+    if (sum != seal.sum(name, index) || !file->take_index(index, foot_at - index_bytes))
+        throw DamagedFile{name};
     return file;
+}
+
+std::shared_ptr<const RowFile> RowFile::create_part(const RowFolder& folder, Commits commits,
+                                                    FileEnding ending) {
+    auto part = std::make_shared<RowFile>();
+    part->name_ = commits.file_name().append(part_ending);
+    part->commits_ = commits;
+    part->ending_ = std::move(ending);
+    part->file_ = std::make_shared<Descriptor>(folder.create(part->name_));
+    return part;
+}
+
+std::shared_ptr<const RowFile> RowFile::open_part(const RowFolder& folder, Commits commits,
+                                                  std::uint64_t bytes, std::string_view index) {
+    auto part = std::make_shared<RowFile>();
+    part->name_ = commits.file_name().append(part_ending);
+    part->commits_ = commits;
+    part->end_ = bytes;
+    part->file_ = std::make_shared<Descriptor>(folder.open(part->name_));
+    if (!part->take_index(index, bytes)) throw DamagedFile{part->name_};
+    return part;
+}
+
+std::shared_ptr<const RowFile> RowFile::rest(std::string above, std::uint64_t at) const {
+    auto rest = std::make_shared<RowFile>(*this);
+    std::erase_if(rest->blocks_, [at](const Block& block) { return block.at < at; });
+    rest->above_ = std::move(above);
+    rest->rest_at_ = std::min(at, end_);
+    return rest;
+}
+
+std::uint64_t RowFile::bytes_beside_view() const {
+    return std::max(allocated_bytes(file_->get()), bytes()) - bytes();
+}
+
+std::uint64_t RowFile::names() const {
+    struct stat facts {};
+    return ::fstat(file_->get(), &facts) == 0 ? facts.st_nlink : 0;
+}
+
+std::string RowFile::packed_index() const {
+    std::string index;
+    append_number(index, ending_.replaced);
+    append_text(index, proto::encode(ending_.globals));
+    for (const Block& block : blocks_) {
+        append_number(index, block.bytes);
+        append_number(index, block.sum);
+        append_text(index, block.first_name);
+    }
+    return index;
 }
 
 // `end`: where the blocks must end.
@@ -111,22 +171,10 @@ bool RowFile::take_index(std::string_view index, std::uint64_t end) {
     return fields.ok() && at == end;
 }
 
-std::string RowFile::read(std::uint64_t at, std::size_t bytes) const {
-    std::string got(bytes, '\0');
-    for (std::size_t has = 0; has < bytes;) {
-        const ssize_t more =
-            ::pread(file_.get(), got.data() + has, bytes - has, static_cast<off_t>(at + has));
-        // A bad sector shows itself so, and a block whose sum the file system knows to be wrong.
-        if (more == 0 || (more < 0 && errno == EIO)) throw DamagedFile{commits_};
-        if (more < 0 && errno != EINTR) throw DiskError{"read a file of rows", errno};
-        if (more > 0) has += static_cast<std::size_t>(more);
-    }
-    return got;
-}
-
 std::shared_ptr<const std::string> RowFile::read(const Block& block) const {
-    auto bytes = std::make_shared<const std::string>(read(block.at, block.bytes));
-    if (hash64(*bytes) != block.sum) throw DamagedFile{commits_};
+    auto bytes =
+        std::make_shared<const std::string>(read_exactly(*file_, name_, block.at, block.bytes));
+    if (hash64(*bytes) != block.sum) throw DamagedFile{name_};
     return bytes;
 }
 
@@ -136,24 +184,31 @@ void RowFile::free_blocks() const {
     constexpr std::uint64_t step_bytes_min = 2U << 20U;
     constexpr std::uint64_t steps_max = 512;  // Each may wait for the disk, however small it is.
     struct stat facts {};
-    if (::fstat(file_.get(), &facts) != 0 || facts.st_nlink != 0) return;
+    if (::fstat(file_->get(), &facts) != 0 || facts.st_nlink != 0) return;
     auto left = static_cast<std::uint64_t>(facts.st_size);
     const std::uint64_t step = std::max(step_bytes_min, left / steps_max);
     if (left <= step) return;
     // A start opens its files only to be read.
-    const std::string path = "/proc/self/fd/" + std::to_string(file_.get());
+    const std::string path = "/proc/self/fd/" + std::to_string(file_->get());
     const Descriptor writable(::open(path.c_str(), O_WRONLY | O_CLOEXEC));
     while (left > step && ::ftruncate(writable.get(), static_cast<off_t>(left - step)) == 0)
         left -= step;
 }
 
 RowCursor::RowCursor(const RowFile& file, std::string_view after) : file_(&file) {
+    after = std::max<std::string_view>(after, file.above());
     const auto& blocks = file.blocks();
     const auto above = std::ranges::partition_point(
         blocks, [after](const RowFile::Block& block) { return block.first_name <= after; });
     if (above != blocks.begin()) next_block_ = static_cast<std::size_t>(above - blocks.begin() - 1);
     next();
     while (!has_ended() && row_.name <= after) next();
+}
+
+std::uint64_t RowCursor::rest_at() const {
+    const auto& blocks = file_->blocks();
+    if (!has_ended()) return blocks[next_block_ - 1].at;
+    return blocks.empty() ? file_->rest_at() : blocks.back().at + blocks.back().bytes;
 }
 
 void RowCursor::next() {
@@ -163,7 +218,7 @@ void RowCursor::next() {
         block_ = file_->read(file_->blocks()[next_block_++]);
         rest_ = *block_;
     }
-    if (!take_stored_row(rest_, row_)) throw DamagedFile{file_->commits()};
+    if (!take_stored_row(rest_, row_)) throw DamagedFile{file_->name()};
     rest_.remove_prefix(row_.record.size());
     prefetch(rest_.data(), 512);
 }
@@ -171,19 +226,38 @@ void RowCursor::next() {
 // ---- Writing ------------------------------------------------------------------------------------
 
 RowDraft::RowDraft(RowFolder& folder, const Seal& seal, Commits commits)
-    : folder_(folder), seal_(seal), name_(commits.file_name().append(draft_ending)) {
+    : folder_(folder), seal_(seal) {
+    made_->name_ = commits.file_name().append(draft_ending);
     made_->commits_ = commits;
-    made_->file_ = folder.create(name_);
+    made_->file_ = std::make_shared<Descriptor>(folder.create(made_->name_));
+}
+
+RowDraft::RowDraft(RowFolder& folder, const Seal& seal, const RowFile& part, Descriptor writable)
+    : folder_(folder),
+      seal_(seal),
+      of_part_(std::move(writable)),
+      made_(std::make_shared<RowFile>(part)),
+      kept_bytes_(part.bytes()),
+      written_bytes_(kept_bytes_) {
+    // A run may have ended within a step, and the foot must be the file's end.
+    if (size_of(of_part_) > kept_bytes_ && !cut_back())
+        throw DiskError{"cut a file of rows", errno};
 }
 
 RowDraft::~RowDraft() {
-    if (made_ != nullptr) {
-        folder_.remove(name_);
+    if (made_ != nullptr && is_of_a_part()) {
+        cut_back();
+    } else if (made_ != nullptr) {
+        folder_.remove(made_->name_);
         // A power failure may bring the name back, and a start reads all but drafts.
-        if (name_.ends_with(draft_ending)) made_->free_blocks();
+        if (made_->name_.ends_with(draft_ending)) made_->free_blocks();
     }
     made_.reset();
-    folder_.forget_draft(written_bytes_);
+    folder_.forget_draft(written_bytes_ - kept_bytes_);
+}
+
+bool RowDraft::cut_back() const {
+    return ::ftruncate(of_part_.get(), static_cast<off_t>(kept_bytes_)) == 0;
 }
 
 StoredRow RowDraft::add(const statemachine::RowKey& key, std::optional<std::string_view> value) {
@@ -207,19 +281,20 @@ void RowDraft::add(const StoredRow& row) {
 }
 
 bool RowDraft::needs_a_block() const {
-    return made_->blocks_.empty() || unwritten_.size() - block_at_ >= row_block_bytes;
+    return !has_an_open_block_ || unwritten_.size() - block_at_ >= row_block_bytes;
 }
 
 void RowDraft::begin_block(std::string first_name) {
     end_block();
     if (unwritten_.size() >= slice_bytes) write(true);
     block_at_ = unwritten_.size();
+    has_an_open_block_ = true;
     made_->blocks_.push_back(
         {.at = written_bytes_ + block_at_, .first_name = std::move(first_name)});
 }
 
 void RowDraft::end_block() {
-    if (made_->blocks_.empty()) return;
+    if (!std::exchange(has_an_open_block_, false)) return;
     const auto block = std::string_view(unwritten_).substr(block_at_);
     made_->blocks_.back().bytes = block.size();
     made_->blocks_.back().sum = hash64(block);
@@ -230,44 +305,42 @@ void RowDraft::write(bool more_follows) {
         const auto slice = rest.size() < 2 * slice_bytes ? rest : rest.substr(0, slice_bytes);
         rest.remove_prefix(slice.size());
         const std::uint64_t at = written_bytes_;
-        folder_.write(made_->file_, slice, at);
+        folder_.write(writable(), slice, at);
         written_bytes_ += slice.size();
         const bool leaves_it_to_the_sync = rest.empty() && !more_follows;
-        if (!leaves_it_to_the_sync && !write_slice(made_->file_.get(), at, slice.size())) {
+        if (!leaves_it_to_the_sync && !write_slice(writable().get(), at, slice.size())) {
             throw DiskError{"sync a file of rows", errno};
         }
     }
     unwritten_.clear();
 }
 
-std::string RowDraft::packed_index() const {
-    std::string index;
-    append_number(index, made_->ending_.replaced);
-    append_text(index, proto::encode(made_->ending_.globals));
-    for (const RowFile::Block& block : made_->blocks_) {
-        append_number(index, block.bytes);
-        append_number(index, block.sum);
-        append_text(index, block.first_name);
-    }
-    return index;
+void RowDraft::sync() {
+    write(false);
+    made_->end_ = written_bytes_;
+    if (::fdatasync(writable().get()) != 0) throw DiskError{"sync a file of rows", errno};
 }
 
 std::shared_ptr<const RowFile> RowDraft::finish(FileEnding ending) {
     end_block();
     made_->ending_ = std::move(ending);
     const std::string name = made_->commits_.file_name();
-    const std::string index = packed_index();
+    const std::string index = made_->packed_index();
     unwritten_ += index;
     append_number(unwritten_, index.size());
     append_number(unwritten_, seal_.sum(name, index), Seal::bytes);
-    write(false);
-    made_->bytes_ = written_bytes_;
-    if (::fdatasync(made_->file_.get()) != 0) throw DiskError{"sync a file of rows", errno};
-    if (folder_.rename(name_, name)) {
-        name_ = name;
-        folder_.sync();
-    }
+    sync();
+    const bool is_named = folder_.rename(made_->name_, name);
+    made_->name_ = name;
+    // Nothing can take the rename of a part back, so nothing behind it may fail.
+    if (is_named && !is_of_a_part()) folder_.sync();
     return std::move(made_);
+}
+
+std::shared_ptr<const RowFile> RowDraft::sync_part() {
+    end_block();
+    sync();
+    return made_;
 }
 
 }  // namespace gavel::persistence

@@ -35,6 +35,12 @@ Descriptor::~Descriptor() {
     if (number_ >= 0) ::close(number_);
 }
 
+std::uint64_t size_of(const Descriptor& file) {
+    struct stat facts {};
+    if (::fstat(file.get(), &facts) != 0) throw DiskError{"look at a file of rows", errno};
+    return static_cast<std::uint64_t>(facts.st_size);
+}
+
 RowFolder::RowFolder(const std::filesystem::path& place)
     : folder_(open_patiently(AT_FDCWD, place.c_str(), O_RDONLY | O_DIRECTORY)) {
     if (folder_.get() < 0) throw DiskError{"open its folder", errno};
@@ -49,6 +55,12 @@ RowFolder::RowFolder(const std::filesystem::path& place)
 Descriptor RowFolder::open(const std::string& name) const {
     Descriptor file = open_patiently(folder_.get(), name.c_str(), O_RDONLY);
     if (file.get() < 0) throw DiskError{"open a file of rows", errno};
+    return file;
+}
+
+Descriptor RowFolder::open_to_write(const std::string& name) const {
+    Descriptor file = open_patiently(folder_.get(), name.c_str(), O_WRONLY);
+    if (file.get() < 0 && errno != ENOENT) throw DiskError{"open a file of rows", errno};
     return file;
 }
 
@@ -70,6 +82,12 @@ std::uint64_t RowFolder::remove(const std::string& name) const noexcept {
     ::fstatat(folder_.get(), name.c_str(), &facts, AT_SYMLINK_NOFOLLOW);
     const bool is_gone = ::unlinkat(folder_.get(), name.c_str(), 0) == 0;
     return is_gone ? static_cast<std::uint64_t>(facts.st_size) : 0;
+}
+
+bool RowFolder::free_front(const std::string& name, std::uint64_t bytes) const {
+    const Descriptor file = open_patiently(folder_.get(), name.c_str(), O_WRONLY);
+    return ::fallocate(file.get(), FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, 0,
+                       static_cast<off_t>(bytes)) == 0;
 }
 
 void RowFolder::sync() const {

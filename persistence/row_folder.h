@@ -28,6 +28,8 @@ private:
     int number_;
 };
 
+std::uint64_t size_of(const Descriptor& file);
+
 // The folder of the state's files, and the blocks that it keeps for them in the file `reserve`. A
 // call that fails throws a DiskError. One thread writes; another one may look and keep the reserve.
 class RowFolder {
@@ -35,12 +37,15 @@ public:
     explicit RowFolder(const std::filesystem::path& place);
 
     Descriptor open(const std::string& name) const;
+    Descriptor open_to_write(const std::string& name) const;  // None: somebody has removed it.
     // Where somebody has removed the folder, the file is in memory: a backup can still be taken.
     Descriptor create(const std::string& name) const;
     // False: somebody has removed the file.
     bool rename(const std::string& from, const std::string& to) const;
     // Gives the file's bytes. One that stays only takes room, and the next start tries again.
     std::uint64_t remove(const std::string& name) const noexcept;
+    // Frees the blocks before that offset. False: the file system cannot.
+    bool free_front(const std::string& name, std::uint64_t bytes) const;
     void sync() const;
     // Some volumes show the blocks of a removed file as free only after a sync. Until then they
     // would seem smaller.

@@ -70,7 +70,7 @@ void relay_rows(const RowFiles& files, RowCensus& census, bool has_views, RowRel
             continue;
         }
         auto value = proto::decode_row(row.table(), row.value);
-        if (!value) throw DamagedFile{rows.file().commits()};
+        if (!value) throw DamagedFile{rows.file().name()};
         relay.add(statemachine::Row{{row.table(), std::string(row.key())}, std::move(*value)});
     }
 }

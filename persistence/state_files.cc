@@ -1,6 +1,7 @@
 #include "persistence/state_files.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <limits>
 #include <numeric>
 #include <string>
@@ -8,6 +9,7 @@
 #include <variant>
 
 #include "persistence/failure.h"
+#include "persistence/merge_in_place.h"
 #include "persistence/row_prefetch.h"
 #include "persistence/row_reading.h"
 #include "proto/codec.h"
@@ -18,25 +20,6 @@ namespace {
 // A commit waits for the step under way.
 constexpr std::uint64_t merge_step_bytes = 8U << 20U;
 constexpr std::uint64_t to_its_end = std::numeric_limits<std::uint64_t>::max();
-
-// Calls `between` after like amounts of work, be the rows small or large.
-class WorkMeter {
-public:
-    explicit WorkMeter(const StateFiles::Between& between) : between_(between) {}
-
-    void count_row(std::uint64_t bytes) {
-        constexpr std::uint64_t row_work = 256;
-        constexpr std::uint64_t work_between_calls = 128U << 10U;
-        work_ += row_work + bytes;
-        if (work_ < work_between_calls) return;
-        work_ = 0;
-        between_();
-    }
-
-private:
-    const StateFiles::Between& between_;
-    std::uint64_t work_ = 0;
-};
 
 std::uint64_t bytes_of_all(const RowFiles& files) {
     return std::accumulate(files.begin(), files.end(), std::uint64_t{0},
@@ -114,7 +97,8 @@ bool StateFiles::go_back(statemachine::Revision log_oldest, statemachine::Revisi
     {
         const RowFiles files = chain_.files();
         while (count < files.size() && has_sound_blocks(*files[count])) ++count;
-        if (count == 0 || (count == files.size() && !chain_.damage())) return false;
+        if (count < std::max<std::size_t>(1, chain_.files_in_place())) return false;
+        if (count == files.size() && !chain_.damage()) return false;
         if (files[count - 1]->ending().globals.applied + 1 < log_oldest ||
             files.back()->ending().globals.applied > log_last) {
             return false;
@@ -145,6 +129,7 @@ void StateFiles::replace(std::span<const statemachine::Row> rows,
                          const statemachine::Globals& globals) {
     drop_merge();
     chain_.sweep();
+    if (plan_for(sizes()).is_worth_a_merge()) make_room_in_place(bytes_to_write(rows), [] {});
     census_.clear();
     const std::uint64_t last = chain_.is_empty() ? 0 : chain_.files().back()->commits().last;
     write({1, last + 1}, rows, {globals, globals.applied}, [] {});
@@ -205,11 +190,13 @@ MergePlan StateFiles::plan_for(std::span<const std::uint64_t> sizes) const {
     return {.file_bytes = sizes,
             .live_bytes = live_bytes_,
             .room_bytes = room_bytes_,
-            .has_snapshots = of_snapshots_.use_count() > 1};
+            .has_snapshots = has_snapshots()};
 }
 
 bool StateFiles::wants_tidying() const {
     if (merge_ != nullptr || chain_.needs_sweeping()) return true;
+    if (chain_.files_in_place() != 0 && may_merge_in_place() && Clock::now() >= no_step_before_)
+        return true;
     const auto all = sizes();
     const MergePlan plan = plan_for(all);
     return Clock::now() >= std::max(no_merge_before_, no_look_before_) &&
@@ -219,6 +206,7 @@ bool StateFiles::wants_tidying() const {
 void StateFiles::tidy(const Between& between) {
     chain_.sweep();
     count_rows();
+    if (merge_ == nullptr && is_due_in_place() && merge_in_place(between)) return;
     plan_merge();
     if (merge_ != nullptr) merge_up_to(merge_->rows.bytes_passed() + merge_step_bytes, between);
 }
@@ -247,6 +235,7 @@ void StateFiles::make_room_for(std::span<const statemachine::Row> rows, const Be
         if (merge_ == nullptr) begin_merge(true, to_its_end);
         if (merge_ != nullptr) merge_up_to(to_its_end, between);
     }
+    make_room_in_place(commit_bytes, between);
 }
 
 void StateFiles::plan_merge() {
@@ -267,8 +256,10 @@ void StateFiles::begin_merge(bool all_are_due, std::uint64_t input_bytes_max) {
     const bool all_fit =
         room >= plan.bytes_to_merge_all() && bytes_of_all(files) <= input_bytes_max;
     const std::uint64_t fitting = std::min(room, input_bytes_max);
-    std::size_t count = plan.newest_merged(fitting);
-    if (all_are_due) count = all_fit ? all.size() : std::max(count, plan.newest_fitting(fitting));
+    const MergePlan of_newer = plan_for(std::span(all).subspan(chain_.files_in_place()));
+    std::size_t count = of_newer.newest_merged(fitting);
+    if (all_are_due)
+        count = all_fit ? all.size() : std::max(count, of_newer.newest_fitting(fitting));
     // Without a folder a merge would only take memory.
     if (count == 0 || folder_.is_removed()) {
         no_look_before_ = Clock::now() + std::chrono::seconds(1);
@@ -319,6 +310,49 @@ void StateFiles::drop_merge() {
 // Merges that are tried in vain take a fifth of the time at most.
 void StateFiles::put_merges_off(Clock::duration spent) {
     no_merge_before_ = Clock::now() + std::chrono::seconds(1) + 4 * spent;
+}
+
+// ---- Merges in place ----------------------------------------------------------------------------
+
+// A snapshot keeps the blocks that a step would free.
+bool StateFiles::may_merge_in_place() const { return !has_snapshots() && !stops_merging_; }
+
+bool StateFiles::is_due_in_place() const {
+    if (!may_merge_in_place() || Clock::now() < no_step_before_) return false;
+    const auto all = sizes();
+    const MergePlan plan = plan_for(all);
+    return chain_.files_in_place() != 0 ||
+           (plan.merges_all() && folder_.room() < plan.bytes_to_merge_all());
+}
+
+bool StateFiles::merge_in_place(const Between& between) {
+    const std::uint64_t bytes = std::min(merge_step_bytes, folder_.room() / 2);
+    try {
+        if (!folder_.is_removed() &&
+            merge_a_step_in_place(folder_, seal_, chain_, bytes, between)) {
+            chain_.sweep();
+            return true;
+        }
+    } catch (const DiskError& error) {
+        if (!error.is_for_want_of_room()) throw;
+        folder_.refill_reserve(bytes);
+    }
+    no_step_before_ = Clock::now() + std::chrono::seconds(1);
+    return false;
+}
+
+// The file that follows must not take the room for the steps, while stale rows could give it some.
+void StateFiles::make_room_in_place(std::uint64_t file_bytes, const Between& between) {
+    const auto is_pressing = [&] {
+        return plan_for(sizes()).must_merge_in_place_before(file_bytes, folder_.room());
+    };
+    if (!is_pressing()) return;
+    drop_merge();
+    while (is_pressing() && !has_snapshots()) {
+        if (!merge_in_place(between)) return;
+    }
+    // The member cuts its snapshots while it waits for room.
+    if (is_pressing() && !stops_merging_) throw DiskError{"write a file of rows", ENOSPC};
 }
 
 }  // namespace gavel::persistence

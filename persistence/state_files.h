@@ -4,7 +4,6 @@
 #include <chrono>
 #include <cstdint>
 #include <filesystem>
-#include <functional>
 #include <memory>
 #include <optional>
 #include <span>
@@ -16,6 +15,7 @@
 #include "persistence/row_census.h"
 #include "persistence/row_chain.h"
 #include "persistence/state_reader.h"
+#include "persistence/work_meter.h"
 
 namespace gavel::persistence {
 
@@ -25,8 +25,6 @@ namespace gavel::persistence {
 // behind. A call that fails throws a DiskError or a DamagedFile, and may be made again.
 class StateFiles {
 public:
-    using Between = std::function<void()>;  // Called after some rows, again and again.
-
     StateFiles(const std::filesystem::path& place, const Identity& owner, std::uint64_t room_bytes);
 
     ~StateFiles() { drop_merge(); }
@@ -43,6 +41,8 @@ public:
                                           const std::stop_token& stop, const Between& between);
     bool wants_tidying() const;
     void tidy(const Between& between);
+    // A step of a merge in place, due or not. No other merge may be under way. False: it failed.
+    bool merge_in_place(const Between& between);
     // As StateStore::go_back().
     bool go_back(statemachine::Revision log_oldest, statemachine::Revision log_last);
 
@@ -80,6 +80,10 @@ private:
     void keep_pace(const Between& between);
     void drop_merge();
     void put_merges_off(Clock::duration spent);
+    bool has_snapshots() const { return of_snapshots_.use_count() > 1; }
+    bool may_merge_in_place() const;
+    bool is_due_in_place() const;
+    void make_room_in_place(std::uint64_t file_bytes, const Between& between);
 
     RowFolder folder_;
     const Seal seal_;
@@ -89,6 +93,7 @@ private:
     std::unique_ptr<Merge> merge_;
     Clock::time_point no_merge_before_{};  // The last one found no room.
     Clock::time_point no_look_before_{};   // None fitted. A commit looks all the same.
+    Clock::time_point no_step_before_{};   // The last one in place failed.
     std::shared_ptr<void> of_snapshots_ = std::make_shared<bool>();  // Each has a copy.
     std::atomic<bool> stops_merging_ = false;
     std::atomic<std::uint64_t> room_bytes_;

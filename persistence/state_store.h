@@ -2,7 +2,6 @@
 
 #include <cstdint>
 #include <filesystem>
-#include <functional>
 #include <memory>
 #include <optional>
 #include <span>
@@ -13,6 +12,7 @@
 #include "persistence/state_reader.h"
 #include "persistence/storage_error.h"
 #include "persistence/volume.h"
+#include "persistence/work_meter.h"
 
 namespace gavel::persistence {
 
@@ -28,7 +28,6 @@ public:
         std::uint64_t map_bytes = 16ULL << 30;
         std::uint64_t beyond_bytes = 0;  // For what the caller cannot keep within the map.
     };
-    using Between = std::function<void()>;  // Called after some rows, again and again.
 
     ~StateStore();
     StateStore(StateStore&&) noexcept;

@@ -6,11 +6,12 @@
 //   PATH.synced   the bytes that a sync has made durable
 //   PATH.dirty    offset and length of each write since
 //   PATH.named    there once a sync of its folder has made its name durable
+//   PATH.was      the name of a merge's part, which it gets back unless its rename is durable
 // and it reads:
 //   fault         "N HOW TEXT": the Nth call with TEXT in "call:PATH" fails; then it is `fired`.
 //                 `stall` holds all calls while the file is there, and `stall-alone` only that one
 //   full          while it is there, no write finds room
-// It takes a removal for durable at once, and a truncation for never.
+// It takes a removal and a hole for durable at once, and a truncation at the file's next sync.
 
 #include <fcntl.h>
 #include <sys/syscall.h>
@@ -132,6 +133,10 @@ int sync_file(int file) {
     std::ifstream dirty(kept(name + ".dirty"));
     for (off_t at = 0, bytes = 0; how.empty() && dirty >> at >> bytes;)
         make_durable(file, name, at, bytes);
+    std::error_code error;
+    const auto bytes = fs::file_size(path_of(file), error);
+    if (how.empty() && !error && fs::file_size(kept(name + ".synced"), error) > bytes)
+        fs::resize_file(kept(name + ".synced"), bytes, error);
     // Also after a failure, as on ext4 and XFS: the next sync succeeds without these bytes.
     fs::remove(kept(name + ".dirty"));
     return how.empty() ? 0 : failure(how);
@@ -174,10 +179,13 @@ int renameat(int from_folder, const char* from, int to_folder, const char* to) n
         const std::lock_guard guard(one_at_a_time);
         const std::string how = fate_of("rename:" + old_name);
         if (!how.empty()) return failure(how);
+        const std::string new_name = name_of(to_folder, to);
         for (const char* suffix : {".synced", ".dirty"}) {
             ::renameat2(AT_FDCWD, kept(old_name + suffix).c_str(), AT_FDCWD,
-                        kept(name_of(to_folder, to) + suffix).c_str(), 0);
+                        kept(new_name + suffix).c_str(), 0);
         }
+        if (old_name.ends_with(".part") && ::unlink(kept(old_name + ".named").c_str()) == 0)
+            std::ofstream(kept(new_name + ".was")) << fs::path(from).filename().string();
     }
     return ::renameat2(from_folder, from, to_folder, to, 0);
 }
@@ -185,7 +193,7 @@ int renameat(int from_folder, const char* from, int to_folder, const char* to) n
 // A later file of that name begins with nothing.
 int unlinkat(int folder, const char* path, int flags) noexcept {
     const std::string name = name_of(folder, path);
-    for (const char* suffix : {".named", ".synced", ".dirty"}) {
+    for (const char* suffix : {".named", ".synced", ".dirty", ".was"}) {
         if (!name.empty()) ::unlink(kept(name + suffix).c_str());
     }
     return static_cast<int>(::syscall(SYS_unlinkat, folder, path, flags));
@@ -200,9 +208,14 @@ int ftruncate(int file, off_t bytes) noexcept {
     return fails("truncate:", file) ? -1 : static_cast<int>(::syscall(SYS_ftruncate, file, bytes));
 }
 int fallocate(int file, int mode, off_t at, off_t bytes) {
-    return fails("reserve:", file)
-               ? -1
-               : static_cast<int>(::syscall(SYS_fallocate, file, mode, at, bytes));
+    const bool is_hole = (mode & FALLOC_FL_PUNCH_HOLE) != 0;
+    if (fails(is_hole ? "hole:" : "reserve:", file)) return -1;
+    if (const std::string name = name_of(file); is_hole && !name.empty()) {
+        const int synced = ::open(kept(name + ".synced").c_str(), O_WRONLY);
+        ::syscall(SYS_fallocate, synced, mode, at, bytes);
+        ::close(synced);
+    }
+    return static_cast<int>(::syscall(SYS_fallocate, file, mode, at, bytes));
 }
 
 }  // extern "C"

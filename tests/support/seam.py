@@ -39,6 +39,9 @@ class Seam:
     def lose_power(self, chance: random.Random) -> None:
         """Only while no process runs. Of what was not synced, nothing or some pages are left."""
         share = chance.choice([0, 0.5])
+        for path in list(self.root.rglob('*')):
+            if self.kept(path, '.was').exists() and not self.kept(path, '.named').exists():
+                self.take_rename_back(path)
         for path in sorted(self.root.rglob('*'), reverse=True):
             if self.kept(path, '.named').exists():
                 if path.is_file():
@@ -50,6 +53,12 @@ class Seam:
                 shutil.rmtree(path)
             else:
                 path.unlink()
+
+    def take_rename_back(self, path: Path) -> None:
+        old = path.rename(path.with_name(self.kept(path, '.was').read_text()))
+        self.kept(path, '.was').unlink()
+        self.kept(path, '.synced').rename(self.kept(old, '.synced'))
+        self.kept(old, '.named').touch()
 
     def set_back(self, path: Path, chance: random.Random, share: float) -> None:
         synced, dirty = self.kept(path, '.synced'), self.kept(path, '.dirty')

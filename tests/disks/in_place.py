@@ -1,0 +1,116 @@
+"""Stale rows give their room back on a volume that cannot hold the state once more."""
+import os
+
+from asking import await_that
+from calls import fail_each_call, outlive
+from files import await_files, commit
+from parts import Run
+from rig import MIB, Cluster, Member
+
+
+def leave_room(member: Member, free_bytes: int) -> None:
+    """Another program takes the reserve of a stopped member, and all but so much of the volume."""
+    (member.directory / 'state/reserve').unlink()
+    member.fill_volume()
+    filler = member.volume / 'filler'
+    os.truncate(filler, filler.stat().st_size - free_bytes)
+
+
+def write_keys(cluster: Cluster, count: int, size: int, through: Member | None = None) -> None:
+    for number in range(count):
+        cluster.write(f'k{number}', size, through)
+
+
+def test_a_state_is_overwritten_again_and_again_beside_a_fraction_of_its_size(run: Run) -> None:
+    with Cluster(run, 1, ['--log-map-size=32MiB'], volume_mib=1024) as cluster:
+        member, = cluster.members
+        cluster.start()
+        cluster.expect_whole()
+        write_keys(cluster, 400, MIB // 4)
+        assert member.stop() == 0
+        leave_room(member, 30 * MIB)
+        cluster.start()
+
+        for _ in range(10 if run.long else 2):
+            write_keys(cluster, 400, MIB // 4)
+
+        cluster.expect_whole()
+        assert 'waits for room' not in member.log()
+        assert member.stop() == 0
+        cluster.start()
+        cluster.expect_whole()
+
+
+def test_a_backup_that_keeps_the_room_is_cut(run: Run) -> None:
+    with Cluster(run, 1, ['--log-map-size=32MiB'], volume_mib=1024) as cluster:
+        member, = cluster.members
+        cluster.start()
+        cluster.expect_whole()
+        write_keys(cluster, 200, MIB // 4)
+        assert member.stop() == 0
+        leave_room(member, 30 * MIB)
+        cluster.start()
+        connection = member.connect()
+        connection.request('GET', '/v1/backup')
+        unread = connection.getresponse()
+        assert unread.status == 200
+
+        write_keys(cluster, 200, MIB // 4)
+
+        cluster.expect_whole()
+        assert 'waits for room' in member.log()
+        await_that('it has room', lambda: not member.has_alarm('waits for room'))
+
+
+def test_stale_rows_make_room_for_the_state_of_another_member(run: Run) -> None:
+    with Cluster(run, 1, ['--log-map-size=16MiB'], volume_mib=1024) as cluster:
+        leader, = cluster.members
+        cluster.start()
+        write_keys(cluster, 400, MIB // 4)
+        away = cluster.add('learner')  # Its state begins as one file.
+        cluster.start()
+        write_keys(cluster, 20, MIB // 4, away)
+        commit(away)
+        away_bytes = away.metric('gavel_state_bytes')
+        assert away.stop() == 0
+        stale_bytes = away.file_bytes('state') - away_bytes
+        assert 8 * MIB < stale_bytes < away_bytes / 8, 'too little is stale for a merge to be due'
+        for _ in range(200):  # More than the log holds.
+            cluster.write('hot', MIB // 8)
+        commit(leader)
+        leave_room(away, leader.metric('gavel_state_bytes') - stale_bytes // 2)
+
+        cluster.start()
+
+        cluster.expect_whole()
+        assert away.metric('gavel_snapshots_installed_total') >= 1
+
+
+def test_each_call_of_the_steps_fails(run: Run) -> None:
+    failed: list[str] = []
+
+    def life(_: Run, call: int, how: str) -> bool:
+        with Cluster(run, 1, seam=True, volume_mib=160) as cluster:
+            member, = cluster.members
+            cluster.start()
+            await_files(member)
+            for count in 6, 5:
+                write_keys(cluster, count, MIB // 4)
+                commit(member)
+            assert member.stop() == 0
+            leave_room(member, 3 * MIB)
+            oldest = member.row_files()[0]
+            member.seam.arm(call, how, ':root%data%state')
+            member.start()
+            if member.serves():
+                cluster.put('small')
+                commit(member)
+            await_that('it has merged or failed', lambda: member.seam.fired() or not oldest.exists())
+            failed.append(member.seam.fired())
+            member.free_volume()
+            fired = outlive(cluster, member, how)
+            await_that('no merge is left', lambda: not any(member.directory.glob('state/*.rows.*')))
+            return fired
+
+    fail_each_call(run, life, 3)
+    assert any(call.endswith('.part') for call in failed), 'nothing was merged in place'

@@ -1,0 +1,234 @@
+// No volume is short here, so the tests take the steps. tests/disks/in_place.py has the rest.
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+#include <sys/stat.h>
+
+#include <filesystem>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "base/prng.h"
+#include "persistence/merge_in_place.h"
+#include "persistence/state_files.h"
+#include "tests/unit/persistence/state_in_files.h"
+
+namespace gavel::persistence {
+namespace {
+
+class MergeInPlace : public StateInFiles {
+protected:
+    static constexpr std::uint64_t step_bytes = 500'000;
+
+    // The store stays closed meanwhile.
+    struct Opened {
+        Opened(const std::filesystem::path& place, const Identity& owner)
+            : folder(place),
+              seal(owner_of(owner) + packed(owner.incarnation), "rows"),
+              chain(place, folder, seal) {}
+
+        bool step(std::uint64_t bytes = step_bytes) {
+            chain.sweep();
+            const bool has_stepped = merge_a_step_in_place(folder, seal, chain, bytes, [] {});
+            chain.sweep();
+            return has_stepped;
+        }
+
+        RowFolder folder;
+        Seal seal;
+        RowChain chain;
+    };
+
+    std::unique_ptr<Opened> open_chain() {
+        close();
+        return std::make_unique<Opened>(path_of(""), owner);
+    }
+    // 4 MB of rows and 2 MB of stale ones, in two files.
+    void commit_two() {
+        commit(many(40, 100'000));
+        commit(many(20, 100'000));
+    }
+    void begin_merge() {
+        commit_two();
+        ASSERT_TRUE(open_chain()->step());
+        ASSERT_THAT(names(),
+                    testing::ElementsAre("1-1.rows", "1-2.rows.note", "1-2.rows.part", "2-2.rows"));
+    }
+    std::uint64_t bytes_taken() const {
+        std::uint64_t bytes = 0;
+        for (const auto& name : names()) {
+            struct stat facts {};
+            ::stat(path_of(name).c_str(), &facts);
+            bytes += static_cast<std::uint64_t>(facts.st_blocks) * S_BLKSIZE;
+        }
+        return bytes;
+    }
+};
+
+TEST_F(MergeInPlace, FreesWhatItHasPassedAndEndsInOneFile) {
+    commit_two();
+    const std::uint64_t before = bytes_taken();
+    const auto opened = open_chain();
+    int steps = 0;
+
+    for (; opened->chain.files().size() > 1; ++steps) {
+        ASSERT_TRUE(opened->step());
+        ASSERT_LE(bytes_taken(), before);
+        ASSERT_NEAR(static_cast<double>(opened->chain.bytes()), static_cast<double>(bytes_taken()),
+                    30'000);
+    }
+
+    EXPECT_GT(steps, 8);
+    EXPECT_THAT(names(), testing::ElementsAre("1-2.rows"));
+    EXPECT_LT(bytes_taken(), 4'100'000U);
+    expect_the_model(open());
+}
+
+TEST_F(MergeInPlace, IsItsModelAfterEachStepAndBesideCommits) {
+    Prng prng(11);
+    int parts = 0;
+    for (int round = 0; round < 300; ++round) {
+        Changes changes;
+        for (auto count = prng.below(prng.chance(20) ? 300 : 8); count > 0; --count) {
+            const std::size_t size = prng.below(prng.chance(2) ? 200'000 : 2'000);
+            changes[std::to_string(prng.below(300))] =
+                prng.chance(30) ? std::nullopt : std::optional(size);
+        }
+        if (prng.chance(2)) {
+            replace(changes);
+        } else {
+            commit(changes);
+        }
+        if (prng.chance(10)) tidy();
+        auto opened = open_chain();
+        for (auto steps = prng.below(3); steps > 0; --steps) opened->step(prng.below(100'000));
+        parts += opened->chain.files_in_place() != 0 ? 1 : 0;
+        opened.reset();
+        expect_the_model(open());
+        ASSERT_TRUE(read_whole(*store().snapshot().value(), 1 + prng.below(50'000)) == model);
+    }
+    EXPECT_GT(parts, 100);
+}
+
+TEST_F(MergeInPlace, KeepsARowGoneWhoseLastWordIsFreed) {
+    commit({{"a", 1}, {"b", 1}, {"c", 1}});
+    commit({{"a", std::nullopt}});
+
+    ASSERT_TRUE(open_chain()->step(0));
+
+    EXPECT_EQ(std::filesystem::file_size(path_of("1-2.rows.part")), 0U);
+    expect_the_model(open());
+}
+
+TEST_F(MergeInPlace, GoesOnAfterAStartThatFindsTheRestOfAStep) {
+    begin_merge();
+    write_file(path_of("1-2.rows.part"),
+               file_bytes(path_of("1-2.rows.part")) + std::string(5'000'000, 'x'));
+    expect_the_model(StateStore::open_to_read(folder.path()).value());
+
+    tidy();
+
+    EXPECT_THAT(names(), testing::ElementsAre("1-2.rows"));
+    expect_the_model(open());
+}
+
+TEST_F(MergeInPlace, RemovesAPartWithoutANoteAndANoteBehindItsEnd) {
+    begin_merge();
+    const std::string note = file_bytes(path_of("1-2.rows.note"));
+    tidy();
+    commit({{"a", 1}});
+    write_file(path_of("1-2.rows.note"), note);
+    write_file(path_of("1-3.rows.part"), "torn");
+
+    expect_the_model(open());
+    tidy();
+
+    EXPECT_THAT(names(), testing::ElementsAre("1-2.rows", "3-3.rows"));
+}
+
+TEST_F(MergeInPlace, FreesNothingThatASnapshotReads) {
+    commit(many(200, 100'000));
+    commit(many(20, 100'000));
+    close();
+    StateFiles files(path_of(""), owner, small_map);
+    const Model before = model;
+    auto of_sources = files.snapshot();
+    ASSERT_TRUE(files.merge_in_place([] {}));
+    auto of_part = files.snapshot();
+    EXPECT_FALSE(files.wants_tidying());
+    while (files.chain().files_in_place() != 0) ASSERT_TRUE(files.merge_in_place([] {}));
+
+    files.replace(rows_for({{"other", 1}}), {.applied = slot});
+
+    EXPECT_TRUE(read_whole(*std::exchange(of_sources, nullptr)) == before);
+    files.tidy([] {});
+    EXPECT_TRUE(read_whole(*std::exchange(of_part, nullptr)) == before);
+    files.tidy([] {});
+    EXPECT_THAT(names(), testing::ElementsAre("1-3.rows"));
+    EXPECT_LT(files.file_bytes(), 10'000U);
+}
+
+TEST_F(MergeInPlace, LeavesNewerFilesToOtherMergesWhileASnapshotHoldsItUp) {
+    begin_merge();
+    const auto snapshot = store().snapshot().value();
+
+    for (int round = 0; round < 60; ++round) {
+        commit({{"small", 10}});
+        tidy();
+    }
+
+    EXPECT_EQ(names().count("1-2.rows.note"), 1U);
+    EXPECT_LE(names().size(), 4 + MergePlan::files_max);
+    expect_the_model(store());
+}
+
+TEST_F(MergeInPlace, LeavesAFileWithAHardLinkWhole) {
+    commit_two();
+    const std::string whole = file_bytes(path_of("1-1.rows"));
+    const auto link = folder.path() / "link";
+    const auto opened = open_chain();
+    std::filesystem::create_hard_link(path_of("1-1.rows"), link);
+    EXPECT_FALSE(opened->step());
+    std::filesystem::remove(link);
+    ASSERT_TRUE(opened->step(0));
+
+    std::filesystem::create_hard_link(path_of("1-1.rows"), link);
+    while (opened->chain.files().size() > 1) ASSERT_TRUE(opened->step());
+
+    EXPECT_TRUE(file_bytes(link).substr(110'000) == whole.substr(110'000));
+}
+
+TEST_F(MergeInPlace, IsRefusedWithoutOneOfItsFiles) {
+    begin_merge();
+    for (const std::string& name : names()) {
+        const std::string sound = file_bytes(path_of(name));
+        std::filesystem::remove(path_of(name));
+        EXPECT_NE(refusal_of(open()), "") << name;
+        EXPECT_FALSE(store().go_back(1, 2)) << name;
+
+        write_file(path_of(name), sound.substr(0, sound.size() - 1));
+        EXPECT_THAT(refusal_of(open()), testing::HasSubstr(name + " is damaged"));
+        EXPECT_FALSE(store().go_back(1, 2)) << name;
+        write_file(path_of(name), sound);
+    }
+    expect_the_model(open());
+}
+
+TEST_F(MergeInPlace, GoesBackToItsSourcesAndNoFurther) {
+    begin_merge();
+    const Model before = model;
+    commit({{"marked", 1}});
+    ASSERT_GT(flip(path_of("3-3.rows"), "marked"), 0U);
+
+    ASSERT_TRUE(open().go_back(1, 3));
+
+    model = before;
+    slot = 2;
+    expect_the_model(store());
+    ASSERT_GT(flip(path_of("2-2.rows"), "k9"), 0U);
+    EXPECT_FALSE(open().go_back(1, 3));
+}
+
+}  // namespace
+}  // namespace gavel::persistence
