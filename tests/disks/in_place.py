@@ -67,14 +67,15 @@ def test_stale_rows_make_room_for_the_state_of_another_member(run: Run) -> None:
         leader, = cluster.members
         cluster.start()
         write_keys(cluster, 400, MIB // 4)
+        commit(leader)
         away = cluster.add('learner')  # Its state begins as one file.
         cluster.start()
-        write_keys(cluster, 20, MIB // 4, away)
+        write_keys(cluster, 14, MIB // 4, away)
         commit(away)
         away_bytes = away.metric('gavel_state_bytes')
         assert away.stop() == 0
         stale_bytes = away.file_bytes('state') - away_bytes
-        assert 8 * MIB < stale_bytes < away_bytes / 8, 'too little is stale for a merge to be due'
+        assert 4 * MIB < stale_bytes < away_bytes / 8, f'no merge may be due with {stale_bytes} bytes'
         for _ in range(200):  # More than the log holds.
             cluster.write('hot', MIB // 8)
         commit(leader)
