@@ -154,6 +154,7 @@ void RowChain::add(std::shared_ptr<const RowFile> file) {
         has_unsynced_names_ = true;
         files_in_place_ = 0;
         has_fronts_to_free_ = false;
+        keeps_a_front_ = false;
     }
     for (auto at = begin; at != end; ++at) {
         if ((*at)->is_view_of(*file)) {
@@ -201,14 +202,25 @@ std::uint64_t RowChain::free_fronts() {
     const auto files = std::span(files_).first(files_in_place_);
     lock.unlock();
     std::uint64_t freed_bytes = 0;
+    keeps_a_front_ = false;
     for (const auto& file : files) {
         const std::uint64_t before = file->bytes_beside_view();
-        // What a failure leaves goes with the next step. A hard link keeps a file whole.
-        if (file->rest_at() != 0 && file->names() == 1)
-            folder_.free_front(file->name(), file->rest_at());
+        // A hard link keeps a file whole.
+        if (file->names() != 1 ||
+            (file->rest_at() != 0 && !folder_.free_front(file->name(), file->rest_at())))
+            keeps_a_front_ = true;
         freed_bytes += before - std::min(before, file->bytes_beside_view());
     }
     return freed_bytes;
+}
+
+bool RowChain::frees_its_fronts() {
+    if (keeps_a_front_) {
+        const std::lock_guard guard(mutex_);
+        has_fronts_to_free_ = true;
+    }
+    sweep();
+    return !keeps_a_front_;
 }
 
 void RowChain::sweep() {

@@ -38,6 +38,8 @@ public:
     // it.
     bool needs_sweeping() const;
     void sweep();
+    // False: the sources keep what a merge in place has passed, also at another try.
+    bool frees_its_fronts();
 
     std::uint64_t bytes() const;       // With the files that wait for sweep().
     std::uint64_t bytes_held() const;  // Of those that snapshots keep open.
@@ -65,7 +67,8 @@ private:
     std::vector<std::string> leftovers_;  // Of a run that ended in a merge or a commit.
     std::uint64_t leftover_bytes_ = 0;
     bool has_unsynced_names_ = false;  // What they replace must stay until the folder's sync.
-    mutable std::mutex mutex_;         // Guards what follows.
+    bool keeps_a_front_ = false;
+    mutable std::mutex mutex_;  // Guards what follows.
     RowFiles files_;
     std::vector<Replaced> replaced_;
     std::uint64_t bytes_ = 0;

@@ -129,7 +129,7 @@ void StateFiles::replace(std::span<const statemachine::Row> rows,
                          const statemachine::Globals& globals) {
     drop_merge();
     chain_.sweep();
-    if (plan_for(sizes()).is_worth_a_merge()) make_room_in_place(bytes_to_write(rows), [] {});
+    make_room_in_place(plan_for(sizes()).is_worth_a_merge() ? bytes_to_write(rows) : 0, [] {});
     census_.clear();
     const std::uint64_t last = chain_.is_empty() ? 0 : chain_.files().back()->commits().last;
     write({1, last + 1}, rows, {globals, globals.applied}, [] {});
@@ -228,7 +228,7 @@ void StateFiles::make_room_for(std::span<const statemachine::Row> rows, const Be
         return plan_for(sizes()).must_merge_before(commit_bytes,
                                                    folder_.room() + folder_.draft_bytes());
     };
-    if (!is_pressing(ample_bytes)) return;
+    if (!is_pressing(ample_bytes)) return make_room_in_place(0, between);
     const std::uint64_t commit_bytes = bytes_to_write(rows);
     // One that is under way may be of few files, or lack the latest commits.
     for (int merges = 0; merges < 2 && is_pressing(commit_bytes); ++merges) {
@@ -326,33 +326,36 @@ bool StateFiles::is_due_in_place() const {
 }
 
 bool StateFiles::merge_in_place(const Between& between) {
-    const std::uint64_t bytes = std::min(merge_step_bytes, folder_.room() / 2);
+    // Each step writes the index of the whole part, so a large state takes larger ones.
+    const std::uint64_t usual_bytes = std::max(merge_step_bytes, live_bytes_ / 256);
+    std::uint64_t bytes = 0;
+    has_failed_in_place_ = true;
     try {
-        if (!folder_.is_removed() &&
-            merge_a_step_in_place(folder_, seal_, chain_, bytes, between)) {
+        if (!folder_.is_removed() && chain_.frees_its_fronts()) {
+            bytes = std::min(usual_bytes, folder_.room() / 2);
+            has_failed_in_place_ = !merge_a_step_in_place(folder_, seal_, chain_, bytes, between);
             chain_.sweep();
-            return true;
         }
     } catch (const DiskError& error) {
         if (!error.is_for_want_of_room()) throw;
         folder_.refill_reserve(bytes);
     }
-    no_step_before_ = Clock::now() + std::chrono::seconds(1);
-    return false;
+    if (has_failed_in_place_) no_step_before_ = Clock::now() + std::chrono::seconds(1);
+    return !has_failed_in_place_;
 }
 
 // The file that follows must not take the room for the steps, while stale rows could give it some.
 void StateFiles::make_room_in_place(std::uint64_t file_bytes, const Between& between) {
-    const auto is_pressing = [&] {
-        return plan_for(sizes()).must_merge_in_place_before(file_bytes, folder_.room());
-    };
-    if (!is_pressing()) return;
-    drop_merge();
-    while (is_pressing() && !has_snapshots()) {
-        if (!merge_in_place(between)) return;
+    bool is_held_up = false;
+    while (plan_for(sizes()).must_merge_in_place_before(file_bytes, folder_.room())) {
+        drop_merge();
+        // Where steps are of no use, a backup is worth more: it may be the last copy.
+        const bool is_read = has_snapshots();
+        is_held_up = is_read && !has_failed_in_place_ && !stops_merging_;
+        if (is_read || !merge_in_place(between)) break;
     }
-    // The member cuts its snapshots while it waits for room.
-    if (is_pressing() && !stops_merging_) throw DiskError{"write a file of rows", ENOSPC};
+    waits_for_snapshots_ = is_held_up;
+    if (is_held_up) throw DiskError{"write a file of rows", ENOSPC};
 }
 
 }  // namespace gavel::persistence

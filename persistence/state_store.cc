@@ -58,6 +58,7 @@ struct StateStore::Impl {
     std::unique_ptr<StateFiles> files;
     std::atomic<bool> is_in_files = false;
     Clock::time_point no_move_before{};
+    Clock::time_point no_tidying_before{};  // The last try found no room.
     bool has_told_of_room = false;
     std::atomic<std::uint64_t> freeing_bytes =
         0;  // Of the tables, until the volume shows them as free.
@@ -158,7 +159,9 @@ void StateStore::replace(std::span<const statemachine::Row> rows,
 }
 
 bool StateStore::wants_tidying() const {
-    const bool may_move = Impl::Clock::now() >= impl_->no_move_before;
+    const auto now = Impl::Clock::now();
+    if (now < impl_->no_tidying_before) return false;
+    const bool may_move = now >= impl_->no_move_before;
     if (!is_in_files()) return may_move && marked() >= statemachine::files_level;
     return impl_->files->wants_tidying() ||
            (may_move && impl_->tables != nullptr && !impl_->tables->has_snapshots());
@@ -176,6 +179,7 @@ std::optional<StorageError> StateStore::tidy(const std::stop_token& stop, const 
         } catch (const DiskError& failure) {
             if (!failure.is_for_want_of_room()) throw;
             impl_->put_moving_off();
+            impl_->no_tidying_before = Impl::Clock::now() + std::chrono::seconds(1);
         }
     });
     if (error && error->is_final) impl_->no_move_before = Impl::Clock::time_point::max();
@@ -297,6 +301,8 @@ std::uint64_t StateStore::bytes_held() const {
     const bool holds_tables = impl_->tables != nullptr && impl_->tables->has_snapshots();
     return impl_->files->chain().bytes_held() + (holds_tables ? impl_->tables->bytes_used() : 0);
 }
+
+bool StateStore::waits_for_snapshots() const { return impl_->files->waits_for_snapshots(); }
 
 std::shared_ptr<VolumeFile> StateStore::Impl::file_of_tables() const {
     const std::lock_guard guard(mutex);

@@ -103,6 +103,7 @@ void Disk::look_at_volume(std::uint64_t unwritten_bytes) {
 }
 
 void Disk::allow_waiting(bool allowed) {
+    if (!allowed) state_.stop_merging();  // Or a commit could fail for the sake of a merge.
     log_.room_wait().allow(allowed);
     state_.room_wait().allow(allowed);
 }
@@ -289,6 +290,7 @@ paxos::LearnAnswer Disk::read(const paxos::LogRead& wanted) {
 }
 
 std::unique_ptr<core::SnapshotReader> Disk::snapshot() const {
+    if (state_.waits_for_snapshots()) return nullptr;
     auto reader = state_.snapshot();
     if (!reader) log::error("the state cannot be handed on", {{"reason", reader.error().what}});
     if (!reader || *reader == nullptr) return nullptr;

@@ -64,16 +64,17 @@ void Node::Impl::watch_volume() {
         clients_.fail(api::Failure::Kind::overloaded);
         clients_.cut_watchers();
     }
+    // The pages that they hold may be all the room there is. Later ones hold none meanwhile, but
+    // they hold up a merge in place.
+    if ((volume_ == VolumeIs::full && before != volume_) || disk_.state().waits_for_snapshots()) {
+        if (!open_backups_.empty()) end_backups();
+        source_.let_go();
+    }
     if (volume_ == before) return;
     if (volume_ == VolumeIs::roomy) {
         log::info(words_for(volume_), {{"free_bytes", disk_.room().free_bytes()}});
     } else {
         log::warning(words_for(volume_), {{"free_bytes", disk_.room().free_bytes()}});
-    }
-    if (volume_ == VolumeIs::full) {
-        // The pages that they hold may be all the room there is. Later ones hold none meanwhile.
-        end_backups();
-        source_.let_go();
     }
 }
 

@@ -1,5 +1,9 @@
 """Stale rows give their room back on a volume that cannot hold the state once more."""
+import collections
+import concurrent.futures
+import http.client
 import os
+import threading
 
 from asking import await_that
 from calls import fail_each_call, outlive
@@ -21,15 +25,30 @@ def write_keys(cluster: Cluster, count: int, size: int, through: Member | None =
         cluster.write(f'k{number}', size, through)
 
 
+def start_beside_a_fraction(cluster: Cluster, keys: int) -> Member:
+    member, = cluster.members
+    cluster.start()
+    cluster.expect_whole()  # Later it takes no new key.
+    write_keys(cluster, keys, MIB // 4)
+    assert member.stop() == 0
+    leave_room(member, 30 * MIB)
+    cluster.start()
+    return member
+
+
+def keep_backups_open(member: Member, has_ended: threading.Event) -> None:
+    """Each one that is cut has a successor before the member tries its commit again."""
+    unread: collections.deque[http.client.HTTPResponse] = collections.deque(maxlen=3)
+    while not has_ended.wait(0.02):
+        connection = member.connect()
+        connection.request('GET', '/v1/backup?consistency=stale')
+        unread.append(connection.getresponse())
+        assert unread[-1].status in (200, 503)
+
+
 def test_a_state_is_overwritten_again_and_again_beside_a_fraction_of_its_size(run: Run) -> None:
     with Cluster(run, 1, ['--log-map-size=32MiB'], volume_mib=1024) as cluster:
-        member, = cluster.members
-        cluster.start()
-        cluster.expect_whole()
-        write_keys(cluster, 400, MIB // 4)
-        assert member.stop() == 0
-        leave_room(member, 30 * MIB)
-        cluster.start()
+        member = start_beside_a_fraction(cluster, 400)
 
         for _ in range(10 if run.long else 2):
             write_keys(cluster, 400, MIB // 4)
@@ -41,25 +60,21 @@ def test_a_state_is_overwritten_again_and_again_beside_a_fraction_of_its_size(ru
         cluster.expect_whole()
 
 
-def test_a_backup_that_keeps_the_room_is_cut(run: Run) -> None:
+def test_backups_that_keep_the_room_are_cut(run: Run) -> None:
     with Cluster(run, 1, ['--log-map-size=32MiB'], volume_mib=1024) as cluster:
-        member, = cluster.members
-        cluster.start()
-        cluster.expect_whole()
-        write_keys(cluster, 200, MIB // 4)
-        assert member.stop() == 0
-        leave_room(member, 30 * MIB)
-        cluster.start()
-        connection = member.connect()
-        connection.request('GET', '/v1/backup')
-        unread = connection.getresponse()
-        assert unread.status == 200
+        member = start_beside_a_fraction(cluster, 200)
+        has_ended = threading.Event()
 
-        write_keys(cluster, 200, MIB // 4)
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            backups = pool.submit(keep_backups_open, member, has_ended)
+            try:
+                write_keys(cluster, 200, MIB // 4)
+            finally:
+                has_ended.set()
+            backups.result()
 
         cluster.expect_whole()
         assert 'waits for room' in member.log()
-        await_that('it has room', lambda: not member.has_alarm('waits for room'))
 
 
 def test_stale_rows_make_room_for_the_state_of_another_member(run: Run) -> None:

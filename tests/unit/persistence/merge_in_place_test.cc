@@ -199,6 +199,25 @@ TEST_F(MergeInPlace, LeavesAFileWithAHardLinkWhole) {
     EXPECT_TRUE(file_bytes(link).substr(110'000) == whole.substr(110'000));
 }
 
+TEST_F(MergeInPlace, RestsWhileAHardLinkKeepsItsBlocksAndFreesThemAfterwards) {
+    commit(many(300, 100'000));
+    commit(many(20, 100'000));
+    close();
+    StateFiles files(path_of(""), owner, small_map);
+    const std::uint64_t before = bytes_taken();
+    ASSERT_TRUE(files.merge_in_place([] {}));
+    std::filesystem::create_hard_link(path_of("1-1.rows"), folder.path() / "link");
+    ASSERT_TRUE(files.merge_in_place([] {}));
+    ASSERT_GT(bytes_taken(), before + 4'000'000);
+
+    EXPECT_FALSE(files.merge_in_place([] {}));
+
+    std::filesystem::remove(folder.path() / "link");
+    std::uint64_t most = 0;
+    EXPECT_TRUE(files.merge_in_place([&] { most = most == 0 ? bytes_taken() : most; }));
+    EXPECT_LE(most, before) << "at the step's beginning";
+}
+
 TEST_F(MergeInPlace, IsRefusedWithoutOneOfItsFiles) {
     begin_merge();
     for (const std::string& name : names()) {
