@@ -1,6 +1,5 @@
 #include "persistence/merge_in_place.h"
 
-#include <algorithm>
 #include <cstddef>
 #include <memory>
 #include <utility>
@@ -42,9 +41,7 @@ bool add_to_part(RowFolder& folder, const Seal& seal, RowChain& chain, const Row
 bool begin_in_place(RowFolder& folder, const Seal& seal, RowChain& chain, std::uint64_t bytes,
                     const Between& between) {
     const RowFiles sources = chain.files();
-    // A hard link keeps a file whole, so the part would only take more room.
-    const auto has_one_name = [](const auto& file) { return file->names() == 1; };
-    if (sources.size() < 2 || !std::ranges::all_of(sources, has_one_name)) return false;
+    if (sources.size() < 2) return false;
     const auto part =
         RowFile::create_part(folder, {1, sources.back()->commits().last}, sources.back()->ending());
     try {

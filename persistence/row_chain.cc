@@ -215,6 +215,10 @@ std::uint64_t RowChain::free_fronts() {
 }
 
 bool RowChain::frees_its_fronts() {
+    const auto files =
+        std::span(files_).first(files_in_place_ == 0 ? files_.size() : files_in_place_);
+    if (std::ranges::any_of(files, [](const auto& file) { return file->names() != 1; }))
+        return false;
     if (keeps_a_front_) {
         const std::lock_guard guard(mutex_);
         has_fronts_to_free_ = true;

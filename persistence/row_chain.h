@@ -38,7 +38,8 @@ public:
     // it.
     bool needs_sweeping() const;
     void sweep();
-    // False: the sources keep what a merge in place has passed, also at another try.
+    // False: a step of a merge in place would only take room, as beside a hard link. It tries again
+    // to free what the last one has passed.
     bool frees_its_fronts();
 
     std::uint64_t bytes() const;       // With the files that wait for sweep().

@@ -84,10 +84,12 @@ std::uint64_t RowFolder::remove(const std::string& name) const noexcept {
     return is_gone ? static_cast<std::uint64_t>(facts.st_size) : 0;
 }
 
-bool RowFolder::free_front(const std::string& name, std::uint64_t bytes) const {
+bool RowFolder::free_front(const std::string& name, std::uint64_t bytes) {
     const Descriptor file = open_patiently(folder_.get(), name.c_str(), O_WRONLY);
-    return ::fallocate(file.get(), FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, 0,
-                       static_cast<off_t>(bytes)) == 0;
+    constexpr int hole = FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE;
+    if (::fallocate(file.get(), hole, 0, static_cast<off_t>(bytes)) == 0) return true;
+    if (errno == EOPNOTSUPP) makes_holes_ = false;
+    return false;
 }
 
 void RowFolder::sync() const {

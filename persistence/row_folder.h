@@ -44,8 +44,9 @@ public:
     bool rename(const std::string& from, const std::string& to) const;
     // Gives the file's bytes. One that stays only takes room, and the next start tries again.
     std::uint64_t remove(const std::string& name) const noexcept;
-    // Frees the blocks before that offset. False: the file system cannot.
-    bool free_front(const std::string& name, std::uint64_t bytes) const;
+    // Frees the blocks before that offset. False: it failed.
+    bool free_front(const std::string& name, std::uint64_t bytes);
+    bool makes_holes() const { return makes_holes_; }  // As far as that has shown.
     void sync() const;
     // Some volumes show the blocks of a removed file as free only after a sync. Until then they
     // would seem smaller.
@@ -77,6 +78,7 @@ private:
     bool open_reserve();
 
     Descriptor folder_;
+    bool makes_holes_ = true;
     mutable std::mutex mutex_;  // Guards changes of the reserve.
     Descriptor reserve_;
     std::atomic<std::uint64_t> reserved_bytes_ = 0;

@@ -133,11 +133,12 @@ void StateFiles::replace(std::span<const statemachine::Row> rows,
     census_.clear();
     const std::uint64_t last = chain_.is_empty() ? 0 : chain_.files().back()->commits().last;
     write({1, last + 1}, rows, {globals, globals.applied}, [] {});
+    bars_snapshots_ = false;
     chain_.sweep();
 }
 
 void StateFiles::write(Commits commits, std::span<const statemachine::Row> rows, FileEnding ending,
-                       const Between& between) {
+                       const Between& between) try {
     RowDraft draft(folder_, seal_, commits);
     WorkMeter meter(between);
     for (std::size_t at = 0; at < rows.size(); ++at) {
@@ -151,6 +152,9 @@ void StateFiles::write(Commits commits, std::span<const statemachine::Row> rows,
     }
     chain_.add(draft.finish(std::move(ending)));
     note_counted();
+} catch (const DiskError&) {
+    bars_snapshots_ = false;  // No merge ends while this write waits, so the bar would stay.
+    throw;
 }
 
 std::optional<StorageError> StateFiles::take_over(StateReader& state,
@@ -290,6 +294,7 @@ void StateFiles::merge_up_to(std::uint64_t bytes, const Between& between) {
             put_merges_off(Clock::now() - began);
         } else {
             chain_.add(std::move(file));
+            if (!has_older_files) bars_snapshots_ = false;
         }
         merge_.reset();
     } catch (const DiskError& error) {
@@ -325,37 +330,48 @@ bool StateFiles::is_due_in_place() const {
            (plan.merges_all() && folder_.room() < plan.bytes_to_merge_all());
 }
 
+// Snapshots aside.
+bool StateFiles::can_step() {
+    return !folder_.is_removed() && folder_.makes_holes() && chain_.frees_its_fronts();
+}
+
 bool StateFiles::merge_in_place(const Between& between) {
     // Each step writes the index of the whole part, so a large state takes larger ones.
     const std::uint64_t usual_bytes = std::max(merge_step_bytes, live_bytes_ / 256);
     std::uint64_t bytes = 0;
-    has_failed_in_place_ = true;
+    bool has_stepped = false;
+    room_too_small_.reset();
     try {
-        if (!folder_.is_removed() && chain_.frees_its_fronts()) {
+        if (can_step()) {
             bytes = std::min(usual_bytes, folder_.room() / 2);
-            has_failed_in_place_ = !merge_a_step_in_place(folder_, seal_, chain_, bytes, between);
+            has_stepped = merge_a_step_in_place(folder_, seal_, chain_, bytes, between);
             chain_.sweep();
         }
     } catch (const DiskError& error) {
         if (!error.is_for_want_of_room()) throw;
         folder_.refill_reserve(bytes);
+        room_too_small_ = folder_.room();
+        has_stepped = false;
     }
-    if (has_failed_in_place_) no_step_before_ = Clock::now() + std::chrono::seconds(1);
-    return !has_failed_in_place_;
+    if (!has_stepped) no_step_before_ = Clock::now() + std::chrono::seconds(1);
+    if (!has_stepped || chain_.files_in_place() == 0) bars_snapshots_ = false;
+    return has_stepped;
 }
 
 // The file that follows must not take the room for the steps, while stale rows could give it some.
 void StateFiles::make_room_in_place(std::uint64_t file_bytes, const Between& between) {
-    bool is_held_up = false;
     while (plan_for(sizes()).must_merge_in_place_before(file_bytes, folder_.room())) {
         drop_merge();
+        if (!has_snapshots()) {
+            if (merge_in_place(between)) continue;
+            break;
+        }
         // Where steps are of no use, a backup is worth more: it may be the last copy.
-        const bool is_read = has_snapshots();
-        is_held_up = is_read && !has_failed_in_place_ && !stops_merging_;
-        if (is_read || !merge_in_place(between)) break;
+        bars_snapshots_ = !stops_merging_ && can_step() && folder_.room() > room_too_small_;
+        if (!bars_snapshots_) break;
+        throw DiskError{"write a file of rows", ENOSPC};
     }
-    waits_for_snapshots_ = is_held_up;
-    if (is_held_up) throw DiskError{"write a file of rows", ENOSPC};
+    if (chain_.files_in_place() == 0) bars_snapshots_ = false;
 }
 
 }  // namespace gavel::persistence

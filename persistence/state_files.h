@@ -50,7 +50,7 @@ public:
     const RowChain& chain() const { return chain_; }
     std::unique_ptr<StateReader> snapshot() const;  // Null: there is no file.
     void stop_merging() { stops_merging_ = true; }
-    bool waits_for_snapshots() const { return waits_for_snapshots_; }
+    bool bars_snapshots() const { return bars_snapshots_; }
     RowFolder& folder() { return folder_; }
     std::uint64_t live_bytes() const { return live_bytes_; }
     std::uint64_t file_bytes() const;
@@ -84,6 +84,7 @@ private:
     bool has_snapshots() const { return of_snapshots_.use_count() > 1; }
     bool may_merge_in_place() const;
     bool is_due_in_place() const;
+    bool can_step();
     void make_room_in_place(std::uint64_t file_bytes, const Between& between);
 
     RowFolder folder_;
@@ -92,11 +93,12 @@ private:
     RowCensus census_;
     bool is_counted_ = false;
     std::unique_ptr<Merge> merge_;
-    Clock::time_point no_merge_before_{};  // The last one found no room.
-    Clock::time_point no_look_before_{};   // None fitted. A commit looks all the same.
-    bool has_failed_in_place_ = false;     // At the last step.
-    Clock::time_point no_step_before_{};
-    std::atomic<bool> waits_for_snapshots_ = false;
+    Clock::time_point no_merge_before_{};          // The last one found no room.
+    Clock::time_point no_look_before_{};           // None fitted. A commit looks all the same.
+    Clock::time_point no_step_before_{};           // The last one in place failed.
+    std::optional<std::uint64_t> room_too_small_;  // For that one.
+    // Until the merge's end: a snapshot that began sooner would soon be cut, too.
+    std::atomic<bool> bars_snapshots_ = false;
     std::shared_ptr<void> of_snapshots_ = std::make_shared<bool>();  // Each has a copy.
     std::atomic<bool> stops_merging_ = false;
     std::atomic<std::uint64_t> room_bytes_;

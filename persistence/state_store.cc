@@ -302,7 +302,7 @@ std::uint64_t StateStore::bytes_held() const {
     return impl_->files->chain().bytes_held() + (holds_tables ? impl_->tables->bytes_used() : 0);
 }
 
-bool StateStore::waits_for_snapshots() const { return impl_->files->waits_for_snapshots(); }
+bool StateStore::bars_snapshots() const { return impl_->files->bars_snapshots(); }
 
 std::shared_ptr<VolumeFile> StateStore::Impl::file_of_tables() const {
     const std::lock_guard guard(mutex);

@@ -89,8 +89,8 @@ public:
     std::uint64_t bytes_used() const;
     // Of pages and files that would be free, but for snapshots that are open.
     std::uint64_t bytes_held() const;
-    // A write waits for room that stale rows give once no snapshot is open.
-    bool waits_for_snapshots() const;
+    // Writes need the room that stale rows give only while no snapshot is open.
+    bool bars_snapshots() const;
 
     // These two may take as long as the disk does, and belong to one other thread.
     Space::OfState look() const;

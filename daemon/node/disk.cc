@@ -290,7 +290,7 @@ paxos::LearnAnswer Disk::read(const paxos::LogRead& wanted) {
 }
 
 std::unique_ptr<core::SnapshotReader> Disk::snapshot() const {
-    if (state_.waits_for_snapshots()) return nullptr;
+    if (state_.bars_snapshots()) return nullptr;
     auto reader = state_.snapshot();
     if (!reader) log::error("the state cannot be handed on", {{"reason", reader.error().what}});
     if (!reader || *reader == nullptr) return nullptr;

@@ -66,9 +66,15 @@ void Node::Impl::watch_volume() {
     }
     // The pages that they hold may be all the room there is. Later ones hold none meanwhile, but
     // they hold up a merge in place.
-    if ((volume_ == VolumeIs::full && before != volume_) || disk_.state().waits_for_snapshots()) {
-        if (!open_backups_.empty()) end_backups();
-        source_.let_go();
+    if ((volume_ == VolumeIs::full && before != volume_) || disk_.state().bars_snapshots()) {
+        std::erase_if(open_backups_, [](const auto& each) { return each.expired(); });
+        if (!open_backups_.empty()) {
+            log::warning("backups are cut short: the state needs the room that they hold");
+            end_backups();
+        }
+        if (source_.let_go())
+            log::warning(
+                "members that fetch the state begin anew: it needs the room that they hold");
     }
     if (volume_ == before) return;
     if (volume_ == VolumeIs::roomy) {

@@ -4,9 +4,11 @@ import concurrent.futures
 import http.client
 import os
 import threading
+from pathlib import Path
 
 from asking import await_that
 from calls import fail_each_call, outlive
+from damage import gives_a_backup
 from files import await_files, commit
 from parts import Run
 from rig import MIB, Cluster, Member
@@ -25,14 +27,21 @@ def write_keys(cluster: Cluster, count: int, size: int, through: Member | None =
         cluster.write(f'k{number}', size, through)
 
 
+def has_little_stale(member: Member) -> bool:
+    is_merging = any(member.directory.glob('state/*.rows.*'))
+    return not is_merging and member.file_bytes('state') < member.metric('gavel_state_bytes') * 5 // 4
+
+
 def start_beside_a_fraction(cluster: Cluster, keys: int) -> Member:
     member, = cluster.members
     cluster.start()
     cluster.expect_whole()  # Later it takes no new key.
     write_keys(cluster, keys, MIB // 4)
-    assert member.stop() == 0
-    leave_room(member, 30 * MIB)
-    cluster.start()
+    for _ in range(2):  # The first time, stale rows add their room.
+        assert member.stop() == 0
+        leave_room(member, 20 * MIB)
+        cluster.start()
+        await_that('it has merged', lambda: has_little_stale(member))
     return member
 
 
@@ -49,12 +58,14 @@ def keep_backups_open(member: Member, has_ended: threading.Event) -> None:
 def test_a_state_is_overwritten_again_and_again_beside_a_fraction_of_its_size(run: Run) -> None:
     with Cluster(run, 1, ['--log-map-size=32MiB'], volume_mib=1024) as cluster:
         member = start_beside_a_fraction(cluster, 400)
+        parts: list[Path] = []
 
-        for _ in range(10 if run.long else 2):
-            write_keys(cluster, 400, MIB // 4)
+        for number in range(4000 if run.long else 800):
+            cluster.write(f'k{number % 400}', MIB // 4)
+            parts += member.directory.glob('state/*.part')
 
         cluster.expect_whole()
-        assert 'waits for room' not in member.log()
+        assert parts and 'waits for room' not in member.log()
         assert member.stop() == 0
         cluster.start()
         cluster.expect_whole()
@@ -63,18 +74,24 @@ def test_a_state_is_overwritten_again_and_again_beside_a_fraction_of_its_size(ru
 def test_backups_that_keep_the_room_are_cut(run: Run) -> None:
     with Cluster(run, 1, ['--log-map-size=32MiB'], volume_mib=1024) as cluster:
         member = start_beside_a_fraction(cluster, 200)
+        link = member.volume / 'link'
+        os.link(member.row_files()[0], link)
+        write_keys(cluster, 20, MIB // 4)  # Steps fail meanwhile.
         has_ended = threading.Event()
 
         with concurrent.futures.ThreadPoolExecutor() as pool:
             backups = pool.submit(keep_backups_open, member, has_ended)
             try:
+                await_that('a backup is open', lambda: 'backup' in member.log())
+                link.unlink()
                 write_keys(cluster, 200, MIB // 4)
             finally:
                 has_ended.set()
             backups.result()
 
         cluster.expect_whole()
-        assert 'waits for room' in member.log()
+        assert 'backups are cut short' in member.log()
+        await_that('it gives a whole backup', lambda: gives_a_backup(run, member))
 
 
 def test_stale_rows_make_room_for_the_state_of_another_member(run: Run) -> None:

@@ -183,39 +183,30 @@ TEST_F(MergeInPlace, LeavesNewerFilesToOtherMergesWhileASnapshotHoldsItUp) {
     expect_the_model(store());
 }
 
-TEST_F(MergeInPlace, LeavesAFileWithAHardLinkWhole) {
-    commit_two();
-    const std::string whole = file_bytes(path_of("1-1.rows"));
-    const auto link = folder.path() / "link";
-    const auto opened = open_chain();
-    std::filesystem::create_hard_link(path_of("1-1.rows"), link);
-    EXPECT_FALSE(opened->step());
-    std::filesystem::remove(link);
-    ASSERT_TRUE(opened->step(0));
-
-    std::filesystem::create_hard_link(path_of("1-1.rows"), link);
-    while (opened->chain.files().size() > 1) ASSERT_TRUE(opened->step());
-
-    EXPECT_TRUE(file_bytes(link).substr(110'000) == whole.substr(110'000));
-}
-
-TEST_F(MergeInPlace, RestsWhileAHardLinkKeepsItsBlocksAndFreesThemAfterwards) {
+TEST_F(MergeInPlace, RestsBesideAHardLinkAndFreesItsBlocksAfterwards) {
     commit(many(300, 100'000));
     commit(many(20, 100'000));
     close();
     StateFiles files(path_of(""), owner, small_map);
+    const std::string whole = file_bytes(path_of("1-1.rows"));
     const std::uint64_t before = bytes_taken();
-    ASSERT_TRUE(files.merge_in_place([] {}));
-    std::filesystem::create_hard_link(path_of("1-1.rows"), folder.path() / "link");
-    ASSERT_TRUE(files.merge_in_place([] {}));
-    ASSERT_GT(bytes_taken(), before + 4'000'000);
+    const auto link = folder.path() / "link";
+    const auto make_link = [&] {
+        if (!std::filesystem::exists(link))
+            std::filesystem::create_hard_link(path_of("1-1.rows"), link);
+    };
+    make_link();
+    EXPECT_FALSE(files.merge_in_place([] {}));
+    std::filesystem::remove(link);
+    ASSERT_TRUE(files.merge_in_place(make_link));
 
     EXPECT_FALSE(files.merge_in_place([] {}));
 
-    std::filesystem::remove(folder.path() / "link");
-    std::uint64_t most = 0;
-    EXPECT_TRUE(files.merge_in_place([&] { most = most == 0 ? bytes_taken() : most; }));
-    EXPECT_LE(most, before) << "at the step's beginning";
+    EXPECT_TRUE(file_bytes(link) == whole);
+    std::filesystem::remove(link);
+    std::uint64_t at_first = 0;
+    EXPECT_TRUE(files.merge_in_place([&] { at_first = at_first == 0 ? bytes_taken() : at_first; }));
+    EXPECT_LE(at_first, before);
 }
 
 TEST_F(MergeInPlace, IsRefusedWithoutOneOfItsFiles) {
