@@ -12,7 +12,7 @@ import urllib.request
 
 ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 MEMBERS = 3
-START_MAX_S = 30
+START_MAX_S = 120  # Also for a million keys under full load.
 
 
 def free_ports(count):

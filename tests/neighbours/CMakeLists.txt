@@ -23,8 +23,8 @@ set_tests_properties(neighbours-bound PROPERTIES TIMEOUT 120 LABELS cluster
 
 # The load outlasts the restarts of a follower.
 add_test(NAME neighbours-restarts COMMAND ${CMAKE_SOURCE_DIR}/bench/compare --systems gavel
-  --scenarios restart --restart-keys 1000 --kills 2 --between-kills 0.3 --bin $<TARGET_FILE_DIR:gaveld>
-  --dir ${CMAKE_CURRENT_BINARY_DIR})
+  --scenarios restart --restart-keys 1000 --restart-value-size 1000 --kills 2 --between-kills 0.3
+  --bin $<TARGET_FILE_DIR:gaveld> --dir ${CMAKE_CURRENT_BINARY_DIR})
 set_tests_properties(neighbours-restarts PROPERTIES TIMEOUT 120 LABELS cluster
   PASS_REGULAR_EXPRESSION "under full load, longest +s +[0-9]" FAIL_REGULAR_EXPRESSION "Traceback")
 
