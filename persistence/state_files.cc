@@ -5,6 +5,7 @@
 #include <limits>
 #include <numeric>
 #include <string>
+#include <thread>
 #include <utility>
 #include <variant>
 
@@ -111,7 +112,7 @@ bool StateFiles::go_back(statemachine::Revision log_oldest, statemachine::Revisi
 // ---- Commits ------------------------------------------------------------------------------------
 
 void StateFiles::commit(std::span<const statemachine::Row> rows,
-                        const statemachine::Globals& globals, const Between& between) {
+                        const statemachine::Globals& globals, const Between& between) try {
     chain_.sweep();
     count_rows();
     keep_pace(between);
@@ -123,10 +124,13 @@ void StateFiles::commit(std::span<const statemachine::Row> rows,
     if (merge_ == nullptr) return;
     ++merge_->commits_beside;
     merge_->bytes_beside += chain_.files().back()->bytes();
+} catch (const DiskError&) {
+    bars_snapshots_ = false;  // No merge ends while the writer waits, so the bar would stay.
+    throw;
 }
 
 void StateFiles::replace(std::span<const statemachine::Row> rows,
-                         const statemachine::Globals& globals) {
+                         const statemachine::Globals& globals) try {
     drop_merge();
     chain_.sweep();
     make_room_in_place(plan_for(sizes()).is_worth_a_merge() ? bytes_to_write(rows) : 0, [] {});
@@ -135,10 +139,13 @@ void StateFiles::replace(std::span<const statemachine::Row> rows,
     write({1, last + 1}, rows, {globals, globals.applied}, [] {});
     bars_snapshots_ = false;
     chain_.sweep();
+} catch (const DiskError&) {
+    bars_snapshots_ = false;
+    throw;
 }
 
 void StateFiles::write(Commits commits, std::span<const statemachine::Row> rows, FileEnding ending,
-                       const Between& between) try {
+                       const Between& between) {
     RowDraft draft(folder_, seal_, commits);
     WorkMeter meter(between);
     for (std::size_t at = 0; at < rows.size(); ++at) {
@@ -152,9 +159,6 @@ void StateFiles::write(Commits commits, std::span<const statemachine::Row> rows,
     }
     chain_.add(draft.finish(std::move(ending)));
     note_counted();
-} catch (const DiskError&) {
-    bars_snapshots_ = false;  // No merge ends while this write waits, so the bar would stay.
-    throw;
 }
 
 std::optional<StorageError> StateFiles::take_over(StateReader& state,
@@ -217,6 +221,7 @@ void StateFiles::tidy(const Between& between) {
 
 // Where commits leave no time for tidy(), each does its share first.
 void StateFiles::keep_pace(const Between& between) {
+    if (bars_snapshots_ && merge_ == nullptr && is_due_in_place()) merge_in_place(between);
     plan_merge();
     if (merge_ == nullptr) return;
     merge_up_to(plan_for({}).bytes_due(bytes_of_all(merge_->rows.files()), merge_->commits_beside,
@@ -358,18 +363,23 @@ bool StateFiles::merge_in_place(const Between& between) {
     return has_stepped;
 }
 
+// The member cuts them at its next turn. If that takes long, it is to say that it waits for room.
+void StateFiles::await_the_end_of_snapshots() const {
+    const auto until = Clock::now() + std::chrono::seconds(1);
+    while (has_snapshots() && !stops_merging_) {
+        if (Clock::now() >= until) throw DiskError{"write a file of rows", ENOSPC};
+        std::this_thread::sleep_for(std::chrono::milliseconds(1));
+    }
+}
+
 // The file that follows must not take the room for the steps, while stale rows could give it some.
 void StateFiles::make_room_in_place(std::uint64_t file_bytes, const Between& between) {
     while (plan_for(sizes()).must_merge_in_place_before(file_bytes, folder_.room())) {
         drop_merge();
-        if (!has_snapshots()) {
-            if (merge_in_place(between)) continue;
-            break;
-        }
         // Where steps are of no use, a backup is worth more: it may be the last copy.
         bars_snapshots_ = !stops_merging_ && can_step() && folder_.room() > room_too_small_;
-        if (!bars_snapshots_) break;
-        throw DiskError{"write a file of rows", ENOSPC};
+        if (bars_snapshots_) await_the_end_of_snapshots();
+        if (has_snapshots() || !merge_in_place(between)) break;
     }
     if (chain_.files_in_place() == 0) bars_snapshots_ = false;
 }

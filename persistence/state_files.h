@@ -85,6 +85,7 @@ private:
     bool may_merge_in_place() const;
     bool is_due_in_place() const;
     bool can_step();
+    void await_the_end_of_snapshots() const;
     void make_room_in_place(std::uint64_t file_bytes, const Between& between);
 
     RowFolder folder_;

@@ -89,7 +89,7 @@ public:
     std::uint64_t bytes_used() const;
     // Of pages and files that would be free, but for snapshots that are open.
     std::uint64_t bytes_held() const;
-    // Writes need the room that stale rows give only while no snapshot is open.
+    // Writes need room that stale rows can give only without snapshots.
     bool bars_snapshots() const;
 
     // These two may take as long as the disk does, and belong to one other thread.

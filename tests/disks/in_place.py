@@ -46,13 +46,15 @@ def start_beside_a_fraction(cluster: Cluster, keys: int) -> Member:
 
 
 def keep_backups_open(member: Member, has_ended: threading.Event) -> None:
-    """Each one that is cut has a successor before the member tries its commit again."""
+    """Each one that is cut has a successor at once."""
     unread: collections.deque[http.client.HTTPResponse] = collections.deque(maxlen=3)
     while not has_ended.wait(0.02):
         connection = member.connect()
         connection.request('GET', '/v1/backup?consistency=stale')
-        unread.append(connection.getresponse())
-        assert unread[-1].status in (200, 503)
+        backup = connection.getresponse()
+        assert backup.status in (200, 503)
+        if backup.status == 200:
+            unread.append(backup)
 
 
 def test_a_state_is_overwritten_again_and_again_beside_a_fraction_of_its_size(run: Run) -> None:
@@ -75,8 +77,10 @@ def test_backups_that_keep_the_room_are_cut(run: Run) -> None:
     with Cluster(run, 1, ['--log-map-size=32MiB'], volume_mib=1024) as cluster:
         member = start_beside_a_fraction(cluster, 200)
         link = member.volume / 'link'
+        assert member.stop() == 0
         os.link(member.row_files()[0], link)
-        write_keys(cluster, 20, MIB // 4)  # Steps fail meanwhile.
+        cluster.start()
+        write_keys(cluster, 20, MIB // 4)  # A step that is due meanwhile must not spare later backups.
         has_ended = threading.Event()
 
         with concurrent.futures.ThreadPoolExecutor() as pool:
@@ -90,7 +94,7 @@ def test_backups_that_keep_the_room_are_cut(run: Run) -> None:
             backups.result()
 
         cluster.expect_whole()
-        assert 'backups are cut short' in member.log()
+        assert 'backups are cut short: the state needs' in member.log()
         await_that('it gives a whole backup', lambda: gives_a_backup(run, member))
 
 
