@@ -6,7 +6,7 @@
 //   PATH.synced   the bytes that a sync has made durable
 //   PATH.dirty    offset and length of each write since
 //   PATH.named    there once a sync of its folder has made its name durable
-//   PATH.was      the name of a merge's part, which it gets back unless its rename is durable
+//   PATH.was      there if it was a merge's part, which it is again unless its rename is durable
 // and it reads:
 //   fault         "N HOW TEXT": the Nth call with TEXT in "call:PATH" fails; then it is `fired`.
 //                 `stall` holds all calls while the file is there, and `stall-alone` only that one
@@ -180,12 +180,19 @@ int renameat(int from_folder, const char* from, int to_folder, const char* to) n
         const std::string how = fate_of("rename:" + old_name);
         if (!how.empty()) return failure(how);
         const std::string new_name = name_of(to_folder, to);
-        for (const char* suffix : {".synced", ".dirty"}) {
-            ::renameat2(AT_FDCWD, kept(old_name + suffix).c_str(), AT_FDCWD,
-                        kept(new_name + suffix).c_str(), 0);
+        // What is kept of a part stays under its old name, too: a kill may come before the rename.
+        if (old_name.ends_with(".part")) {
+            ::unlink(kept(new_name + ".synced").c_str());
+            if (::link(kept(old_name + ".synced").c_str(), kept(new_name + ".synced").c_str()) != 0)
+                std::abort();
+            const std::ofstream mark(kept(new_name + ".was"));
+        } else {
+            ::unlink(kept(new_name + ".was").c_str());
+            for (const char* suffix : {".synced", ".dirty"}) {
+                ::renameat2(AT_FDCWD, kept(old_name + suffix).c_str(), AT_FDCWD,
+                            kept(new_name + suffix).c_str(), 0);
+            }
         }
-        if (old_name.ends_with(".part") && ::unlink(kept(old_name + ".named").c_str()) == 0)
-            std::ofstream(kept(new_name + ".was")) << fs::path(from).filename().string();
     }
     return ::renameat2(from_folder, from, to_folder, to, 0);
 }

@@ -55,10 +55,9 @@ class Seam:
                 path.unlink()
 
     def take_rename_back(self, path: Path) -> None:
-        old = path.rename(path.with_name(self.kept(path, '.was').read_text()))
+        path.rename(f'{path}.part')
         self.kept(path, '.was').unlink()
-        self.kept(path, '.synced').rename(self.kept(old, '.synced'))
-        self.kept(old, '.named').touch()
+        self.kept(path, '.synced').unlink()
 
     def set_back(self, path: Path, chance: random.Random, share: float) -> None:
         synced, dirty = self.kept(path, '.synced'), self.kept(path, '.dirty')
