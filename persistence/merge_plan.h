@@ -33,7 +33,7 @@ struct MergePlan {
     // What a merge of all files writes, at most.
     std::uint64_t bytes_to_merge_all() const { return live_bytes + live_bytes / 32; }
     bool is_worth_a_merge() const;  // Where a write needs the room.
-    // Behind such a commit a merge of all would no longer fit, and no later one either.
+    // Behind such a commit a merge of all would no longer fit beside them.
     bool must_merge_before(std::uint64_t commit_bytes, std::uint64_t free_bytes) const;
     // Behind such a file not even the steps of a merge in place would fit.
     bool must_merge_in_place_before(std::uint64_t bytes, std::uint64_t free_bytes) const;

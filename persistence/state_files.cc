@@ -229,7 +229,7 @@ void StateFiles::keep_pace(const Between& between) {
                 between);
 }
 
-// Stale rows that have taken the room of a merge would stay for ever.
+// An ordinary merge comes first, for one in place bars snapshots and is not possible everywhere.
 void StateFiles::make_room_for(std::span<const statemachine::Row> rows, const Between& between) {
     // Commits stay far below this, so on most volumes their rows need not be measured.
     constexpr std::uint64_t ample_bytes = 8ULL << 30U;
@@ -237,6 +237,7 @@ void StateFiles::make_room_for(std::span<const statemachine::Row> rows, const Be
         return plan_for(sizes()).must_merge_before(commit_bytes,
                                                    folder_.room() + folder_.draft_bytes());
     };
+    // Without a need it only lifts a bar that has outlasted its merge.
     if (!is_pressing(ample_bytes)) return make_room_in_place(0, between);
     const std::uint64_t commit_bytes = bytes_to_write(rows);
     // One that is under way may be of few files, or lack the latest commits.
@@ -335,7 +336,7 @@ bool StateFiles::is_due_in_place() const {
            (plan.merges_all() && folder_.room() < plan.bytes_to_merge_all());
 }
 
-// Snapshots aside.
+// It does not look at snapshots, for the caller may have them cut.
 bool StateFiles::can_step() {
     return !folder_.is_removed() && folder_.makes_holes() && chain_.frees_its_fronts();
 }
@@ -363,7 +364,8 @@ bool StateFiles::merge_in_place(const Between& between) {
     return has_stepped;
 }
 
-// The member cuts them at its next turn. If that takes long, it is to say that it waits for room.
+// The member cuts barred snapshots at its next turn. After a second the write fails for want of
+// room, so that the member raises its alarm.
 void StateFiles::await_the_end_of_snapshots() const {
     const auto until = Clock::now() + std::chrono::seconds(1);
     while (has_snapshots() && !stops_merging_) {
