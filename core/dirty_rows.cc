@@ -63,7 +63,7 @@ RowPile DirtyRows::take() {
     merge_latest();
     std::ranges::sort(holes_, std::greater{});
     for (const std::uint32_t hole : holes_) {
-        if (hole + 1 != rows_.size()) rows_[hole] = std::move(rows_.back());
+        if (hole + 1 != rows_.size()) rows_[hole] = std::move(rows_[rows_.size() - 1]);
         rows_.pop_back();
     }
     holes_.clear();

@@ -1,19 +1,14 @@
 #pragma once
 
-#include <boost/container/deque.hpp>
 #include <boost/unordered/unordered_flat_set.hpp>
 #include <cstddef>
 #include <cstdint>
 #include <vector>
 
+#include "core/row_pile.h"
 #include "statemachine/state.h"
 
 namespace gavel::core {
-
-// It grows without moving its rows. A vector would hold up the core for 20 ms when it doubles.
-using RowPile =
-    boost::container::deque<statemachine::Row, void,
-                            boost::container::deque_options_t<boost::container::block_size<128>>>;
 
 // The latest value of each row that has changed since the state was last handed to the disk. There
 // may be hundreds of thousands, and handing them over touches none: clients wait meanwhile.

@@ -27,7 +27,6 @@ public:
 
     bool has_ended() const { return order_.empty(); }
     const StoredRow& row() const { return order_.front()->row(); }
-    const std::shared_ptr<const std::string>& block() const { return order_.front()->block(); }
     const RowFile& file() const {
         return *files_[static_cast<std::size_t>(order_.front() - cursors_.data())];
     }

@@ -33,14 +33,21 @@ public:
     }
     // The same of a row that was not noted before, and quicker.
     void note_first(const StoredRow& row) { note_first(row, hash64(row.name, seed_)); }
-    void clear() { *this = RowCensus(seed_); }
+    RowCensus blank() const { return RowCensus(seed_); }
+    // That one was made by blank(), and has noted other rows.
+    void add(const RowCensus& other) {
+        for (const auto& [hash, bytes] : other.counted_) count(hash, bytes);
+    }
+    void clear() { *this = blank(); }
 
     std::uint64_t bytes() const { return bytes_; }
 
 private:
     void note_first(const StoredRow& row, std::uint64_t hash) {
         if (row.is_gone || row.record.size() <= hash % unit_bytes) return;
-        const auto bytes = std::max<std::uint64_t>(row.record.size(), unit_bytes);
+        count(hash, std::max<std::uint64_t>(row.record.size(), unit_bytes));
+    }
+    void count(std::uint64_t hash, std::uint64_t bytes) {
         if (counted_.emplace(hash, bytes).second) bytes_ += bytes;
     }
 

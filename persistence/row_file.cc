@@ -9,6 +9,7 @@
 #include <boost/endian/conversion.hpp>
 #include <cerrno>
 #include <charconv>
+#include <span>
 #include <utility>
 
 #include "base/hash.h"
@@ -43,6 +44,18 @@ constexpr std::size_t row_file_foot_bytes = number_bytes + Seal::bytes;
     return true;
 }
 
+void fill_from(const Descriptor& file, const std::string& name, std::uint64_t at,
+               std::span<char> room) {
+    for (std::size_t has = 0; has < room.size();) {
+        const ssize_t more =
+            ::pread(file.get(), room.data() + has, room.size() - has, static_cast<off_t>(at + has));
+        // A bad sector shows itself so, and a block whose sum the file system knows to be wrong.
+        if (more == 0 || (more < 0 && errno == EIO)) throw DamagedFile{name};
+        if (more < 0 && errno != EINTR) throw DiskError{"read a file of rows", errno};
+        if (more > 0) has += static_cast<std::size_t>(more);
+    }
+}
+
 }  // namespace
 
 std::optional<Commits> Commits::in(std::string_view file_name) {
@@ -70,14 +83,7 @@ std::string StoredRow::name_of(const statemachine::RowKey& key) {
 std::string read_exactly(const Descriptor& file, const std::string& name, std::uint64_t at,
                          std::size_t bytes) {
     std::string got(bytes, '\0');
-    for (std::size_t has = 0; has < bytes;) {
-        const ssize_t more =
-            ::pread(file.get(), got.data() + has, bytes - has, static_cast<off_t>(at + has));
-        // A bad sector shows itself so, and a block whose sum the file system knows to be wrong.
-        if (more == 0 || (more < 0 && errno == EIO)) throw DamagedFile{name};
-        if (more < 0 && errno != EINTR) throw DiskError{"read a file of rows", errno};
-        if (more > 0) has += static_cast<std::size_t>(more);
-    }
+    fill_from(file, name, at, got);
     return got;
 }
 
@@ -171,10 +177,11 @@ bool RowFile::take_index(std::string_view index, std::uint64_t end) {
     return fields.ok() && at == end;
 }
 
-std::shared_ptr<const std::string> RowFile::read(const Block& block) const {
-    auto bytes =
-        std::make_shared<const std::string>(read_exactly(*file_, name_, block.at, block.bytes));
-    if (hash64(*bytes) != block.sum) throw DamagedFile{name_};
+std::string_view RowFile::read(const Block& block, std::vector<char>& room) const {
+    if (room.size() < block.bytes) room.resize(block.bytes);
+    fill_from(*file_, name_, block.at, std::span(room).first(block.bytes));
+    const std::string_view bytes(room.data(), block.bytes);
+    if (hash64(bytes) != block.sum) throw DamagedFile{name_};
     return bytes;
 }
 
@@ -213,10 +220,9 @@ std::uint64_t RowCursor::rest_at() const {
 
 void RowCursor::next() {
     if (rest_.empty()) {
-        block_ = nullptr;
-        if (next_block_ == file_->blocks().size()) return;
-        block_ = file_->read(file_->blocks()[next_block_++]);
-        rest_ = *block_;
+        has_ended_ = next_block_ == file_->blocks().size();
+        if (has_ended_) return;
+        rest_ = file_->read(file_->blocks()[next_block_++], block_);
     }
     if (!take_stored_row(rest_, row_)) throw DamagedFile{file_->name()};
     rest_.remove_prefix(row_.record.size());

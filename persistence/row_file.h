@@ -96,7 +96,8 @@ public:
     void free_blocks() const;
 
     const std::vector<Block>& blocks() const { return blocks_; }
-    std::shared_ptr<const std::string> read(const Block& block) const;  // Verified.
+    // Verified. The bytes lie in `room`, which only grows.
+    std::string_view read(const Block& block, std::vector<char>& room) const;
 
 private:
     friend class RowDraft;
@@ -118,16 +119,16 @@ public:
     // It stands at the first row whose name is above `after`.
     RowCursor(const RowFile& file, std::string_view after);
 
-    bool has_ended() const { return block_ == nullptr; }
+    bool has_ended() const { return has_ended_; }
     const StoredRow& row() const { return row_; }
-    const std::shared_ptr<const std::string>& block() const { return block_; }  // Holds row().
     std::uint64_t rest_at() const;  // No block before this offset is needed any more.
     void next();
 
 private:
     const RowFile* file_;
     std::size_t next_block_ = 0;
-    std::shared_ptr<const std::string> block_;
+    bool has_ended_ = false;
+    std::vector<char> block_;
     std::string_view rest_;
     StoredRow row_{};
 };

@@ -1,14 +1,9 @@
 #include "persistence/row_reading.h"
 
-#include <algorithm>
-#include <optional>
 #include <string>
 #include <utility>
-#include <variant>
 
 #include "persistence/failure.h"
-#include "persistence/row_relay.h"
-#include "proto/codec.h"
 
 namespace gavel::persistence {
 namespace {
@@ -59,32 +54,7 @@ private:
     statemachine::RowKey last_{};
 };
 
-void relay_rows(const RowFiles& files, RowCensus& census, bool has_views, RowRelay& relay) {
-    for (MergedRows rows(files, MergedRows::Gone::skipped); !rows.has_ended(); rows.next()) {
-        const StoredRow& row = rows.row();
-        census.note_first(row);
-        const bool is_key = has_views && row.table() == statemachine::Table::keys;
-        const auto view = is_key ? proto::view_key_row(row.value) : std::nullopt;
-        if (view && view->key == row.key()) {
-            relay.add(*view, rows.block());
-            continue;
-        }
-        auto value = proto::decode_row(row.table(), row.value);
-        if (!value) throw DamagedFile{rows.file().name()};
-        relay.add(statemachine::Row{{row.table(), std::string(row.key())}, std::move(*value)});
-    }
-}
-
 }  // namespace
-
-void load_rows(const RowFiles& files, RowCensus& census, const TakeRow& row, const TakeKey& key) {
-    RowRelay::run([&](RowRelay& relay) { relay_rows(files, census, key != nullptr, relay); },
-                  [&](RowRelay::Item& item) {
-                      if (auto* whole = std::get_if<statemachine::Row>(&item))
-                          return row(std::move(*whole));
-                      key(std::get<statemachine::KeyView>(item));
-                  });
-}
 
 std::unique_ptr<StateReader> reader_of(RowFiles files, std::shared_ptr<void> token) {
     return std::make_unique<FilesReader>(std::move(files), std::move(token));

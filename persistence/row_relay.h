@@ -2,9 +2,7 @@
 
 #include <condition_variable>
 #include <functional>
-#include <memory>
 #include <mutex>
-#include <string>
 #include <variant>
 #include <vector>
 
@@ -13,8 +11,8 @@
 
 namespace gavel::persistence {
 
-// Hands rows from a thread that reads and verifies them to the one that builds the state. Each has
-// about half of the work of a start.
+// Hands the rows of LMDB from a thread that reads and verifies them to the one that builds the
+// state. Each has about half of the work of a start.
 class RowRelay {
 public:
     using Item = std::variant<statemachine::KeyView, statemachine::Row>;
@@ -26,17 +24,9 @@ public:
 
     // What a view points to must last until run() returns.
     void add(Item item);
-    // Or it lies in that block, which is kept until the view is taken.
-    void add(const statemachine::KeyView& key, const std::shared_ptr<const std::string>& block);
 
 private:
-    struct Batch {
-        std::vector<Item> items{};
-        std::vector<std::shared_ptr<const std::string>> blocks{};
-        std::size_t block_bytes = 0;
-
-        void clear();
-    };
+    using Batch = std::vector<Item>;
 
     RowRelay() = default;
     void hand_over();

@@ -11,6 +11,7 @@
 
 #include "persistence/failure.h"
 #include "persistence/merge_in_place.h"
+#include "persistence/row_loading.h"
 #include "persistence/row_prefetch.h"
 #include "persistence/row_reading.h"
 #include "proto/codec.h"
@@ -39,7 +40,8 @@ std::uint64_t bytes_to_write(std::span<const statemachine::Row> rows) {
 
 bool has_sound_blocks(const RowFile& file) {
     try {
-        for (const RowFile::Block& block : file.blocks()) file.read(block);
+        std::vector<char> room;
+        for (const RowFile::Block& block : file.blocks()) file.read(block, room);
         return true;
     } catch (const DamagedFile&) {
         return false;
@@ -61,10 +63,10 @@ StateFiles::StateFiles(const std::filesystem::path& place, const Identity& owner
       room_bytes_(room_bytes),
       live_bytes_(bytes_of_all(chain_.files())) {}
 
-void StateFiles::load(const TakeRow& row, const TakeKey& key) {
+void StateFiles::load(const TakeReady& take) {
     census_.clear();
     is_counted_ = false;
-    load_rows(chain_.files(), census_, row, key);
+    load_rows(chain_.files(), census_, take);
     note_counted();
 }
 

@@ -32,7 +32,7 @@ public:
     StateFiles& operator=(const StateFiles&) = delete;
 
     // By the writer.
-    void load(const TakeRow& row, const TakeKey& key);
+    void load(const TakeReady& take);
     void commit(std::span<const statemachine::Row> rows, const statemachine::Globals& globals,
                 const Between& between);
     void replace(std::span<const statemachine::Row> rows, const statemachine::Globals& globals);

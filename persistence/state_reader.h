@@ -7,14 +7,13 @@
 #include "base/result.h"
 #include "persistence/storage_error.h"
 #include "proto/peer_message.h"
-#include "statemachine/key_view.h"
+#include "statemachine/ready_rows.h"
 #include "statemachine/state.h"
 
 namespace gavel::persistence {
 
 using TakeRow = std::function<void(statemachine::Row)>;
-// The view ends with the call.
-using TakeKey = std::function<void(const statemachine::KeyView&)>;
+using TakeReady = std::function<void(statemachine::ReadyRows)>;
 
 // The state as of one slot, to be handed on in pieces. The disk keeps what it sees for as long as
 // the object lives. Made and used by any thread, by one at a time; ends before its store.

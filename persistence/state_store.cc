@@ -254,13 +254,18 @@ bool StateStore::go_back(statemachine::Revision log_oldest, statemachine::Revisi
 // ---- Reading ------------------------------------------------------------------------------------
 
 Result<std::optional<statemachine::Globals>, StorageError> StateStore::load(
-    const TakeRow& row, const TakeKey& key) const {
-    if (!is_in_files()) return impl_->tables->load(row, key);
+    const TakeRow& row) const {
+    return load_ready([&row](statemachine::ReadyRows rows) { std::move(rows).hand_over(row); });
+}
+
+Result<std::optional<statemachine::Globals>, StorageError> StateStore::load_ready(
+    const TakeReady& take) const {
+    if (!is_in_files()) return impl_->tables->load(take);
     const RowChain& chain = impl_->files->chain();
     if (const auto& damage = chain.damage()) return StorageError{*damage + join_anew};
     if (chain.is_empty()) return std::optional<statemachine::Globals>();
     try {
-        impl_->files->load(row, key);
+        impl_->files->load(take);
     } catch (const DiskError& error) {
         return StorageError{explain(state_folder, error)};
     } catch (const DamagedFile& damaged) {

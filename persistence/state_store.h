@@ -64,10 +64,12 @@ public:
     statemachine::FormatLevel marked() const;
 
     // Calls `row` for each row, in key order; gives the globals, or none for a fresh store. All is
-    // verified; an error names what is corrupt. Where `key` is given, it may get a key in place of
-    // `row`.
-    Result<std::optional<statemachine::Globals>, StorageError> load(const TakeRow& row,
-                                                                    const TakeKey& key = {}) const;
+    // verified; an error names what is corrupt.
+    Result<std::optional<statemachine::Globals>, StorageError> load(const TakeRow& row) const;
+    // The same in portions, as a machine takes them. Other threads help, but `take` runs on this
+    // one.
+    Result<std::optional<statemachine::Globals>, StorageError> load_ready(
+        const TakeReady& take) const;
     // After a load() that failed: removes a damaged file and those behind it, if a log with these
     // first and last slots holds their commands. False: nothing has changed.
     bool go_back(statemachine::Revision log_oldest, statemachine::Revision log_last);

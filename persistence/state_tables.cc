@@ -149,7 +149,7 @@ struct StateTables::Impl {
     void write_table(Transaction& transaction, std::span<const Row> changed);
     Result<std::optional<Globals>, StorageError> read_globals(const Transaction& transaction) const;
     std::optional<StorageError> read_rows(const Transaction& transaction, Table table,
-                                          bool has_views, RowRelay& relay) const;
+                                          RowRelay& relay) const;
 
     lmdb::Environment environment;
     const std::uint64_t map_bytes = environment.map_bytes();
@@ -395,8 +395,7 @@ bool StateTables::has_state() const {
     }
 }
 
-Result<std::optional<Globals>, StorageError> StateTables::load(const TakeRow& row,
-                                                               const TakeKey& key) const {
+Result<std::optional<Globals>, StorageError> StateTables::load(const TakeReady& take) const {
     try {
         const Transaction transaction(impl_->environment, Transaction::Kind::read);
         if (has_stray_key(transaction, impl_->meta)) throw DiskError{"find a row", MDB_CORRUPTED};
@@ -405,14 +404,16 @@ Result<std::optional<Globals>, StorageError> StateTables::load(const TakeRow& ro
         std::optional<StorageError> error;
         const auto read = [&](RowRelay& relay) {
             for (const auto& each : std::span(row_tables).first(impl_->tables.count)) {
-                const bool has_views = each.table == Table::keys && key != nullptr;
-                if (!error) error = impl_->read_rows(transaction, each.table, has_views, relay);
+                if (!error) error = impl_->read_rows(transaction, each.table, relay);
             }
         };
+        constexpr std::size_t portion_rows = 4'096;
+        statemachine::ReadyRows portion;
         RowRelay::run(read, [&](RowRelay::Item& item) {
-            if (auto* whole = std::get_if<Row>(&item)) return row(std::move(*whole));
-            key(std::get<statemachine::KeyView>(item));
+            std::visit([&portion](auto& row) { portion.add(std::move(row)); }, item);
+            if (portion.size() == portion_rows) take(std::exchange(portion, {}));
         });
+        take(std::move(portion));
         if (error) return *error;
         if (!is_searchable(transaction, impl_->tables.pieces))
             throw DiskError{"find a row", MDB_CORRUPTED};
@@ -438,8 +439,7 @@ Result<std::optional<Globals>, StorageError> StateTables::Impl::read_globals(
 }
 
 std::optional<StorageError> StateTables::Impl::read_rows(const Transaction& transaction,
-                                                         Table table, bool has_views,
-                                                         RowRelay& relay) const {
+                                                         Table table, RowRelay& relay) const {
     const std::size_t index = index_of(table);
     SearchCheck search(transaction, tables.rows[index]);
     lmdb::Cursor cursor(transaction, tables.rows[index]);
@@ -450,7 +450,8 @@ std::optional<StorageError> StateTables::Impl::read_rows(const Transaction& tran
         const auto payload = rows[index]->open(transaction, *item, room);
         // The next row that stands in pieces takes the room.
         const bool stays = payload && payload->data() != room.data();
-        const auto view = stays && has_views ? proto::view_key_row(*payload) : std::nullopt;
+        const auto view =
+            stays && table == Table::keys ? proto::view_key_row(*payload) : std::nullopt;
         if (view && view->key == item->key) {
             relay.add(*view);
             search.show(*item);

@@ -41,8 +41,7 @@ public:
 
     // False: nothing was ever committed.
     bool has_state() const;
-    Result<std::optional<statemachine::Globals>, StorageError> load(const TakeRow& row,
-                                                                    const TakeKey& key) const;
+    Result<std::optional<statemachine::Globals>, StorageError> load(const TakeReady& take) const;
     void release_pages();
 
     // One read transaction, during which LMDB keeps every page that it sees.

@@ -206,7 +206,10 @@ void Keys::change(Step& step, KeptKey* at, const KeyChange& change) {
     }
     step.events.emplace_back(KeyPutEvent{after});
     step.rows.put(key_row(after->key), after, replaced);
-    if (!before) at = keys_.insert(KeptKey::named(after->key)).first->get();
+    if (!before) {
+        at = keys_.insert(KeptKey::named(after->key)).first->get();
+        if (keys_.size() <= all_indexed_max) index_.insert(at);
+    }
     at->set(key_view_of(*after), after->value, labels_);
     join(*at);
     count(change);
@@ -245,27 +248,36 @@ void Keys::leave(const KeptKey& key) {
     if (of->second.empty()) ephemeral_.erase(of);
 }
 
-void Keys::load(const KeyView& key, Bytes value) {
+void Keys::load(const KeyValue& key) {
     KeptKey::Owned made = KeptKey::named(key.key);
-    made->set(key, std::move(value), labels_);
+    made->set(key_view_of(key), key.value, labels_);
+    load(std::move(made));
+}
+
+void Keys::load(KeptKey::Owned key) {
+    const KeptKey& kept = *key;
     const std::size_t before = keys_.size();
-    const auto at = keys_.insert(keys_.end(), std::move(made));
+    const auto at = keys_.insert(keys_.end(), std::move(key));
     if (keys_.size() == before) return;
-    join(**at);
+    join(kept);
     if (std::next(at) == keys_.end()) {
-        tally_.append(key.key, (*at)->bytes());
+        tally_.append(kept.name(), kept.bytes());
     } else {
-        tally_.add(key.key, (*at)->bytes());
+        tally_.add(kept.name(), kept.bytes());
     }
 }
 
 bool Keys::finish_load() {
+    if (keys_.size() <= all_indexed_max && index_.size() == 0) {
+        for (const KeptKey::Owned& key : keys_) index_.insert(key.get());
+    }
     return std::ranges::all_of(ephemeral_,
                                [this](const auto& of) { return sessions_.may_own(of.first); });
 }
 
 KeptKey* Keys::place_of(std::string_view key) const {
     if (const auto* known = index_.find(key)) return *known;
+    if (index_.size() == keys_.size()) return nullptr;
     KeptKey* found = search(key);
     if (found != nullptr) index_.insert(found);
     return found;

@@ -45,6 +45,8 @@ KeyMarks marks_after(const Ptr<KeyValue>& old, SessionId ephemeral_with);
 // which session. However a key is changed, it goes through refusal() and change().
 class Keys {
 public:
+    static constexpr std::size_t all_indexed_max = 200'000;
+
     // What is taken away goes to `versions`.
     Keys(const Limits& limits, const Sessions& sessions, Versions& versions, Quotas& quotas,
          const Schemas& schemas)
@@ -71,8 +73,8 @@ public:
     // Makes a change that was not refused.
     void change(Step& step, const KeyChange& change);
 
-    // `value` has the bytes of `key.value`.
-    void load(const KeyView& key, Bytes value);
+    void load(const KeyValue& key);
+    void load(KeptKey::Owned key);
     // False: a key is of a session that is not there.
     [[nodiscard]] bool finish_load();
 
@@ -124,7 +126,8 @@ private:
     const Schemas& schemas_;
     LatestLabels labels_;
     absl::btree_set<KeptKey::Owned, ByName> keys_;
-    // Of the keys that were looked up. The others cost neither memory nor time at a start.
+    // A small table has all its keys here. In a large one a key enters at its first lookup, so that
+    // the others cost neither memory nor time at a start.
     mutable NameIndex<KeptKey*, NameOf> index_;
     // Of names and values together.
     Tally tally_{[this](std::string_view from, const Tally::Visit& visit) { walk(from, visit); }};

@@ -21,6 +21,7 @@
 #include "statemachine/locks.h"
 #include "statemachine/members.h"
 #include "statemachine/quotas.h"
+#include "statemachine/ready_rows.h"
 #include "statemachine/requests.h"
 #include "statemachine/row_hash.h"
 #include "statemachine/rows.h"
@@ -115,14 +116,16 @@ public:
     }
 
     void load(Row row) {
-        const std::uint64_t hash = rows_.load(row.key, row.value);
-        std::visit([this, hash](auto&& value) { place(std::move(value), hash); },
-                   std::move(row.value));
+        const std::uint64_t hash = row_hash(row.key, row.value);
+        rows_.load(hash);
+        place(std::move(row), hash);
     }
 
-    void load(const KeyView& key) {
-        rows_.load(key);
-        keys_.load(key, Bytes(key.value));
+    void load(ReadyRows rows) {
+        rows_.load(rows.hash());
+        std::move(rows).hand_over(
+            [this](KeptKey::Owned key) { keys_.load(std::move(key)); },
+            [this](Row row, std::uint64_t hash) { place(std::move(row), hash); });
     }
 
     bool finish_load(const Globals& globals) {
@@ -476,14 +479,16 @@ private:
         }
     }
 
+    void place(Row row, std::uint64_t hash) {
+        std::visit([this, hash](auto&& value) { place(std::move(value), hash); },
+                   std::move(row.value));
+    }
     void place(std::monostate, std::uint64_t) { invariant(false, "a row to load has a value"); }
     void place(Ptr<Session> value, std::uint64_t) { sessions_.load(std::move(value)); }
     void place(Ptr<Lock> value, std::uint64_t hash) { locks_.load(std::move(value), hash); }
     void place(Ptr<Waiter> value, std::uint64_t) { locks_.load(std::move(value)); }
     void place(Ptr<Holder> value, std::uint64_t hash) { locks_.load(std::move(value), hash); }
-    void place(const Ptr<KeyValue>& value, std::uint64_t) {
-        keys_.load(key_view_of(*value), value->value);
-    }
+    void place(const Ptr<KeyValue>& value, std::uint64_t) { keys_.load(*value); }
     void place(Ptr<Change> value, std::uint64_t hash) { history_.load(std::move(value), hash); }
     void place(Ptr<RequestRecord> value, std::uint64_t hash) {
         requests_.load(std::move(value), hash);
@@ -542,7 +547,7 @@ void Machine::expect_reads(std::span<const std::string_view> keys) const {
 }
 
 void Machine::load(Row row) { impl_->load(std::move(row)); }
-void Machine::load_key(const KeyView& key) { impl_->load(key); }
+void Machine::load_ready(ReadyRows rows) { impl_->load(std::move(rows)); }
 bool Machine::finish_load(const Globals& globals) { return impl_->finish_load(globals); }
 
 const Globals& Machine::globals() const { return impl_->globals_; }

@@ -22,6 +22,7 @@
 namespace gavel::statemachine {
 
 struct AccessBook;
+class ReadyRows;
 class Rights;
 class Touches;
 
@@ -66,7 +67,7 @@ public:
     // False from finish_load: the rows' hash differs from what the globals say, or no commands can
     // have left such epochs.
     void load(Row row);
-    void load_key(const KeyView& key);  // The same as its row, and quicker.
+    void load_ready(ReadyRows rows);
     [[nodiscard]] bool finish_load(const Globals& globals);
 
     const Globals& globals() const;

@@ -130,14 +130,6 @@ void Rows::erase(RowKey key, std::uint64_t erased) {
     changed_.push_back({std::move(key), {}});
 }
 
-std::uint64_t Rows::load(const RowKey& key, const RowValue& value) {
-    const std::uint64_t hash = row_hash(key, value);
-    hash_ += hash;
-    return hash;
-}
-
-void Rows::load(const KeyView& key) { hash_ += row_hash(key); }
-
 std::vector<Row> Rows::take_changed() {
     std::vector<Row> taken;
     taken.reserve(changed_.size());

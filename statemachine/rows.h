@@ -39,9 +39,8 @@ public:
     std::uint64_t put(RowKey key, RowValue value, std::uint64_t replaced = 0);
     void erase(RowKey key, std::uint64_t erased);
 
-    // A row that is there already: enters the sum only. Returns its hash.
-    std::uint64_t load(const RowKey& key, const RowValue& value);
-    void load(const KeyView& key);
+    // Rows that are there already enter the sum only.
+    void load(std::uint64_t hash) { hash_ += hash; }
 
     // What changed since the last take: each row once, with its final value, ordered by key.
     std::vector<Row> take_changed();

@@ -219,8 +219,12 @@ void Versions::load(Ptr<PastVersion> version, std::uint64_t hash) {
 
 bool Versions::finish_load(Revision floor) {
     floor_ = floor;
+    // To sort the list itself would wait for memory at each comparison.
+    std::vector<std::pair<Revision, std::list<Turn>::const_iterator>> order;
+    order.reserve(turns_.size());
     std::vector<Record*> records;
-    for (auto turn = turns_.begin(); turn != turns_.end(); ++turn) {
+    for (auto turn = turns_.cbegin(); turn != turns_.cend(); ++turn) {
+        order.emplace_back(turn->over, turn);
         if (turn->record->past.front().turn == turn) records.push_back(turn->record);
     }
     for (Record* record : records) {
@@ -232,7 +236,11 @@ bool Versions::finish_load(Revision floor) {
         if (std::ranges::adjacent_find(past, goes_back) != past.end()) return false;
         note_end(*record);
     }
-    turns_.sort(goes_before);
+    std::ranges::sort(order, [](const auto& one, const auto& other) {
+        return one.first != other.first ? one.first < other.first
+                                        : goes_before(*one.second, *other.second);
+    });
+    for (const auto& [over, turn] : order) turns_.splice(turns_.end(), turns_, turn);
     return true;
 }
 

@@ -35,9 +35,11 @@ std::vector<statemachine::Row> in_order(core::RowPile pile, const std::function<
     };
     std::vector<statemachine::Row> rows;
     rows.reserve(pile.size());
-    for (; !pile.empty(); pile.pop_front()) {
-        step();
-        rows.push_back(std::move(pile.front()));
+    for (core::RowPile::Block& block : pile.take_blocks()) {
+        for (statemachine::Row& row : std::exchange(block, {})) {
+            step();
+            rows.push_back(std::move(row));
+        }
     }
     std::sort(rows.begin(), rows.end(), [&step](const auto& one, const auto& other) {
         step();

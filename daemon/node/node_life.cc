@@ -56,8 +56,8 @@ Result<std::unique_ptr<Node>, persistence::StorageError> Node::open(Options opti
     };
     statemachine::Machine machine = blank();
     const auto load = [&] {
-        return state.load([&](statemachine::Row row) { machine.load(std::move(row)); },
-                          [&](const statemachine::KeyView& key) { machine.load_key(key); });
+        return state.load_ready(
+            [&](statemachine::ReadyRows rows) { machine.load_ready(std::move(rows)); });
     };
     auto ahead = read_log_ahead(log, state);
     auto globals = load();

@@ -80,18 +80,6 @@ TEST_F(StateInFiles, GivesASnapshotFromAnyRowOn) {
     }
 }
 
-TEST_F(StateInFiles, GivesKeysAsViewsThatOutlastTheirBlocks) {
-    commit(many(6'000, 1'000));
-    std::size_t views = 0;
-
-    ASSERT_TRUE(open().load([](const statemachine::Row&) { FAIL(); },
-                            [&](const statemachine::KeyView& key) {
-                                views += key.value == std::string(1'000, 'v') ? 1U : 0U;
-                            }));
-
-    EXPECT_EQ(views, 6'000U);
-}
-
 TEST_F(StateInFiles, WritesLittleForASmallCommit) {
     commit(many(100, 100'000));
     const auto large = std::filesystem::last_write_time(path_of("1-1.rows"));

@@ -136,12 +136,16 @@ TEST_F(State, GivesKeysAsViewsButForThoseInPieces) {
         EXPECT_EQ(key, key_view_of(*std::get<Ptr<KeyValue>>(rows.at(next++).value)));
     };
 
-    const auto globals = state.load(
-        [&](const Row& row) { expect_next(key_view_of(*std::get<Ptr<KeyValue>>(row.value))); },
-        [&](const KeyView& key) {
-            expect_next(key);
-            ++views;
-        });
+    const auto globals = state.load_ready([&](statemachine::ReadyRows ready) {
+        std::move(ready).hand_over(
+            [&](const statemachine::KeptKey::Owned& key) {
+                expect_next(key_view_of(*key->copy()));
+                ++views;
+            },
+            [&](const Row& row, std::uint64_t) {
+                expect_next(key_view_of(*std::get<Ptr<KeyValue>>(row.value)));
+            });
+    });
 
     EXPECT_TRUE(globals.has_value());
     EXPECT_EQ(next, 5'000U);
