@@ -1,6 +1,7 @@
 #include "persistence/room_wait.h"
 
 #include <chrono>
+#include <optional>
 #include <thread>
 
 #include "persistence/failure.h"
@@ -18,15 +19,24 @@ bool RoomWait::found_room(const std::function<void()>& write) const {
 }
 
 void RoomWait::run(const std::function<void()>& write) {
+    run_within(std::chrono::steady_clock::duration::max(), write);
+}
+
+bool RoomWait::run_within(std::chrono::steady_clock::duration patience,
+                          const std::function<void()>& write) {
     using Clock = std::chrono::steady_clock;
     constexpr std::chrono::milliseconds pause{100};
-    for (bool has_waited = false;; has_waited = true) {
+    for (std::optional<Clock::time_point> waits_since;;) {
         const auto began = Clock::now();
-        if (found_room(write)) {
-            if (has_waited) --waiting_;
-            return;
+        const bool is_written = found_room(write);
+        if (is_written || (waits_since && began - *waits_since >= patience)) {
+            if (waits_since) --waiting_;
+            return is_written;
         }
-        if (!has_waited) ++waiting_;
+        if (!waits_since) {
+            waits_since = Clock::now();
+            ++waiting_;
+        }
         // A large transaction that is tried in vain takes a fifth of a processor at most.
         const auto again_at = Clock::now() + pause + 4 * (Clock::now() - began);
         while (allowed_ && Clock::now() < again_at) std::this_thread::sleep_for(pause);

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <atomic>
+#include <chrono>
 #include <functional>
 
 namespace gavel::persistence {
@@ -13,6 +14,9 @@ public:
     // anew, for the system may have dropped what an earlier one left unsynced. Any other DiskError
     // is thrown, and so is that one while waiting is not allowed.
     void run(const std::function<void()>& write);
+    // The same, but it gives up once it has waited so long. False: it did.
+    bool run_within(std::chrono::steady_clock::duration patience,
+                    const std::function<void()>& write);
     // One try of these. False: it failed for want of room.
     bool found_room(const std::function<void()>& write) const;
 

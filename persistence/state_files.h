@@ -58,6 +58,8 @@ public:
 
 private:
     using Clock = std::chrono::steady_clock;
+    // A commit waits for the step under way.
+    static constexpr std::uint64_t merge_step_bytes = 8U << 20U;
     struct Merge {
         Merge(RowFolder& folder, const Seal& seal, const RowFiles& files);
 

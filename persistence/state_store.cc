@@ -150,12 +150,24 @@ void StateStore::commit(std::span<const statemachine::Row> rows,
 
 void StateStore::replace(std::span<const statemachine::Row> rows,
                          const statemachine::Globals& globals) {
+    replace_within(Impl::Clock::duration::max(), rows, globals);
+}
+
+bool StateStore::replace_within(std::chrono::steady_clock::duration patience,
+                                std::span<const statemachine::Row> rows,
+                                const statemachine::Globals& globals) {
     if (!is_in_files()) {
         impl_->tables->replace(rows, globals);
-        return impl_->note_mark();
+        impl_->note_mark();
+        return true;
     }
     mark(globals.level);
-    write_or_end([&] { room_wait().run([&] { impl_->files->replace(rows, globals); }); });
+    bool is_replaced = false;
+    write_or_end([&] {
+        is_replaced =
+            room_wait().run_within(patience, [&] { impl_->files->replace(rows, globals); });
+    });
+    return is_replaced;
 }
 
 bool StateStore::wants_tidying() const {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <filesystem>
 #include <memory>
@@ -85,6 +86,10 @@ public:
     // on, for nobody compared them with what was chosen: LogStore::recover() is to be told the
     // slot.
     void replace(std::span<const statemachine::Row> rows, const statemachine::Globals& globals);
+    // The same, but a state in files waits for room only so long. False: the old state stays.
+    bool replace_within(std::chrono::steady_clock::duration patience,
+                        std::span<const statemachine::Row> rows,
+                        const statemachine::Globals& globals);
     // The slot of the last state that came that way; 0: none did.
     statemachine::Revision replaced() const;
 

@@ -7,6 +7,7 @@
 
 #include "base/invariant.h"
 #include "daemon/log.h"
+#include "daemon/node/machine_loading.h"
 #include "proto/codec.h"
 
 namespace gavel::daemon {
@@ -325,19 +326,27 @@ Result<paxos::Durable, persistence::StorageError> Disk::found(
     return log_.recover({globals.applied}, {globals.applied});
 }
 
-void Disk::install(const statemachine::Machine& snapshot, std::function<void(Fresh)> done) {
+void Disk::install(const statemachine::Machine& snapshot, std::chrono::seconds patience,
+                   std::function<statemachine::Machine()> blank, std::function<void(Fresh)> done) {
     invariant(idle(), "a snapshot is installed when nothing else is written");
     state_busy_ = true;
-    state_writer_.start([this, &snapshot, done = std::move(done)] {
-        const paxos::Slot applied{snapshot.applied()};
-        state_.replace(snapshot.rows(), snapshot.globals());
+    state_writer_.start([this, &snapshot, patience, blank = std::move(blank),
+                         done = std::move(done)] {
         auto fresh = std::make_shared<Fresh>();
-        fresh->boot = log_.next_boot();
-        fresh->durable = log_.recover(applied, applied, stopping_.get_token());
+        std::optional<persistence::StorageError> error;
+        if (!state_.replace_within(patience, snapshot.rows(), snapshot.globals()))
+            error = load_machine(state_, fresh->own_state.emplace(blank()));
+        const auto applied = (fresh->own_state ? *fresh->own_state : snapshot).applied();
+        if (error) {
+            fresh->durable = *error;
+        } else {
+            fresh->boot = log_.next_boot();
+            fresh->durable = log_.recover({applied}, {state_.replaced()}, stopping_.get_token());
+        }
         post_([this, applied, fresh, done] {
             state_busy_ = false;
             room_.state_bytes = state_.bytes_used();
-            durable_applied_ = applied.number;
+            durable_applied_ = applied;
             done(std::move(*fresh));
         });
     });

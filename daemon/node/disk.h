@@ -103,11 +103,16 @@ public:
     // the boot counter raised: then `done` gets what a member finds that starts from there. A
     // crash leaves the old state or the new one. Only when idle(), and until then nothing else is
     // to be started; `snapshot` stays as it is.
+    //
+    // A snapshot that finds no room within `patience` is given up, for a newer one may be smaller.
+    // The member then starts from its own state, as after a crash.
     struct Fresh {
         std::uint64_t boot{};
         Result<paxos::Durable, persistence::StorageError> durable{paxos::Durable()};
+        std::optional<statemachine::Machine> own_state{};  // Only where the snapshot was given up.
     };
-    void install(const statemachine::Machine& snapshot, std::function<void(Fresh)> done);
+    void install(const statemachine::Machine& snapshot, std::chrono::seconds patience,
+                 std::function<statemachine::Machine()> blank, std::function<void(Fresh)> done);
 
     // The first state of a founder, which has no rows. Durable when it returns, with what a member
     // finds that starts from there.

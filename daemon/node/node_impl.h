@@ -250,8 +250,9 @@ private:
     bool stopping_ = false;
     bool installing_ = false;  // The core has ended; `machine_` is on its way to the disk.
     std::uint64_t installed_ = 0;
-    std::uint64_t received_bytes_ = 0;  // By cores that have ended.
-    std::uint64_t refused_ = 0;         // By them, too.
+    std::chrono::seconds room_awaited_{};  // By the latest snapshot, unless that was installed.
+    std::uint64_t received_bytes_ = 0;     // By cores that have ended.
+    std::uint64_t refused_ = 0;            // By them, too.
     Clock::time_point told_time_at_{};
     Clock::time_point alive_at_{};
     Clock::time_point looked_at_{};

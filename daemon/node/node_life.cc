@@ -1,5 +1,6 @@
 // Node: how it begins, begins anew from the state of another member, and ends.
 
+#include <algorithm>
 #include <boost/asio/post.hpp>
 #include <cstdlib>
 #include <future>
@@ -10,6 +11,7 @@
 #include "daemon/bootstrap.h"
 #include "daemon/log.h"
 #include "daemon/node/clock.h"
+#include "daemon/node/machine_loading.h"
 #include "daemon/node/node_impl.h"
 #include "daemon/undecodable.h"
 #include "persistence/failure.h"
@@ -17,6 +19,15 @@
 
 namespace gavel::daemon {
 namespace {
+
+// Each try fetches the whole state, so the tries become rarer.
+constexpr std::chrono::seconds room_awaited_first{10};
+constexpr std::chrono::seconds room_awaited_max{160};
+
+statemachine::Machine blank_machine(const Node::Options& options,
+                                    const persistence::Identity& identity) {
+    return {options.state_limits, identity.alpha, options.initial_members};
+}
 
 // What the log holds beyond the state.
 struct Tail {
@@ -50,33 +61,18 @@ Result<std::unique_ptr<Node>, persistence::StorageError> Node::open(Options opti
     // Protobuf sets itself up at its first use. Two threads at once would alarm the thread
     // sanitizer, which does not see into that library.
     std::ignore = proto::decode_globals({});
-    const auto blank = [&] {
-        return statemachine::Machine(options.state_limits, log.identity().alpha,
-                                     options.initial_members);
-    };
-    statemachine::Machine machine = blank();
-    const auto load = [&] {
-        return state.load_ready(
-            [&](statemachine::ReadyRows rows) { machine.load_ready(std::move(rows)); });
-    };
+    statemachine::Machine machine = blank_machine(options, log.identity());
     auto ahead = read_log_ahead(log, state);
-    auto globals = load();
-    if (!globals) ahead = {};  // It waits for the reading.
-    if (!globals && state.go_back(log.oldest().number, log.last().number)) {
+    auto error = load_machine(state, machine);
+    if (error) ahead = {};  // It waits for the reading.
+    if (error && !error->is_final && state.go_back(log.oldest().number, log.last().number)) {
         // Without the remedy, which is not needed.
-        const std::string& what = globals.error().what;
         log::warning("the state goes back to older files, and the log gives the rest",
-                     {{"reason", what.substr(0, what.find(':'))}});
-        machine = blank();
-        globals = load();
+                     {{"reason", error->what.substr(0, error->what.find(':'))}});
+        machine = blank_machine(options, log.identity());
+        error = load_machine(state, machine);
     }
-    if (!globals) return globals.error();
-    if (*globals && !machine.finish_load(**globals)) {
-        return persistence::StorageError{.what =
-                                             "the state on disk is not the one that was written "
-                                             "(its hash or its epochs are wrong)",
-                                         .is_final = true};
-    }
+    if (error) return *error;
     if (ahead.valid()) ahead.wait();
     // A state is written only behind the entries that led to it.
     if (machine.applied() > std::max(log.last().number, state.replaced())) {
@@ -288,13 +284,16 @@ void Node::Impl::begin_anew_from(statemachine::Machine snapshot) {
     clients_.cut_watchers();
     once_disk_is_idle([this] {
         if (stopping_) return;
-        disk_.install(*machine_, [this](Disk::Fresh fresh) { begin_anew(std::move(fresh)); });
+        room_awaited_ = std::clamp(2 * room_awaited_, room_awaited_first, room_awaited_max);
+        disk_.install(
+            *machine_, room_awaited_, [this] { return blank_machine(options_, identity_); },
+            [this](Disk::Fresh fresh) { begin_anew(std::move(fresh)); });
     });
 }
 
 void Node::Impl::begin_anew(Disk::Fresh fresh) {
     installing_ = false;
-    ++installed_;
+    if (!fresh.own_state) ++installed_;
     if (stopping_) return;
     const auto end = [](const std::string& reason) {
         persistence::end_soon();
@@ -306,7 +305,17 @@ void Node::Impl::begin_anew(Disk::Fresh fresh) {
     boot_ = fresh.boot;
     durable_ = std::move(*fresh.durable);
     undecodable_ = undecodable_in(durable_);
-    log::info("installed a snapshot", {{"slot", machine_->applied()}, {"boot", boot_}});
+    if (fresh.own_state) {
+        log::warning(
+            "a snapshot found no room: this member goes on from its own state, and fetches anew",
+            {{"slot", machine_->applied()},
+             {"own_slot", fresh.own_state->applied()},
+             {"boot", boot_}});
+        machine_ = std::move(fresh.own_state);
+    } else {
+        log::info("installed a snapshot", {{"slot", machine_->applied()}, {"boot", boot_}});
+        room_awaited_ = {};
+    }
 
     peers_->begin_anew(hello(), addresses());
     followed_epochs_ = {};

@@ -1,4 +1,4 @@
-"""Stale rows give their room back on a volume that cannot hold the state once more."""
+"""A volume cannot hold the state once more: stale rows give their room back, or a snapshot is given up."""
 import collections
 import concurrent.futures
 import http.client
@@ -121,6 +121,31 @@ def test_stale_rows_make_room_for_the_state_of_another_member(run: Run) -> None:
 
         cluster.expect_whole()
         assert away.metric('gavel_snapshots_installed_total') >= 1
+
+
+def test_a_member_gives_up_a_snapshot_without_room_for_a_newer_and_smaller_one(run: Run) -> None:
+    with Cluster(run, 1, ['--log-map-size=16MiB'], volume_mib=1024) as cluster:
+        leader, = cluster.members
+        cluster.start()
+        away = cluster.add('learner')
+        cluster.start()
+        cluster.expect_whole()
+        assert away.stop() == 0
+        for number in range(200):  # More than the log holds.
+            assert leader.ask('PUT', f'/v1/config/bulk/{number}', b'v' * (MIB // 4)).ok
+        commit(leader)
+        leave_room(away, 30 * MIB)
+        away.start()
+        await_that('the snapshot does not fit', lambda: 'waits for room' in away.log())
+
+        assert leader.ask('DELETE', '/v1/config/bulk?recursive=true').ok
+        for number in range(200):
+            assert leader.ask('DELETE', f'/v1/history?key=bulk/{number}').ok
+        commit(leader)
+
+        cluster.expect_whole()
+        assert 'a snapshot found no room' in away.log()
+        assert away.ask('GET', '/v1/config/bulk/7').status == 404
 
 
 def test_each_call_of_the_steps_fails(run: Run) -> None:

@@ -322,7 +322,7 @@ protected:
 
 TEST_F(DiskInstall, LeavesWhatAMemberFindsThatStartsFromTheSnapshot) {
     std::optional<Disk::Fresh> fresh;
-    disk_->install(snapshot_, [&](Disk::Fresh found) { fresh = std::move(found); });
+    disk_->install(snapshot_, {}, {}, [&](Disk::Fresh found) { fresh = std::move(found); });
     EXPECT_FALSE(disk_->idle());
     run_reports_until_idle();
 

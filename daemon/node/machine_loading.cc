@@ -1,0 +1,19 @@
+#include "daemon/node/machine_loading.h"
+
+#include <utility>
+
+namespace gavel::daemon {
+
+std::optional<persistence::StorageError> load_machine(const persistence::StateStore& state,
+                                                      statemachine::Machine& machine) {
+    const auto globals = state.load_ready(
+        [&machine](statemachine::ReadyRows rows) { machine.load_ready(std::move(rows)); });
+    if (!globals) return globals.error();
+    if (!*globals || machine.finish_load(**globals)) return std::nullopt;
+    return persistence::StorageError{
+        .what =
+            "the state on disk is not the one that was written (its hash or its epochs are wrong)",
+        .is_final = true};
+}
+
+}  // namespace gavel::daemon
