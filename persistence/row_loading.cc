@@ -15,8 +15,8 @@ namespace gavel::persistence {
 namespace {
 
 constexpr std::uint64_t stretch_bytes_min = 2U << 20U;
-// A stretch reads a block of each file that its neighbour reads, too.
-constexpr std::uint64_t stretch_blocks_per_file = 8;
+// A stretch reads up to two blocks of each file in vain. That stays a quarter of its bytes at most.
+constexpr std::uint64_t stretch_per_bytes_in_vain = 4;
 // More would wait for the one thread that fills the tables.
 constexpr unsigned loading_threads_max = 4;
 
@@ -33,21 +33,27 @@ struct LoadedStretch {
 // Of about as many bytes each. The names lie in the files' indexes.
 std::vector<Stretch> stretches_of(const RowFiles& files) {
     std::vector<const RowFile::Block*> blocks;
+    std::uint64_t bytes_in_vain = 0;
     for (const auto& file : files) {
-        for (const RowFile::Block& block : file->blocks()) blocks.push_back(&block);
+        std::uint64_t largest = 0;
+        for (const RowFile::Block& block : file->blocks()) {
+            blocks.push_back(&block);
+            largest = std::max(largest, block.bytes);
+        }
+        bytes_in_vain += 2 * largest;
     }
+    const auto stretch_bytes =
+        std::max(stretch_bytes_min, stretch_per_bytes_in_vain * bytes_in_vain);
     std::ranges::stable_sort(blocks, {}, &RowFile::Block::first_name);
     std::vector<Stretch> stretches(1);
     std::uint64_t bytes = 0;
-    std::size_t count = 0;
     for (const RowFile::Block* block : blocks) {
-        if (bytes >= stretch_bytes_min && count >= stretch_blocks_per_file * files.size()) {
+        if (bytes >= stretch_bytes) {
             stretches.back().through = block->first_name;
             stretches.push_back({.after = block->first_name});
-            bytes = count = 0;
+            bytes = 0;
         }
         bytes += block->bytes;
-        ++count;
     }
     return stretches;
 }

@@ -63,6 +63,24 @@ TEST_F(RowLoading, CopesWithStretchesWhoseRowsAreAllGone) {
     EXPECT_GT(expect_each_row_once_and_in_order(), 4U);
 }
 
+TEST_F(RowLoading, ReadsLittleTwiceBesideLargeRows) {
+    const auto bytes_read = [] {
+        std::string name;
+        std::uint64_t bytes = 0;
+        std::ifstream("/proc/self/io") >> name >> bytes;
+        return bytes;
+    };
+    commit(many(40'000, 1'000));
+    for (const std::string number : {"1", "2", "3", "4", "5", "6"})
+        commit({{"a" + number, 1'000'000}, {"z" + number, 1'000'000}});
+    const std::uint64_t before = bytes_read();
+    if (before == 0) GTEST_SKIP() << "the kernel does not count what a process reads";
+
+    expect_each_row_once_and_in_order();
+
+    EXPECT_LT(bytes_read() - before, bytes_of_files() * 5 / 4);
+}
+
 TEST_F(RowLoading, GivesKeysInTheFormOfTheTable) {
     commit(many(6'000, 1'000));
     std::size_t kept = 0;
