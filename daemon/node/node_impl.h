@@ -138,6 +138,8 @@ private:
     bool stands_still() const { return cannot_write() || stalls(); }
     bool stalls() const;
     bool is_left_behind() const;
+    // Neither a newer snapshot nor the log has made up for one that was given up.
+    bool misses_a_snapshot() const;
     bool lacks_room() const;
     bool room_is_tight() const;
     void tell_room();
@@ -250,7 +252,8 @@ private:
     bool stopping_ = false;
     bool installing_ = false;  // The core has ended; `machine_` is on its way to the disk.
     std::uint64_t installed_ = 0;
-    std::chrono::seconds room_awaited_{};  // By the latest snapshot, unless that was installed.
+    std::chrono::seconds room_awaited_{};  // By the latest snapshot.
+    std::uint64_t slot_without_room_ = 0;  // Of the latest one that was given up.
     std::uint64_t received_bytes_ = 0;     // By cores that have ended.
     std::uint64_t refused_ = 0;            // By them, too.
     Clock::time_point told_time_at_{};

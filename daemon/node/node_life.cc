@@ -271,6 +271,9 @@ bool Node::Impl::may_take(const statemachine::Machine& snapshot) const {
 void Node::Impl::begin_anew_from(statemachine::Machine snapshot) {
     log::info("installing a snapshot",
               {{"slot", snapshot.applied()}, {"instead_of", core_->machine().applied()}});
+    if (!misses_a_snapshot()) slot_without_room_ = 0;
+    room_awaited_ = slot_without_room_ != 0 ? std::min(2 * room_awaited_, room_awaited_max)
+                                            : room_awaited_first;
     installing_ = true;
     began_at_ = Clock::now();
     received_bytes_ += core_->snapshot_sink().bytes();
@@ -284,7 +287,6 @@ void Node::Impl::begin_anew_from(statemachine::Machine snapshot) {
     clients_.cut_watchers();
     once_disk_is_idle([this] {
         if (stopping_) return;
-        room_awaited_ = std::clamp(2 * room_awaited_, room_awaited_first, room_awaited_max);
         disk_.install(
             *machine_, room_awaited_, [this] { return blank_machine(options_, identity_); },
             [this](Disk::Fresh fresh) { begin_anew(std::move(fresh)); });
@@ -311,10 +313,11 @@ void Node::Impl::begin_anew(Disk::Fresh fresh) {
             {{"slot", machine_->applied()},
              {"own_slot", fresh.own_state->applied()},
              {"boot", boot_}});
+        slot_without_room_ = machine_->applied();
         machine_ = std::move(fresh.own_state);
     } else {
         log::info("installed a snapshot", {{"slot", machine_->applied()}, {"boot", boot_}});
-        room_awaited_ = {};
+        slot_without_room_ = 0;
     }
 
     peers_->begin_anew(hello(), addresses());

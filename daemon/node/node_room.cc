@@ -37,7 +37,7 @@ Node::Impl::VolumeIs Node::Impl::judge_volume() const {
     // The process goes on, for it may have the last copy of the state: a backup can still be taken.
     if (room.space.lost_a_file) return VolumeIs::without_a_file;
     if (disk_.waits_for_room() || Clock::now() < full_until_) return VolumeIs::full;
-    if (room.is_short()) return VolumeIs::short_of_room;
+    if (room.is_short() || misses_a_snapshot()) return VolumeIs::short_of_room;
     return room.is_filling() || Clock::now() < filling_until_ ? VolumeIs::filling : VolumeIs::roomy;
 }
 
@@ -45,6 +45,10 @@ Node::Impl::VolumeIs Node::Impl::judge_volume() const {
 bool Node::Impl::is_left_behind() const {
     if (!cannot_write() || !core_) return false;
     return !core_->serves() || core_->replica().known_chosen() > core_->replica().chosen_prefix();
+}
+
+bool Node::Impl::misses_a_snapshot() const {
+    return installing_ ? slot_without_room_ != 0 : globals().applied < slot_without_room_;
 }
 
 // A value stands in the state up to three times. Pages that are only written anew have a reserve of
@@ -116,7 +120,8 @@ void Node::Impl::tell_room() {
     // What is on its way comes and goes with each commit; the alarm should not.
     if (to_be.is_filling()) filling_until_ = Clock::now() + std::chrono::seconds(3);
     using enum core::VolumeState;
-    core_->on_volume(stands_still() ? unwritable : to_be.is_short() ? short_of_room : roomy);
+    const bool is_short = to_be.is_short() || misses_a_snapshot();
+    core_->on_volume(stands_still() ? unwritable : is_short ? short_of_room : roomy);
     // The rest of the map is for pages that a commit writes anew before those they replace are
     // free, and for a snapshot beside the state that it takes the place of.
     const bool map_is_full = to_be.state_bytes >= state_bytes_allowed();
@@ -151,9 +156,9 @@ void Node::Impl::add_room_to(api::Status& status) const {
     for (auto& view : status.members) {
         if (view.member.id == identity_.member) view.stands_still = stands_still();
     }
-    if (cannot_write() && !leaving_) {
+    if ((cannot_write() || misses_a_snapshot()) && !leaving_) {
         status.ready = false;
-        status.not_ready_reason = words_for(volume_);
+        status.not_ready_reason = words_for(std::max(volume_, VolumeIs::short_of_room));
     }
 }
 

@@ -138,6 +138,12 @@ def test_a_member_gives_up_a_snapshot_without_room_for_a_newer_and_smaller_one(r
         away.start()
         await_that('the snapshot does not fit', lambda: 'waits for room' in away.log())
 
+        def has_fetched_anew() -> bool:
+            assert away.ask('GET', '/readyz').status == 503
+            return away.log().count('installing a snapshot slot') > installs
+
+        installs = away.log().count('installing a snapshot slot')
+        await_that('it has fetched anew', has_fetched_anew)
         assert leader.ask('DELETE', '/v1/config/bulk?recursive=true').ok
         for number in range(200):
             assert leader.ask('DELETE', f'/v1/history?key=bulk/{number}').ok
