@@ -9,7 +9,7 @@
 namespace gavel::core {
 
 // Rows by number. It grows without moving them: a vector would hold up the core for 20 ms when it
-// doubles. A deque takes some 15 ns to find a row, and a put looks for two dozen.
+// doubles. A deque is slow to find a row, and a put looks for many.
 class RowPile {
 public:
     using Block = std::vector<statemachine::Row>;

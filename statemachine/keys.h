@@ -45,6 +45,7 @@ KeyMarks marks_after(const Ptr<KeyValue>& old, SessionId ephemeral_with);
 // which session. However a key is changed, it goes through refusal() and change().
 class Keys {
 public:
+    // Up to so many, each key is in the index from its beginning.
     static constexpr std::size_t all_indexed_max = 200'000;
 
     // What is taken away goes to `versions`.
@@ -126,8 +127,8 @@ private:
     const Schemas& schemas_;
     LatestLabels labels_;
     absl::btree_set<KeptKey::Owned, ByName> keys_;
-    // A small table has all its keys here. In a large one a key enters at its first lookup, so that
-    // the others cost neither memory nor time at a start.
+    // In a large table a key enters at its first lookup. The others cost neither memory nor time
+    // at a start.
     mutable NameIndex<KeptKey*, NameOf> index_;
     // Of names and values together.
     Tally tally_{[this](std::string_view from, const Tally::Visit& visit) { walk(from, visit); }};

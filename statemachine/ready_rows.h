@@ -32,7 +32,7 @@ public:
         }
         for (; at < keys_.size(); ++at) key(std::move(keys_[at]));
     }
-    // The same for who has no machine.
+    // The same as plain rows, for a reader without a machine.
     void hand_over(const std::function<void(Row)>& row) &&;
 
 private:
