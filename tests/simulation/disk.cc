@@ -295,9 +295,8 @@ bool Disk::idle() const {
 void Disk::install(const statemachine::Machine& snapshot, std::function<void()> done) {
     collecting_ = {};
     cut_target_ = {};
-    const auto rows = snapshot.rows();
-    installing_ =
-        core::StateBatch{.rows = {rows.begin(), rows.end()}, .globals = snapshot.globals()};
+    installing_ = core::StateBatch{.globals = snapshot.globals()};
+    for (auto& row : snapshot.rows()) installing_->rows.push_back(std::move(row));
     begin(Transaction::install, 4 * sync_time(), [this, done = std::move(done)] {
         take_over(*std::exchange(installing_, {}));
         cutting_ = kept_.replaced;
@@ -326,7 +325,8 @@ void Disk::crash() {
         if (survives("state batch under way")) {
             write(*syncing_state_);
         } else if (settings_.sabotage == Sabotage::state_is_torn) {
-            syncing_state_->rows.resize(syncing_state_->rows.size() / 2);
+            core::RowPile& rows = syncing_state_->rows;
+            for (const std::size_t half = rows.size() / 2; rows.size() > half;) rows.pop_back();
             write(*syncing_state_);
         }
     }
