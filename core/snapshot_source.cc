@@ -55,15 +55,23 @@ bool SnapshotSource::is_of_use(const proto::SnapshotAsk& ask, const Open& open) 
     return is_the_one_of(ask, open) || open.reader->applied() > ask.applied;
 }
 
+bool SnapshotSource::is_being_fetched(const Open& open) const {
+    return std::ranges::any_of(fetches_, [&open](const auto& entry) {
+        return !entry.second.whole && entry.second.slot.number == open.reader->applied();
+    });
+}
+
 SnapshotSource::Open* SnapshotSource::reader_for(const proto::SnapshotAsk& ask) {
     const auto same =
         std::ranges::find_if(open_, [&ask](const Open& each) { return is_the_one_of(ask, each); });
     if (same != open_.end()) return &*same;
     const bool fresh =
         !open_.empty() && now_ - open_.back().opened_at < share_ms && is_of_use(ask, open_.back());
-    if (open_.size() == open_max && !is_of_use(ask, open_.back())) {
-        std::erase_if(open_, [this](const Open& each) { return now_ - each.asked_at > left_ms; });
-    }
+    // One that all have whole gives way in any case: who begins anew may have had no room for it.
+    const bool needs_a_place = open_.size() == open_max && !is_of_use(ask, open_.back());
+    std::erase_if(open_, [&](const Open& each) {
+        return now_ - each.asked_at > left_ms && (needs_a_place || !is_being_fetched(each));
+    });
     if (!fresh && open_.size() < open_max) {
         if (auto reader = callbacks_.open()) open_.push_back({std::move(reader), now_, now_});
     }

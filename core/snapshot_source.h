@@ -83,6 +83,7 @@ private:
 
     static bool is_the_one_of(const proto::SnapshotAsk& ask, const Open& open);
     static bool is_of_use(const proto::SnapshotAsk& ask, const Open& open);
+    bool is_being_fetched(const Open& open) const;
     Open* reader_for(const proto::SnapshotAsk& ask);
     void serve_next();
     void send(paxos::MemberId to, proto::SnapshotChunk chunk);

@@ -205,6 +205,19 @@ TEST(SnapshotSource, IsNotHeldOpenByThoseWhoCannotUseIt) {
     EXPECT_GT(waited, 0U) << "there was no room";
 }
 
+// The member had no room for the earlier ones.
+TEST(SnapshotSource, GivesANewOneInPlaceOfThoseThatWereFetchedWhole) {
+    Serving serving(20);
+    for (const Revision slot : {20U, 20U, 30U, 40U}) {
+        serving.grow(slot);
+
+        ASSERT_EQ(serving.answer(m2, {}).applied, slot);
+
+        serving.answer(m2, {slot, machine_at(slot).rows().back().key});
+        serving.pass(SnapshotSource::left_ms + 1);
+    }
+}
+
 TEST(SnapshotSource, ReadsForOneAtATimeAndRemembersTheLatestQuestionOfEach) {
     Serving serving(20);
     for (int i = 0; i < 3; ++i) {
