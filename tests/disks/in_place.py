@@ -16,7 +16,7 @@ from rig import MIB, Cluster, Member
 
 def leave_room(member: Member, free_bytes: int) -> None:
     """Another program takes the reserve of a stopped member, and all but so much of the volume."""
-    (member.directory / 'state/reserve').unlink()
+    (member.directory / 'state/reserve').unlink(missing_ok=True)  # A short first run makes none.
     member.fill_volume()
     filler = member.volume / 'filler'
     os.truncate(filler, filler.stat().st_size - free_bytes)
