@@ -5,7 +5,7 @@
 #include "persistence/merged_rows.h"
 #include "persistence/state_reader.h"
 
-// The state that some files make up, for others.
+// The state that some files make up, for snapshots and backups.
 namespace gavel::persistence {
 
 // `files` is not empty. It keeps `token` for as long as it lives.
