@@ -10,7 +10,8 @@ SLOW_SYNC_S = 0.002
 # With these a commit writes, names and frees its files.
 CALLS = 'fdatasync', 'fsync', 'sync_file_range', 'writev', 'pwrite64', 'ftruncate', 'unlinkat', 'close'
 EVENTS = [f'cpu-clock/period={round(PERIOD_S * 1e9)}/',
-          *(f'syscalls:sys_{edge}_{call}' for call in CALLS for edge in ('enter', 'exit'))]
+          *(f'syscalls:sys_{edge}_{call}' for call in CALLS for edge in ('enter', 'exit')),
+          'syscalls:sys_enter_pwritev']  # The journal's write waits for the disk, so it counts to its sync.
 FIELDS = 'comm,tid,cpu,time,event'  # Of perf script.
 LINE = re.compile(r'\s*(?P<name>.+?)\s+(?P<thread>-?\d+)\s+\[(?P<core>\d+)\]\s+'
                   r'(?P<time>[\d.]+):\s+(?P<event>\S+)')
@@ -63,6 +64,7 @@ class Trace:
         writes: dict[str, list[Span]] = {STATE: [], KEEPER: []}
         sampled: dict[str, float] = {}
         entered: dict[str, float] = {}
+        written: dict[str, float] = {}
         for line in filter(None, map(LINE.match, lines)):
             name, thread, core, time = line['name'], line['thread'], line['core'], float(line['time'])
             if line['event'].startswith('cpu-clock'):
@@ -70,8 +72,10 @@ class Trace:
                 if time - sampled.get(core, time) > 2 * PERIOD_S:
                     stalls.append((sampled[core] + PERIOD_S, time))
                 sampled[core] = time
+            elif 'sys_enter_pwritev' in line['event']:
+                written[thread] = time
             elif 'sys_enter' in line['event']:
-                entered[thread] = time
+                entered[thread] = written.pop(thread, time)
             elif thread in entered and name in writes:
                 writes[name].append((entered.pop(thread), time))
             elif thread in entered and name == LOG and 'fdatasync' in line['event']:

@@ -112,6 +112,7 @@ Journal::Journal(Journal&& other) noexcept
       access_(other.access_),
       half_(other.half_),
       used_(other.used_),
+      cache_(other.cache_),
       buffer_(std::move(other.buffer_)) {}
 
 Journal& Journal::operator=(Journal&& other) noexcept {
@@ -120,6 +121,7 @@ Journal& Journal::operator=(Journal&& other) noexcept {
     std::swap(access_, other.access_);
     std::swap(half_, other.half_);
     std::swap(used_, other.used_);
+    std::swap(cache_, other.cache_);
     std::swap(buffer_, other.buffer_);
     return *this;
 }
@@ -134,22 +136,39 @@ bool Journal::has_room(std::size_t payload_bytes) const {
 
 void Journal::append(std::uint64_t number, std::string_view payload) {
     invariant(has_room(payload.size()), "a batch is written where there is room for it");
-    const std::string key = packed(number) + packed(payload.size());
-    buffer_.clear();
-    buffer_ += key;
-    append_number(buffer_, seal_.sum(key, payload), Seal::bytes);
-    buffer_ += payload;
-    buffer_.resize(in_blocks(payload.size()));
+    std::string header = packed(number) + packed(payload.size());
+    append_number(header, seal_.sum(header, payload), Seal::bytes);
+    const std::size_t copy_bytes = in_blocks(payload.size());
+    if (buffer_.size() < copy_bytes) buffer_.resize(copy_bytes);
+    char* end = std::copy(header.begin(), header.end(), buffer_.data());
+    end = std::copy(payload.begin(), payload.end(), end);
+    std::fill(end, buffer_.data() + copy_bytes, '\0');
 
-    const iovec once{buffer_.data(), buffer_.size()};
+    const iovec once{buffer_.data(), copy_bytes};
     const std::array<iovec, 2> twice{once, once};
-    const std::size_t bytes = 2 * buffer_.size();
+    const std::size_t bytes = 2 * copy_bytes;
     const auto at = static_cast<off_t>(half_ * half_bytes + used_);
-    const ssize_t written = ::pwritev(file_, twice.data(), twice.size(), at);
+    if (cache_ == Cache::used) bypass_cache(true);
+    ssize_t written = ::pwritev(file_, twice.data(), twice.size(), at);
+    if (written < 0 && errno == EINVAL && cache_ == Cache::bypassed) {  // Its blocks are larger.
+        bypass_cache(false);
+        cache_ = Cache::needed;
+        written = ::pwritev(file_, twice.data(), twice.size(), at);
+    }
     if (written < 0) fail("write to the journal", errno);
     if (static_cast<std::size_t>(written) != bytes) fail("write to the journal", ENOSPC);
     if (::fdatasync(file_) != 0) fail("sync the journal", errno);
     used_ += bytes;
+}
+
+// Only a start reads the journal, and the cache costs a third and more of a batch's processor time.
+// Some file systems cannot do without it.
+void Journal::bypass_cache(bool bypasses) {
+    const int flags = ::fcntl(file_, F_GETFL) & ~O_DIRECT;
+    const bool is_set = ::fcntl(file_, F_SETFL, bypasses ? flags | O_DIRECT : flags) == 0;
+    cache_ = !is_set ? Cache::needed : bypasses ? Cache::bypassed : Cache::used;
+    // Or each write would have to take its pages out.
+    if (cache_ == Cache::bypassed) ::posix_fadvise(file_, 0, 0, POSIX_FADV_DONTNEED);
 }
 
 void Journal::turn() {
@@ -173,6 +192,7 @@ std::optional<Journal::Found> Journal::batch_at(std::string_view half) const {
 }
 
 Result<std::vector<Journal::Batch>, StorageError> Journal::read(std::uint64_t after) {
+    if (cache_ == Cache::bypassed) bypass_cache(false);
     const std::string file =
         read_around_damage(file_bytes, [this](std::span<char> into, std::size_t at) {
             const ssize_t got = ::pread(file_, into.data(), into.size(), static_cast<off_t>(at));

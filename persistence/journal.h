@@ -1,6 +1,7 @@
 #pragma once
 
 #include <array>
+#include <boost/align/aligned_allocator.hpp>
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
@@ -85,13 +86,19 @@ private:
     };
     std::optional<Found> batch_at(std::string_view half) const;
     void write_again(std::string_view bytes, std::ptrdiff_t at) const;
+    void bypass_cache(bool bypasses);
+
+    enum class Cache : std::uint8_t { used, bypassed, needed };
+    // Writes that bypass the system's cache need their bytes at such an address.
+    using Blocks = std::vector<char, boost::alignment::aligned_allocator<char, block_bytes>>;
 
     int file_ = -1;
     Seal seal_;
     Access access_;
     std::size_t half_ = 0;
     std::size_t used_ = 0;
-    std::string buffer_{};  // Of append(), kept for its room.
+    Cache cache_ = Cache::used;
+    Blocks buffer_{};  // Of append(), kept for its room.
 };
 
 }  // namespace gavel::persistence

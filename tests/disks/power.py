@@ -38,6 +38,15 @@ def test_no_acknowledged_write_is_lost(run: Run) -> None:
                 cluster.expect_whole()
 
 
+def test_a_volume_that_refuses_direct_writes_loses_nothing(run: Run) -> None:
+    with Cluster(run, 1, ['--log-map-size=16MiB'], seam=True) as cluster:
+        cluster.members[0].seam.refuse_direct_writes()
+        cluster.start()
+        lose_power_under_load(cluster)
+        cluster.start()
+        cluster.expect_whole()
+
+
 def test_the_seam_drops_what_was_not_synced(run: Run) -> None:
     with Cluster(run, 1, seam=True) as cluster:
         member, = cluster.members

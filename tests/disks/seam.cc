@@ -11,6 +11,7 @@
 //   fault         "N HOW TEXT": the Nth call with TEXT in "call:PATH" fails; then it is `fired`.
 //                 `stall` holds all calls while the file is there, and `stall-alone` only that one
 //   full          while it is there, no write finds room
+//   cached        while it is there, a write that bypasses the cache is refused
 // It takes a removal and a hole for durable at once, and a truncation at the file's next sync.
 
 #include <fcntl.h>
@@ -103,6 +104,10 @@ ssize_t write_parts(int file, const iovec* parts, int count, off_t at) {
     const std::string name = name_of(file);
     if (name.empty()) return pass_on(parts, count);
     const std::lock_guard guard(one_at_a_time);
+    if ((::fcntl(file, F_GETFL) & O_DIRECT) != 0 && fs::exists(kept("cached"))) {
+        errno = EINVAL;
+        return -1;
+    }
     const bool is_synchronous = (::fcntl(file, F_GETFL) & O_DSYNC) != 0;
     if (!is_synchronous && fs::exists(kept("full"))) return failure("enospc");
     const std::string how = fate_of("write:" + name);

@@ -64,6 +64,11 @@ class Causes(unittest.TestCase):
     def test_a_write_is_no_sync_of_a_log(self) -> None:
         self.assertEqual(causes.Trace(call('gaveld-log', 1, 12, 24, 'pwrite64'), majority=2).syncs, [])
 
+    def test_the_journals_write_counts_to_its_sync(self) -> None:
+        lines = [line('gaveld-log', 1, 0, 12, 'syscalls:sys_enter_pwritev'), *call('gaveld-log', 1, 23, 24),
+                 *call('gaveld-log', 1, 30, 31)]
+        self.assertEqual(causes.Trace(lines, majority=2).syncs, [(7.012, 7.024), (7.030, 7.031)])
+
     def test_a_sync_in_a_paused_machine_is_not_the_disk(self) -> None:
         self.assertEqual(in_ms(*samples(0), *samples(1, without=range(14, 24)), *TWO_SLOW_LOGS),
                          [10, 0, 0, 0, 10])

@@ -33,6 +33,9 @@ class Seam:
         else:
             (self.folder / 'full').unlink()
 
+    def refuse_direct_writes(self) -> None:
+        (self.folder / 'cached').touch()
+
     def kept(self, path: Path, suffix: str) -> Path:
         return self.folder / ('%'.join(('root', *path.relative_to(self.root).parts)) + suffix)
 

@@ -67,6 +67,15 @@ TEST_F(JournalTest, OverwritesAHalfThatItTurnsBackTo) {
     EXPECT_THAT(journal.read(2).value(), ElementsAre(Batch{3, "third"}, Batch{4, "fourth"}));
 }
 
+TEST_F(JournalTest, PadsABatchWithZerosBehindALongerOne) {
+    Journal journal = open();
+    journal.append(1, std::string(3'000, 'v'));
+
+    journal.append(2, "short");
+
+    EXPECT_EQ(file_bytes(file).find("vvvvv", 2 * Journal::block_bytes), std::string::npos);
+}
+
 TEST_F(JournalTest, KnowsWhenAHalfIsFull) {
     Journal journal = open();
     const std::string payload(100'000, 'v');
