@@ -86,11 +86,13 @@ int refuse(const Options& options, const persistence::StorageError& error) {
 }
 
 // The stores are mapped files, so a page that the disk does not give, or that a damaged one takes
-// to lie behind the end of its file, shows itself as SIGBUS, in the middle of anything.
+// to lie behind the end of its file, shows itself as SIGBUS, in the middle of anything. So does a
+// full volume that copies on write.
 extern "C" void end_for_want_of_a_page(int) {
     persistence::end_process(
-        "gaveld: a page of the data directory cannot be read. Its disk fails, or a file is "
-        "damaged: remove this member and let it join anew, empty.\n");
+        "gaveld: a page of the data directory cannot be read. If its volume is full, make room and "
+        "start again. Otherwise its disk fails, or a file is damaged: remove this member and let "
+        "it join anew, empty.\n");
 }
 
 // What is damaged in a page may lead LMDB anywhere. While the stores are read whole that is what a
