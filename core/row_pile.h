@@ -42,7 +42,6 @@ public:
         blocks_.back().pop_back();
         if (blocks_.back().empty()) blocks_.pop_back();
     }
-    std::vector<Block> take_blocks() { return std::exchange(blocks_, {}); }
 
 private:
     static constexpr std::size_t block_rows = 128;

@@ -8,6 +8,7 @@
 #include "base/invariant.h"
 #include "daemon/log.h"
 #include "daemon/node/machine_loading.h"
+#include "daemon/node/row_order.h"
 #include "proto/codec.h"
 
 namespace gavel::daemon {
@@ -26,27 +27,6 @@ std::size_t bytes_of(const paxos::Record& record) {
         bytes += chosen->value.command.size();
     }
     return bytes;
-}
-
-std::vector<statemachine::Row> in_order(core::RowPile pile, const std::function<void()>& between) {
-    constexpr std::size_t steps_between_calls = 1'024;
-    std::size_t steps = 0;
-    const auto step = [&] {
-        if (++steps % steps_between_calls == 0) between();
-    };
-    std::vector<statemachine::Row> rows;
-    rows.reserve(pile.size());
-    for (core::RowPile::Block& block : pile.take_blocks()) {
-        for (statemachine::Row& row : std::exchange(block, {})) {
-            step();
-            rows.push_back(std::move(row));
-        }
-    }
-    std::sort(rows.begin(), rows.end(), [&step](const auto& one, const auto& other) {
-        step();
-        return one.key < other.key;
-    });
-    return rows;
 }
 
 class StateSnapshot final : public core::SnapshotReader {

@@ -1,0 +1,13 @@
+#pragma once
+
+#include <functional>
+#include <vector>
+
+#include "core/row_pile.h"
+
+namespace gavel::daemon {
+
+// The rows of a commit, sorted by their keys. `between` is called after each small step.
+std::vector<statemachine::Row> in_order(core::RowPile pile, const std::function<void()>& between);
+
+}  // namespace gavel::daemon
