@@ -46,6 +46,8 @@ public:
     virtual void in_turn(std::size_t bytes, Task task) = 0;
     // Likewise: as Gateway::read(), together with the reads of all requests that have arrived.
     virtual void read_with_others(ReadOptions options, Query query) = 0;
+    // The same for Gateway::submit().
+    virtual void submit_with_others(Gateway::Submit&& submit) = 0;
 };
 
 // What a resource may use, the same for all calls of one HTTP thread.

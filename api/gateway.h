@@ -215,6 +215,14 @@ public:
     // Answers when the command has executed here. An AcquireLock with a wait is answered when the
     // wait is over: LockGranted, or LockHeld when it timed out, or SessionNotFound.
     virtual void submit(Submission submission, std::function<void(SubmitResult)> done) = 0;
+    // The same for several, which then share one frame and one sync.
+    struct Submit {
+        Submission submission{};
+        std::function<void(SubmitResult)> done{};
+    };
+    virtual void submit_all(std::vector<Submit> submits) {
+        for (Submit& each : submits) submit(std::move(each.submission), std::move(each.done));
+    }
     virtual void read(ReadOptions options, Query query) = 0;
     // The same for several, which then share one confirmation.
     struct Read {

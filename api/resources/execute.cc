@@ -46,19 +46,18 @@ void submit_and_tell(const CallPtr& call, Submission&& submission, FinishFurther
     submission.timeout = call->services.options.request_timeout;
     if (call->waiting != nullptr) submission.asker = call->waiting;
     submission.caller = call->pass.who.caller;
-    auto& gateway = call->services.gateway;
-    gateway.submit(
-        std::move(submission), [call, finish = std::move(finish)](SubmitResult result) mutable {
-            auto& mailbox = call->services.mailbox;
-            mailbox.post(
-                [call = std::move(call), finish = std::move(finish), result = std::move(result)] {
-                    if (const auto* executed = std::get_if<Executed>(&result)) {
-                        call->revision = executed->applied;
-                        if (executed->certified) call->pass.count_as(executed->certified);
-                    }
-                    finish(call, result);
-                });
-        });
+    auto done = [call, finish = std::move(finish)](SubmitResult result) mutable {
+        auto& mailbox = call->services.mailbox;
+        mailbox.post(
+            [call = std::move(call), finish = std::move(finish), result = std::move(result)] {
+                if (const auto* executed = std::get_if<Executed>(&result)) {
+                    call->revision = executed->applied;
+                    if (executed->certified) call->pass.count_as(executed->certified);
+                }
+                finish(call, result);
+            });
+    };
+    call->services.mailbox.submit_with_others({std::move(submission), std::move(done)});
 }
 
 // It now proves another identity, or none. What anonymous began goes on whoever it becomes.

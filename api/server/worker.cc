@@ -124,6 +124,16 @@ void Worker::read_with_others(ReadOptions options, Query query) {
     asio::post(context_, [this] { shared_->gateway.read_all(std::exchange(reads_, {})); });
 }
 
+// One by one, the first would wake the core and cost all members a sync of its own.
+void Worker::submit_with_others(Gateway::Submit&& submit) {
+    const auto hand_over = [this] {
+        if (!submits_.empty()) shared_->gateway.submit_all(std::exchange(submits_, {}));
+    };
+    submits_.push_back(std::move(submit));
+    if (submits_.size() == 1) asio::post(context_, hand_over);
+    if (submits_.size() == submits_max) hand_over();
+}
+
 void Worker::post_changes(const Gateway::Changes& changes) {
     if (!hub_.attended()) return;
     bool first = false;

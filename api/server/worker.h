@@ -81,6 +81,9 @@ public:
     Timer after(std::chrono::milliseconds delay, Task task) override;
     void in_turn(std::size_t bytes, Task task) override { chores_.add(bytes, std::move(task)); }
     void read_with_others(ReadOptions options, Query query) override;
+    void submit_with_others(Gateway::Submit&& submit) override;
+    // Handed over in one go. With more, the core and the disks would idle while this thread reads.
+    static constexpr std::size_t submits_max = 32;
 
     boost::asio::io_context& context() { return context_; }
     ServerShared& shared() { return *shared_; }
@@ -129,7 +132,8 @@ private:
     boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_;
     Chores chores_{context_};
     HandshakeLine handshakes_{shared_->options.handshakes_max};
-    std::vector<Gateway::Read> reads_{};  // They are about to be handed over when not empty.
+    std::vector<Gateway::Read> reads_{};      // They are about to be handed over when not empty.
+    std::vector<Gateway::Submit> submits_{};  // Likewise.
     bool tells_watchers_{};
     std::size_t watchers_told_{};
     WatchHub hub_{};

@@ -66,6 +66,9 @@ public:
     void read_with_others(ReadOptions asked, Query query) override {
         gateway.read(asked, std::move(query));
     }
+    void submit_with_others(Gateway::Submit&& submit) override {
+        gateway.submit(std::move(submit.submission), std::move(submit.done));
+    }
     void in_turn(std::size_t, Task task) override { mail_.push_back(std::move(task)); }
 
     bool take_one();

@@ -103,6 +103,25 @@ TEST(Worker, HandsOverTheReadsOfOneRoundTogether) {
     EXPECT_THAT(served, ElementsAre(1, 2, 3));
 }
 
+TEST(Worker, HandsOverTheCommandsOfOneRoundTogetherUpToItsLimit) {
+    Held held;
+    std::size_t answered = 0;
+    std::promise<void> done;
+    held.ask([&] {
+        for (std::size_t number = 1; number <= Worker::submits_max + 2; ++number) {
+            const auto note = [&, number](const SubmitResult&) {
+                EXPECT_EQ(++answered, number);
+                if (number == Worker::submits_max + 2) done.set_value();
+            };
+            held.worker->submit_with_others({{.command = statemachine::PutKey{.key = "a"}}, note});
+            EXPECT_EQ(held.gateway.submissions.size(),
+                      number < Worker::submits_max ? 0 : Worker::submits_max);
+        }
+    });
+
+    EXPECT_EQ(done.get_future().wait_for(std::chrono::seconds(30)), std::future_status::ready);
+}
+
 TEST(Worker, CutsItsWatchersBeforeTheFirstChangeThatItHasNoRoomFor) {
     Held held;
     const auto early = std::make_shared<Noted>(held.hub);
