@@ -48,6 +48,7 @@ bool asks_for_something(const proto::PeerMessage& message) {
 // These come by the hundred. Chosen commands wait while they do, and are executed in a row.
 bool is_of_the_stream(const proto::PeerMessage& message) {
     const auto* inner = std::get_if<paxos::Message>(&message);
+    if (const auto* heartbeat = std::get_if<paxos::Heartbeat>(inner)) return heartbeat->round == 0;
     return std::get_if<paxos::Accept>(inner) != nullptr ||
            std::get_if<paxos::Accepted>(inner) != nullptr;
 }
@@ -158,6 +159,18 @@ void Core::send(MemberId to, proto::PeerMessage message) {
     Outgoing& outgoing = turn_.at_once.emplace_back();
     outgoing.to = to;
     outgoing.message = std::move(message);
+}
+
+std::optional<EarlyPart> Core::hand_on() {
+    // One command is executed sooner than a commit notice is sent.
+    const bool is_worth_it = !turn_.records.empty() || !queue_.empty() || chosen_.size() > 1;
+    if (chosen_.empty() || !is_worth_it) return std::nullopt;
+    pump();
+    step(paxos::Flush{});
+    // The driver has to learn of these before anything leaves.
+    if (turn_.diverged || !undecodable_.empty() || !turn_.roles.empty()) return std::nullopt;
+    return EarlyPart{std::exchange(turn_.records, {}), std::exchange(turn_.once_durable, {}),
+                     std::exchange(turn_.at_once, {})};
 }
 
 Turn Core::end_turn() {

@@ -37,6 +37,13 @@ struct Outgoing {
     proto::PeerMessage message{};
 };
 
+// The part of a turn that disks and other members can work on while this one executes.
+struct EarlyPart {
+    std::vector<paxos::Record> records{};
+    std::vector<Outgoing> once_durable{};
+    std::vector<Outgoing> at_once{};
+};
+
 // What one turn of the core asks of the world. Whoever drives the core (the node, the simulator)
 // spends it: messages and, in whichever order, records and what waits for them to the log's writer;
 // then changes to those who watch; then the answers.
@@ -185,6 +192,8 @@ public:
     // refuses new commands from now on.
     void begin_shutdown();
 
+    // Right before end_turn(), if the driver likes. It is spent like the same fields of a Turn.
+    std::optional<EarlyPart> hand_on();
     // No other input is waiting: executes what was chosen, and gives everything that the inputs
     // since the last turn led to.
     Turn end_turn();

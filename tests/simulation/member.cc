@@ -609,6 +609,16 @@ void Member::tick() {
 void Member::turn() {
     turn_scheduled_ = false;
     for (auto& input : std::exchange(inbox_, {})) input.take(*core_);
+
+    if (auto early = core_->hand_on()) {
+        const std::uint64_t run = run_;
+        around_.reached.count("records and messages handed on before executing");
+        around_.observer.look_at(id_, *core_);
+        spend({.records = std::move(early->records),
+               .once_durable = std::move(early->once_durable),
+               .at_once = std::move(early->at_once)});
+        if (run != run_) return;
+    }
     core::Turn turn = core_->end_turn();
     invariant(!turn.diverged, "no member finds its state different from the others'");
     // It joined while a rise was under way, or was removed before: the observer demands the marks

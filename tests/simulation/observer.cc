@@ -428,7 +428,7 @@ void Observer::check_message(MemberId from, const paxos::Message& message) {
 
 // ---- What members execute -----------------------------------------------------------------------
 
-void Observer::on_turn(MemberId member, const core::Core& core, const core::Turn& turn) {
+void Observer::look_at(MemberId member, const core::Core& core) {
     core.replica().check_invariants();
     Seen& seen = members_[member];
     const Revision applied = core.machine().applied();
@@ -439,8 +439,13 @@ void Observer::on_turn(MemberId member, const core::Core& core, const core::Turn
     }
     seen.applied = applied;
     executed_ = std::max(executed_, applied);
+}
+
+void Observer::on_turn(MemberId member, const core::Core& core, const core::Turn& turn) {
+    look_at(member, core);
+    Seen& seen = members_[member];
     check_changes(seen, turn);
-    if (turn.retired) check_retirement(member, Slot{applied}.next());
+    if (turn.retired) check_retirement(member, Slot{seen.applied}.next());
     for (const auto& role : turn.roles) {
         if (role.role == paxos::Role::leader && leading_ != role.ballot) {
             if (leading_) reached_.count("leader changed");

@@ -71,6 +71,8 @@ public:
     void on_send(paxos::MemberId from, paxos::MemberId to, const proto::PeerMessage& message);
     // It runs no more, for now.
     void on_stop(paxos::MemberId member) { leaders_.on_stop(member); }
+    // Something is about to leave a member, which may have executed more.
+    void look_at(paxos::MemberId member, const core::Core& core);
     // A turn of a member ended.
     void on_turn(paxos::MemberId member, const core::Core& core, const core::Turn& turn);
     // A client is told so.
