@@ -48,10 +48,6 @@ const char* logged_name(core::Turn::Named::Fate fate) {
     return "nothing to skip: the state on the disk is beyond it";
 }
 
-bool asks_for_values(const core::Outgoing& outgoing) {
-    return std::get_if<paxos::Learn>(std::get_if<paxos::Message>(&outgoing.message)) != nullptr;
-}
-
 }  // namespace
 
 // ---- The loop -----------------------------------------------------------------------------------
@@ -59,6 +55,7 @@ bool asks_for_values(const core::Outgoing& outgoing) {
 void Node::Impl::tick() {
     if (stopping_) return;
     watch_volume();
+    haste_.tick();
     go_on_founding();
     lobby_.call_up(!is_beginning() && !awaits_first_rise());
     if (core_) {
@@ -162,6 +159,11 @@ void Node::Impl::schedule_turn() {
 void Node::Impl::turn() {
     if (!core_) return;
     tell_room();
+    if (auto early = core_->hand_on()) {
+        send(early->at_once);
+        peers_->flush();
+        disk_.append(std::move(early->records), std::move(early->once_durable));
+    }
     core::Turn turn = core_->end_turn();
     disk_.right_of_way().claim(turn.long_command_follows);
     if (turn.diverged) end_diverged(*turn.diverged);
@@ -199,16 +201,14 @@ void Node::Impl::turn() {
     if (!lacks_state()) diary_.note_members(globals().epochs.back());
     for (const auto& lock : turn.lapsed) diary_.note_lapse(lock, Clock::now());
     // The others have the longer way to an answer: what they wait for leaves first.
-    for (const auto& outgoing : turn.at_once) {
-        if (!cannot_write() || !asks_for_values(outgoing))
-            peers_->send(outgoing.to, outgoing.message);
-    }
+    send(turn.at_once);
     for (const auto& wanted : turn.log_reads) {
         auto answer = disk_.read(wanted);
         // Of what the durable state holds, either the log or a snapshot can tell.
         if (answer.values.empty()) state_wanted_ = std::max(state_wanted_, wanted.from.number);
         peers_->send(wanted.to, paxos::Message(std::move(answer)));
     }
+    if (turn.has_more) peers_->await_all();
     peers_->flush();
     disk_.append(std::move(turn.records), std::move(turn.once_durable));
     clients_.publish(std::move(turn.changes));
@@ -254,13 +254,14 @@ void Node::Impl::release(std::vector<core::Outgoing> messages) {
     if (!core_) return;  // They were of a core that has ended.
     for (auto& outgoing : messages) {
         if (outgoing.to.number == identity_.member) {
+            haste_.on_message(outgoing.to, outgoing.message);
             core_->receive(outgoing.to, std::move(outgoing.message));
+            schedule_turn();
         } else {
             peers_->send(outgoing.to, outgoing.message);
         }
     }
     peers_->flush();
-    schedule_turn();
 }
 
 void Node::Impl::hand_state_over(bool now) {
@@ -460,6 +461,13 @@ void Node::stop() { impl_->stop(); }
 void Node::submit(api::Submission submission, std::function<void(api::SubmitResult)> done) {
     impl_->enter([this, submission = std::move(submission), done = std::move(done)]() mutable {
         impl_->submit(std::move(submission), std::move(done));
+    });
+}
+
+void Node::submit_all(std::vector<Submit> submits) {
+    impl_->enter([this, submits = std::move(submits)]() mutable {
+        for (Submit& each : submits)
+            impl_->submit(std::move(each.submission), std::move(each.done));
     });
 }
 

@@ -82,6 +82,7 @@ public:
     void stop();
 
     void submit(api::Submission submission, std::function<void(api::SubmitResult)> done) override;
+    void submit_all(std::vector<Submit> submits) override;
     void read(api::ReadOptions options, api::Query query) override;
     void read_all(std::vector<Read> reads) override;
     void keep_alive(statemachine::SessionId session, statemachine::Caller caller,

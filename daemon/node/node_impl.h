@@ -30,6 +30,7 @@
 #include "daemon/node/lobby.h"
 #include "daemon/node/node.h"
 #include "daemon/node/state_rhythm.h"
+#include "daemon/peers/haste.h"
 #include "daemon/peers/peers.h"
 
 namespace gavel::daemon {
@@ -155,6 +156,7 @@ private:
     void on_down(paxos::MemberId member, bool refused);
     void on_farewell(const proto::Farewell& farewell);
     void receive(paxos::MemberId from, proto::PeerMessage message);
+    void send(const std::vector<core::Outgoing>& messages);
     bool may_vote() const;
     void follow_members();
     void note_others();
@@ -215,6 +217,7 @@ private:
     boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_{
         io_.get_executor()};
     std::unique_ptr<Peers> peers_;
+    Haste haste_{{identity_.member}, options_.protocol.learner_mode};
     std::optional<core::Founding> founding_;  // Before the first core of a founder.
     std::optional<core::Core> core_;
     Lobby lobby_;

@@ -38,6 +38,10 @@ bool is_beyond_next(const proto::PeerMessage& message, const paxos::Replica& rep
     return accept != nullptr && accept->slot > replica.chosen_prefix() + 1;
 }
 
+bool asks_for_values(const core::Outgoing& outgoing) {
+    return std::get_if<paxos::Learn>(std::get_if<paxos::Message>(&outgoing.message)) != nullptr;
+}
+
 }  // namespace
 
 proto::Hello Node::Impl::hello() const {
@@ -165,7 +169,19 @@ void Node::Impl::receive(paxos::MemberId from, proto::PeerMessage message) {
         ++messages_refused_;
         return;
     }
+    haste_.on_message(from, message);
     core_->receive(from, std::move(message));
+}
+
+void Node::Impl::send(const std::vector<core::Outgoing>& messages) {
+    if (messages.empty()) return;
+    const paxos::Membership& members = core_->replica().membership();
+    haste_.follow(core_->replica().ballot(), members.epoch_of(members.executed().next()).voters);
+    for (const auto& outgoing : messages) {
+        if (cannot_write() && asks_for_values(outgoing)) continue;
+        const auto& [to, message] = outgoing;
+        peers_->send(to, message, haste_.is_awaited(to, message));
+    }
 }
 
 void Node::Impl::tell_condition(const api::Status& own) {

@@ -125,13 +125,42 @@ void Connection::on_bytes(std::size_t count) {
 }
 
 void Connection::write(FrameKind kind, std::vector<std::string> pieces) {
-    invariant(!writing(), "a connection writes one frame at a time");
     if (closed_) return;
+    take_frame(kind, std::move(pieces));
+    write_from(0);
+}
+
+// It spares a round of the loop. An error shows when the rest is written.
+void Connection::write_last(std::vector<std::string> pieces) {
+    std::array<iovec, 4> parts{};
+    if (closed_ || session() != nullptr || pieces.size() >= parts.size())
+        return write(FrameKind::batch, std::move(pieces));
+    take_frame(FrameKind::batch, std::move(pieces));
+    msghdr frame{};
+    frame.msg_iov = parts.data();
+    parts[frame.msg_iovlen++] = {header_.data(), header_.size()};
+    for (auto& piece : pieces_) parts[frame.msg_iovlen++] = {piece.data(), piece.size()};
+    const auto sent = static_cast<std::size_t>(std::max<ssize_t>(
+        0, ::sendmsg(socket_.native_handle(), &frame, MSG_DONTWAIT | MSG_NOSIGNAL)));
+    bytes_written_ + sent == bytes_taken_ ? drop_frame() : write_from(sent);
+}
+
+void Connection::take_frame(FrameKind kind, std::vector<std::string> pieces) {
+    invariant(!writing(), "a connection writes one frame at a time");
     header_ = encode_frame_header(kind, pieces);
     pieces_ = std::move(pieces);
-    std::vector<boost::asio::const_buffer> buffers{boost::asio::buffer(header_)};
-    for (const auto& piece : pieces_) buffers.push_back(boost::asio::buffer(piece));
-    bytes_taken_ += boost::asio::buffer_size(buffers);
+    bytes_taken_ += header_.size();
+    for (const auto& piece : pieces_) bytes_taken_ += piece.size();
+}
+
+void Connection::write_from(std::size_t sent) {
+    std::vector<boost::asio::const_buffer> buffers;
+    const auto add_unsent = [&](const std::string& part) {
+        if (sent < part.size()) buffers.push_back(boost::asio::buffer(part) + sent);
+        sent -= std::min(sent, part.size());
+    };
+    add_unsent(header_);
+    std::ranges::for_each(pieces_, add_unsent);
     boost::asio::async_write(
         stream_, buffers,
         [self = shared_from_this()](boost::system::error_code error, std::size_t) {
@@ -147,10 +176,14 @@ std::uint64_t Connection::bytes_arrived() {
     return bytes_written_ - std::min(bytes_written_, static_cast<std::uint64_t>(unacknowledged));
 }
 
-void Connection::written() {
+void Connection::drop_frame() {
     bytes_written_ = bytes_taken_;
     header_.clear();
     pieces_.clear();
+}
+
+void Connection::written() {
+    drop_frame();
     if (!leaving_) return events_.on_written();
     if (last_words_.empty()) return close();
     write(last_kind_, {std::exchange(last_words_, {})});

@@ -58,6 +58,9 @@ public:
 
     // One write at a time: not while writing().
     void write(FrameKind kind, std::vector<std::string> pieces);
+    // The same for a batch behind which nothing waits. If the kernel takes it whole, no event
+    // follows.
+    void write_last(std::vector<std::string> pieces);
     bool writing() const { return !header_.empty(); }
     // Of all frames so far, the one being written included.
     std::uint64_t bytes_taken() const { return bytes_taken_; }
@@ -73,6 +76,9 @@ private:
     bool is_stalled(std::chrono::milliseconds patience);
     void read();
     void on_bytes(std::size_t count);
+    void take_frame(FrameKind kind, std::vector<std::string> pieces);
+    void write_from(std::size_t sent);
+    void drop_frame();
     void written();
     void broken(const std::string& why);
 

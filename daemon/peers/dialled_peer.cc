@@ -119,11 +119,12 @@ void DialledPeer::on_shaken(const std::string& trouble) {
 void DialledPeer::say_hello() {
     // The connection outlives neither its operations nor this object's interest in it.
     const auto self = shared_from_this();
-    connection_->start({.on_frame = [self](const Frame& frame) { self->on_frame(frame); },
-                        .on_read = [] {},
-                        .on_written = [self] { self->flush(); },
-                        .on_broken = [self](const std::string& why) { self->on_broken(why); }},
-                       options_.unacknowledged);
+    connection_->start(
+        {.on_frame = [self](const Frame& frame) { self->on_frame(frame); },
+         .on_read = [] {},
+         .on_written = [self] { self->write_frame(std::chrono::steady_clock::now()); },
+         .on_broken = [self](const std::string& why) { self->on_broken(why); }},
+        options_.unacknowledged);
     connection_->break_if_stalled(options_.redial);
     const auto hello = retired_ ? handshake_.self_for_any_program() : handshake_.self();
     connection_->write(FrameKind::hello, {proto::encode(hello)});
@@ -275,10 +276,13 @@ void DialledPeer::close() {
     if (connection_) std::exchange(connection_, nullptr)->close();
 }
 
-bool DialledPeer::send(Urgency urgency, std::string_view message, std::optional<Cargo> cargo) {
+bool DialledPeer::send(Urgency urgency, std::string_view message, std::optional<Cargo> cargo,
+                       bool is_awaited) {
     if (!up_) return false;
     if (queue_.push(urgency, message, cargo)) {
-        if (cargo) under_way_.on_queued(*cargo, std::chrono::steady_clock::now());
+        is_awaited_ = is_awaited_ || is_awaited;
+        if (cargo && !queued_at_) queued_at_ = std::chrono::steady_clock::now();
+        if (cargo) under_way_.on_queued(*cargo, *queued_at_);
         return true;
     }
     if (queue_.dropped() % 10'000 == 1) {
@@ -289,22 +293,39 @@ bool DialledPeer::send(Urgency urgency, std::string_view message, std::optional<
 }
 
 // Each look is a system call, and copies are due only after whole heartbeats.
-void DialledPeer::note_arrivals() {
+void DialledPeer::note_arrivals(Pace::Time now) {
     constexpr std::chrono::milliseconds look_interval{4};
-    const auto now = std::chrono::steady_clock::now();
     if (now - looked_at_ < look_interval) return;
     looked_at_ = now;
     under_way_.on_arrived(connection_->bytes_arrived(), now);
 }
 
-void DialledPeer::flush() {
-    if (!up_) return;
-    if (!under_way_.empty()) note_arrivals();
-    if (connection_->writing() || queue_.empty()) return;
+Pace::Time DialledPeer::flush(Pace::Time now) {
+    queued_at_.reset();
+    if (!up_) return Pace::Time::max();
+    if (!under_way_.empty()) note_arrivals(now);
+    const bool may_wait = !is_awaited_ && !queue_.empty() && queue_.is_short();
+    if (may_wait && now < pace_.next_frame()) {
+        // Or a commit notice would come before its values, and the member would ask for them.
+        queue_.keep_places();
+        return pace_.next_frame();
+    }
+    write_frame(now);
+    return Pace::Time::max();
+}
+
+void DialledPeer::write_frame(Pace::Time now) {
+    if (!up_ || connection_->writing() || queue_.empty()) return;
     // Said now, it includes what the messages rest on, which became durable before they were sent.
     auto [pieces, cargoes] = queue_.take();
     pieces.insert(pieces.begin(), batch_head(handshake_.writes()));
-    connection_->write(FrameKind::batch, std::move(pieces));
+    if (queue_.empty()) {
+        is_awaited_ = false;
+        connection_->write_last(std::move(pieces));
+    } else {
+        connection_->write(FrameKind::batch, std::move(pieces));
+    }
+    pace_.on_frame(now);
     under_way_.on_framed(std::move(cargoes), connection_->bytes_taken());
 }
 

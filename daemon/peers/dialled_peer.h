@@ -8,6 +8,7 @@
 #include "daemon/peers/backoff.h"
 #include "daemon/peers/connection.h"
 #include "daemon/peers/handshake.h"
+#include "daemon/peers/pace.h"
 #include "daemon/peers/peers.h"
 #include "daemon/peers/under_way.h"
 #include "net/dial.h"
@@ -47,8 +48,11 @@ public:
 
     bool carries(const Cargo& cargo) const { return under_way_.holds(cargo); }
     // False: it was dropped. The cargo is none that it carries().
-    bool send(Urgency urgency, std::string_view message, std::optional<Cargo> cargo);
-    void flush();
+    bool send(Urgency urgency, std::string_view message, std::optional<Cargo> cargo,
+              bool is_awaited);
+    void await_all() { is_awaited_ = !queue_.empty(); }
+    // Gives the time until which it holds messages back; the end of time if it holds none.
+    Pace::Time flush(Pace::Time now);
 
     bool connected() const { return up_; }
     bool speaks_plain() const { return up_ && connection_->session() == nullptr; }
@@ -79,7 +83,8 @@ private:
     void retry();
     void await(std::chrono::milliseconds delay, void (DialledPeer::*then)());
     void give_up_attempt();
-    void note_arrivals();
+    void note_arrivals(Pace::Time now);
+    void write_frame(Pace::Time now);
 
     boost::asio::io_context& io_;
     const Peers::Options& options_;
@@ -96,6 +101,9 @@ private:
     std::uint64_t turn_ = 0;  // Of the timer.
     Backoff backoff_;
     OutQueue queue_;
+    bool is_awaited_ = false;                // Something in the queue is.
+    std::optional<Pace::Time> queued_at_{};  // Of the first cargo since the last flush.
+    Pace pace_{options_.pace};
     UnderWay under_way_;
     std::chrono::steady_clock::time_point looked_at_{};  // For what has arrived.
     std::shared_ptr<void> dialling_{};

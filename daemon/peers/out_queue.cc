@@ -56,6 +56,17 @@ OutQueue::Taken OutQueue::take() {
     return batch;
 }
 
+void OutQueue::keep_places() {
+    for (const Piece& piece : bulk_.pieces) {
+        Piece& onto =
+            urgent_.pieces.empty() ? urgent_.pieces.emplace_back() : urgent_.pieces.back();
+        onto.bytes += piece.bytes;
+        onto.cargoes.insert(onto.cargoes.end(), piece.cargoes.begin(), piece.cargoes.end());
+    }
+    bulk_.pieces.clear();
+    urgent_.bytes += std::exchange(bulk_.bytes, 0);
+}
+
 void OutQueue::clear() {
     for (Class* each : {&urgent_, &bulk_}) {
         each->pieces.clear();

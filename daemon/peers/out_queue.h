@@ -39,10 +39,14 @@ public:
     // False: there was no room for it.
     bool push(Urgency urgency, std::string_view message, std::optional<Cargo> cargo = {});
     Taken take();
+    // Nothing that is pushed later overtakes what waits now. Only while is_short().
+    void keep_places();
     void clear();
 
     bool empty() const { return urgent_.pieces.empty() && bulk_.pieces.empty(); }
     std::size_t bytes() const { return urgent_.bytes + bulk_.bytes; }
+    // One frame takes it all, and has room for more.
+    bool is_short() const { return bytes() <= write_bytes_max / 4; }
     std::uint64_t dropped() const { return dropped_; }
 
 private:

@@ -37,8 +37,11 @@ public:
     void set_others(const std::map<paxos::MemberId, Address>& others);
     void set_level(statemachine::FormatLevel level);
     void redirect(paxos::MemberId member, const Address& address);
-    bool send(paxos::MemberId to, const proto::PeerMessage& message);
+    bool send(paxos::MemberId to, const proto::PeerMessage& message, bool is_awaited);
     void flush();
+    void await_all() {
+        for (const auto& [member, peer] : dialled_) peer->await_all();
+    }
     void on_leader(paxos::Ballot ballot) { leading_ = ballot; }
     bool connected(paxos::MemberId member) const;
     void call_on(paxos::MemberId member, const Address& address);
@@ -64,6 +67,7 @@ private:
     void on_in_use(AcceptedPeer& peer);
     void on_gone(AcceptedPeer& peer);
     void turn_to(const proto::PeerMessage& message);
+    void flush_at(Pace::Time due);
 
     boost::asio::io_context& io_;
     Options options_;
@@ -77,6 +81,8 @@ private:
     std::map<paxos::MemberId, std::shared_ptr<AcceptedPeer>> accepted_{};
     std::map<paxos::MemberId, std::shared_ptr<AcceptedPeer>> successors_{};  // Not in use yet.
     std::map<paxos::MemberId, std::size_t> calls_{};                         // On removed members.
+    boost::asio::steady_timer flush_timer_{io_};
+    Pace::Time flush_due_ = Pace::Time::max();
     paxos::Ballot leading_{};
     std::uint64_t dropped_before_ = 0;  // By connections that are closed.
 
@@ -299,19 +305,34 @@ void Peers::Impl::turn_to(const proto::PeerMessage& message) {
     encoded_.clear();
 }
 
-bool Peers::Impl::send(paxos::MemberId to, const proto::PeerMessage& message) {
+bool Peers::Impl::send(paxos::MemberId to, const proto::PeerMessage& message, bool is_awaited) {
     const auto found = dialled_.find(to);
     if (found == dialled_.end() || !found->second->connected()) return false;
     if (proto::level_of(message) > found->second->newest_level()) return false;
     turn_to(message);
     if (cargo_ && found->second->carries(*cargo_)) return false;
     if (encoded_.empty()) encoded_ = proto::encode(message);
-    return found->second->send(urgency(message), encoded_, cargo_);
+    return found->second->send(urgency(message), encoded_, cargo_, is_awaited);
 }
 
 void Peers::Impl::flush() {
     last_accept_.reset();
-    for (const auto& [member, peer] : dialled_) peer->flush();
+    const auto now = std::chrono::steady_clock::now();
+    auto due = Pace::Time::max();
+    for (const auto& [member, peer] : dialled_) due = std::min(due, peer->flush(now));
+    flush_at(due);
+}
+
+// Most held messages leave with an awaited one. The timer stays set then, for to change it is dear.
+void Peers::Impl::flush_at(Pace::Time due) {
+    if (due >= flush_due_) return;
+    flush_due_ = due;
+    flush_timer_.expires_at(due);
+    flush_timer_.async_wait([this, alive = alive_](boost::system::error_code error) {
+        if (error || *alive == nullptr) return;
+        flush_due_ = Pace::Time::max();
+        flush();
+    });
 }
 
 bool Peers::Impl::connected(paxos::MemberId member) const {
@@ -344,10 +365,11 @@ void Peers::set_level(statemachine::FormatLevel level) { impl_->set_level(level)
 void Peers::redirect(paxos::MemberId member, const Address& address) {
     impl_->redirect(member, address);
 }
-bool Peers::send(paxos::MemberId to, const proto::PeerMessage& message) {
-    return impl_->send(to, message);
+bool Peers::send(paxos::MemberId to, const proto::PeerMessage& message, bool is_awaited) {
+    return impl_->send(to, message, is_awaited);
 }
 void Peers::flush() { impl_->flush(); }
+void Peers::await_all() { impl_->await_all(); }
 void Peers::on_leader(paxos::Ballot ballot) { impl_->on_leader(ballot); }
 bool Peers::connected(paxos::MemberId member) const { return impl_->connected(member); }
 void Peers::call_on(paxos::MemberId member, const Address& address) {

@@ -60,6 +60,8 @@ public:
         std::chrono::milliseconds unacknowledged{3'000};
         // One that breaks sooner was not worth an immediate reconnection.
         std::chrono::milliseconds stable_after{1'000};
+        // A busy connection holds messages that nobody awaits for at most so long.
+        std::chrono::milliseconds pace{2};
     };
 
     struct Callbacks {
@@ -112,10 +114,12 @@ public:
 
     // Queued until flush(). False: it was dropped, for want of a connection or of room, as a
     // copy of what is still under way, or because the member's program does not know it.
-    bool send(paxos::MemberId to, const proto::PeerMessage& message);
-    // The end of a turn: what was queued leaves, one frame per peer. Also due at each tick, for it
-    // finds out what has arrived.
+    bool send(paxos::MemberId to, const proto::PeerMessage& message, bool is_awaited = true);
+    // The end of a turn: what was queued leaves, one frame per peer. A frame without an awaited
+    // message keeps to the pace. Also due at each tick, for it finds out what has arrived.
     void flush();
+    // All that is queued counts as awaited. For the flush before long work, which holds up timers.
+    void await_all();
     // What is forwarded from here on is for the leader of that ballot.
     void on_leader(paxos::Ballot ballot);
 

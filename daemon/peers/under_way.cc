@@ -24,12 +24,21 @@ void UnderWay::on_framed(std::vector<Cargo> cargoes, std::uint64_t end) {
 
 void UnderWay::on_arrived(std::uint64_t bytes, Time now) {
     for (; !frames_.empty() && frames_.front().end <= bytes; frames_.pop_front()) {
-        for (const Cargo& cargo : frames_.front().cargoes) {
-            coming_back_.push({now + way_back(cargo, now - queued_at_.at(cargo)), cargo});
+        const std::vector<Cargo>& cargoes = frames_.front().cargoes;
+        const auto until = [&](const Cargo& cargo) {
+            return now + way_back(cargo, now - queued_at_.at(cargo));
+        };
+        for (auto first = cargoes.begin(); first != cargoes.end();) {
+            const Time shared = until(*first);
+            const auto end = std::find_if(first + 1, cargoes.end(),
+                                          [&](const Cargo& next) { return until(next) != shared; });
+            coming_back_.push({shared, {first, end}});
+            first = end;
         }
     }
-    for (; !coming_back_.empty() && coming_back_.top().until <= now; coming_back_.pop())
-        queued_at_.erase(coming_back_.top().cargo);
+    for (; !coming_back_.empty() && coming_back_.top().until <= now; coming_back_.pop()) {
+        for (const Cargo& cargo : coming_back_.top().cargoes) queued_at_.erase(cargo);
+    }
 }
 
 }  // namespace gavel::daemon

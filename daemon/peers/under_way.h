@@ -36,8 +36,8 @@ private:
         std::uint64_t end{};
     };
     struct ComingBack {
-        Time until{};  // It counts as under way so long.
-        Cargo cargo{};
+        Time until{};                  // It counts as under way so long.
+        std::vector<Cargo> cargoes{};  // Those of one turn come back together.
         bool operator<(const ComingBack& other) const { return until > other.until; }
     };
     struct Hash {
