@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <charconv>
 #include <cstring>
+#include <memory>
 #include <utility>
 
 namespace gavel::bound {
@@ -51,6 +52,9 @@ Member::Member(const Options& options)
     for (std::size_t at = 0; at < journal_bytes; at += block_bytes)
         must(::write(journal_, block.data(), block.size()) > 0, "write the journal");
     must(::fsync(journal_) == 0, "sync the journal");
+    // Quicker still, where the file system can do it.
+    if (::fcntl(journal_, F_SETFL, O_DIRECT) == 0)
+        ::posix_fadvise(journal_, 0, 0, POSIX_FADV_DONTNEED);
     const auto on_peer = [this](Wires::Id from, auto bytes) { return on_frame(from, bytes); };
     if (number_ == 0) {
         wires_.listen(options.leaders_port, on_peer);
@@ -59,7 +63,9 @@ Member::Member(const Options& options)
         peers_.push_back(wires_.dial(options.leaders_port, on_peer));
         tell(0, {});
     }
-    wires_.on_closed = [this](Wires::Id client) { std::erase(watchers_, client); };
+    wires_.on_closed = [this](Wires::Id client) {
+        if (std::erase(watchers_, client) > 0) collect(Kind::unwatch, client, {}, {});
+    };
     wires_.listen(options.port,
                   [this](Wires::Id from, auto bytes) { return on_request(from, bytes); });
 }
@@ -113,7 +119,9 @@ std::size_t Member::on_frame(Wires::Id from, std::string_view bytes) {
     if (number_ == 0) {
         if (std::ranges::find(peers_, from) == peers_.end()) peers_.push_back(from);
         confirmed_ = std::max(confirmed_, frame.round);
-        others_wait_ = others_wait_ || !commands.empty();
+        // A slow disk must not let the time run out before their commands are chosen.
+        if (!commands.empty()) forwarded_batch_ = executed_ + unexecuted_.size() + 1;
+        if (!commands.empty()) forwarded_at_ = Clock::now();
         collected_ += commands;
     } else {
         round_ = frame.round;
@@ -126,6 +134,11 @@ std::size_t Member::on_frame(Wires::Id from, std::string_view bytes) {
     return sizeof(Frame) + frame.bytes;
 }
 
+bool Member::others_wait() const {
+    return watches_ > 0 || told_ < forwarded_batch_ ||
+           Clock::now() - forwarded_at_ < std::chrono::seconds(1);
+}
+
 void Member::lead() {
     // The next round and batch are on their way while the last ones are answered.
     std::vector<Read> confirmed;
@@ -136,7 +149,7 @@ void Member::lead() {
         ++round_;
     }
     std::string batch = std::exchange(collected_, {});
-    if (asks || !batch.empty() || (others_wait_ && told_ < chosen_)) {
+    if (asks || !batch.empty() || (others_wait() && told_ < chosen_)) {
         tell(chosen_, batch);
         told_ = chosen_;
     }
@@ -161,15 +174,28 @@ void Member::tell(std::uint64_t batch, std::string_view commands) {
     std::string frame;
     append(frame, Frame{commands.size(), batch, round_});
     frame += commands;
-    for (const Wires::Id peer : peers_) Wires::send(peer, frame);
+    Wires::send(peers_.front(), frame);
+    if (number_ != 0) return;
+    held_ += frame;
+    if (!others_wait() && Clock::now() < held_until_) return;
+    Wires::send(peers_.back(), std::exchange(held_, {}));
+    held_until_ = Clock::now() + std::chrono::milliseconds(2);
 }
 
 void Member::sync(std::string_view commands) {
-    if (journal_at_ + commands.size() > journal_bytes) journal_at_ = 0;
+    static std::vector<char> room;
+    const std::size_t bytes = (commands.size() + block_bytes - 1) / block_bytes * block_bytes;
+    room.resize(std::max(room.size(), bytes + block_bytes));
+    void* blocks = room.data();
+    std::size_t left = room.size();
+    std::memcpy(std::align(block_bytes, bytes, blocks, left), commands.data(), commands.size());
+    if (journal_at_ + bytes > journal_bytes) journal_at_ = 0;
     const auto at = static_cast<off_t>(journal_at_);
-    must(::pwrite(journal_, commands.data(), commands.size(), at) > 0 && ::fdatasync(journal_) == 0,
-         "write the journal");
-    journal_at_ += (commands.size() + block_bytes - 1) / block_bytes * block_bytes;
+    const auto write = [&] { return ::pwrite(journal_, blocks, bytes, at) > 0; };
+    // A volume with larger blocks needs the cache.
+    must(write() || (::fcntl(journal_, F_SETFL, 0) == 0 && write()), "write the journal");
+    must(::fdatasync(journal_) == 0, "sync the journal");
+    journal_at_ += bytes;
 }
 
 void Member::execute_chosen() {
@@ -187,7 +213,10 @@ void Member::execute_chosen() {
 }
 
 void Member::execute(const Command& command, const std::string& name, std::string_view value) {
-    if (command.kind == Kind::watch) return;
+    if (command.kind == Kind::watch || command.kind == Kind::unwatch) {
+        watches_ += command.kind == Kind::watch ? 1 : -1;
+        return;
+    }
     if (command.kind == Kind::put) {
         keys_[name] = value;
         ++revision_;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <deque>
 #include <string>
@@ -27,7 +28,8 @@ public:
     [[noreturn]] void run();
 
 private:
-    enum class Kind : std::uint32_t { put, lock, unlock, watch };
+    using Clock = std::chrono::steady_clock;
+    enum class Kind : std::uint32_t { put, lock, unlock, watch, unwatch };
     struct Asker {
         std::uint32_t member{};
         Wires::Id client{};
@@ -52,6 +54,7 @@ private:
     std::size_t on_request(Wires::Id client, std::string_view bytes);
     std::size_t on_frame(Wires::Id from, std::string_view bytes);
     void collect(Kind kind, Wires::Id client, std::string_view name, std::string_view value);
+    bool others_wait() const;  // Their clients must hear at once of what is chosen.
     void lead();
     void follow();
     void tell(std::uint64_t batch, std::string_view commands);
@@ -70,7 +73,11 @@ private:
     std::deque<std::string> unexecuted_;
     std::uint64_t batches_ = 0, chosen_ = 0, executed_ = 0, told_ = 0;
     std::uint64_t round_ = 0, confirmed_ = 0;
-    bool others_wait_ = false;  // Their clients must hear at once of what is chosen.
+    int watches_ = 0;  // At all members.
+    Clock::time_point forwarded_at_{};
+    std::uint64_t forwarded_batch_ = 0;
+    std::string held_;  // For the second follower. No majority needs it, so no timer sends it.
+    Clock::time_point held_until_{};
     std::vector<Read> coming_reads_, reads_in_round_;
     std::uint64_t sessions_ = 0;
     std::uint64_t revision_ = 0;       // Puts so far.
