@@ -215,7 +215,7 @@ public:
     // Answers when the command has executed here. An AcquireLock with a wait is answered when the
     // wait is over: LockGranted, or LockHeld when it timed out, or SessionNotFound.
     virtual void submit(Submission submission, std::function<void(SubmitResult)> done) = 0;
-    // The same for several, which then share one frame and one sync.
+    // The same for several, which may then share one frame and one sync.
     struct Submit {
         Submission submission{};
         std::function<void(SubmitResult)> done{};
