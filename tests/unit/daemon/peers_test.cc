@@ -10,131 +10,16 @@
 
 #include "daemon/listening.h"
 #include "daemon/peers/frame.h"
-#include "daemon/peers/pace.h"
 #include "proto/codec.h"
-#include "tests/support/process.h"
+#include "tests/unit/daemon/peer_pair.h"
 
 namespace gavel::daemon {
 namespace {
 
 using boost::asio::ip::tcp;
-using paxos::MemberId;
-using proto::Hello;
-using proto::PeerMessage;
 using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::IsEmpty;
-using namespace std::chrono_literals;
-
-constexpr MemberId m1{1}, m2{2}, m3{3};
-
-Hello hello_of(MemberId member) {
-    return {.format_level = statemachine::first_level,
-            .cluster_id = "c0ffee",
-            .member = member.number,
-            .incarnation = 100U + member.number,
-            .boot = 1,
-            .alpha = 64,
-            .version = "0.1.0",
-            .runs = {{.id = 7U + member.number}}};
-}
-
-PeerMessage heartbeat(std::uint64_t round) {
-    return paxos::Message{paxos::Heartbeat{.ballot = {1, m1}, .round = round}};
-}
-PeerMessage accept(std::uint64_t slot, std::string value = "value") {
-    return paxos::Message{
-        paxos::Accept{.ballot = {1, m1}, .slot = {slot}, .value = {Bytes(std::move(value))}}};
-}
-
-// A member that writes down what its transport tells it.
-struct Peer {
-    Peer(boost::asio::io_context& io, MemberId own, std::map<MemberId, Address> others,
-         std::function<void(Peers::Options&)> adjust = {})
-        : id(own) {
-        Peers::Options options{.self = hello_of(own), .others = std::move(others)};
-        options.stable_after = 0ms;
-        options.handshake_timeout = 300ms;
-        if (adjust) adjust(options);
-        peers = std::make_unique<Peers>(
-            io, options,
-            Peers::Callbacks{
-                .admit =
-                    [this](const Hello&) {
-                        ++hellos;
-                        return refusal;
-                    },
-                .on_connected = [this](MemberId,
-                                       const Hello& hello) { connected.push_back(hello); },
-                .on_message =
-                    [this](MemberId from, PeerMessage message) {
-                        messages.emplace_back(from, std::move(message));
-                    },
-                .on_writes =
-                    [this](const Hello& from, std::uint64_t count) {
-                        writes.emplace_back(from.member, count, messages.size());
-                    },
-                .on_read = [this] { ++reads; },
-                .on_down = [this](MemberId, bool refused) { downs.push_back(refused); },
-                .on_farewell =
-                    [this](const proto::Farewell& farewell) { farewells.push_back(farewell); }});
-    }
-
-    MemberId id;
-    std::optional<proto::Refusal> refusal{};
-    std::vector<Hello> connected{};
-    std::vector<std::pair<MemberId, PeerMessage>> messages{};
-    std::vector<bool> downs{};
-    std::vector<std::tuple<int, std::uint64_t, std::size_t>> writes{};  // After so many messages.
-    std::vector<proto::Farewell> farewells{};
-    int reads = 0;
-    int hellos = 0;
-    std::unique_ptr<Peers> peers{};
-};
-
-class PeersTest : public testing::Test {
-protected:
-    static std::uint16_t free_port() { return static_cast<std::uint16_t>(test::free_port()); }
-    Address at(std::uint16_t port) { return {"127.0.0.1", port}; }
-
-    template <class Condition>
-    bool until(Condition condition, std::chrono::milliseconds limit = 5'000ms) {
-        const auto end = std::chrono::steady_clock::now() + limit;
-        while (!condition()) {
-            if (std::chrono::steady_clock::now() > end) return false;
-            io.restart();
-            io.run_one_for(20ms);
-        }
-        return true;
-    }
-
-    // Two members that know each other; the second is made by `start_second`.
-    void start_pair(std::function<void(Peers::Options&)> adjust_first = {},
-                    std::function<void(Peers::Options&)> adjust_second = {}) {
-        port1 = free_port();
-        port2 = free_port();
-        first = std::make_unique<Peer>(io, m1, std::map<MemberId, Address>{{m2, at(port2)}},
-                                       adjust_first);
-        ASSERT_TRUE(first->peers->listen({at(port1)}));
-        first->peers->start();
-        start_second(adjust_second);
-    }
-    void start_second(std::function<void(Peers::Options&)> adjust = {}) {
-        second =
-            std::make_unique<Peer>(io, m2, std::map<MemberId, Address>{{m1, at(port1)}}, adjust);
-        ASSERT_TRUE(second->peers->listen({at(port2)}));
-        second->peers->start();
-    }
-    bool until_connected() {
-        return until([&] { return first->peers->connected(m2) && second->peers->connected(m1); });
-    }
-
-    boost::asio::io_context io{};
-    std::uint16_t port1 = 0;
-    std::uint16_t port2 = 0;
-    std::unique_ptr<Peer> first{};
-    std::unique_ptr<Peer> second{};
-};
 
 TEST_F(PeersTest, TellWhoIsThereOnBothSides) {
     start_pair();
@@ -192,64 +77,6 @@ TEST_F(PeersTest, SendNothingBeforeTheEndOfTheTurn) {
     ASSERT_TRUE(until([&] { return second->messages.size() == 2; }));
     EXPECT_EQ(second->messages[0].second, heartbeat(9)) << "the urgent one leaves first";
     EXPECT_EQ(second->messages[1].second, accept(1));
-}
-
-class BusyPeersTest : public PeersTest {
-protected:
-    void make_busy(std::chrono::milliseconds pace) {
-        start_pair([pace](Peers::Options& options) { options.pace = pace; });
-        ASSERT_TRUE(until_connected());
-        for (int frame = 0; frame < Pace::burst; ++frame) send(heartbeat(1), false);
-        ASSERT_TRUE(until([&] { return std::ssize(second->messages) == Pace::burst; }));
-        second->messages.clear();
-        second->writes.clear();
-    }
-    void send(const PeerMessage& message, bool is_awaited) {
-        first->peers->send(m2, message, is_awaited);
-        first->peers->flush();
-    }
-};
-
-TEST_F(BusyPeersTest, SendWhatWasHeldInItsOrderWithTheNextAwaitedMessage) {
-    make_busy(1h);
-
-    send(accept(1), false);
-    send(heartbeat(0), false);
-    send(accept(2), false);
-    send(heartbeat(2), true);
-
-    ASSERT_TRUE(until([&] { return second->messages.size() == 4; }));
-    EXPECT_THAT(second->messages,
-                ElementsAre(std::pair(m1, accept(1)), std::pair(m1, heartbeat(0)),
-                            std::pair(m1, accept(2)), std::pair(m1, heartbeat(2))));
-    EXPECT_EQ(second->writes.size(), 1U) << "frames";
-}
-
-TEST_F(BusyPeersTest, SendWhatWasHeldWithoutAnotherTurn) {
-    make_busy(100ms);
-
-    for (std::uint64_t slot = 1; slot <= 3; ++slot) {
-        send(accept(slot), false);
-        ASSERT_TRUE(until([&] { return second->messages.size() == slot; }));
-    }
-}
-
-TEST_F(BusyPeersTest, SendWhatWasHeldBeforeLongWork) {
-    make_busy(1h);
-    send(heartbeat(0), false);
-
-    first->peers->await_all();
-    first->peers->flush();
-
-    EXPECT_TRUE(until([&] { return second->messages.size() == 1; }));
-}
-
-TEST_F(BusyPeersTest, HoldNoLargeValueBack) {
-    make_busy(1h);
-
-    send(accept(1, std::string(100'000, 'v')), false);
-
-    EXPECT_TRUE(until([&] { return second->messages.size() == 1; }));
 }
 
 TEST_F(PeersTest, FinishAFrameThatTheKernelTookInPart) {
