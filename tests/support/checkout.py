@@ -4,6 +4,8 @@ import os
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
+# Compilers and linters chase pointers through gigabytes, and are quicker in this environment.
+HUGE_PAGES = {'GLIBC_TUNABLES': 'glibc.malloc.hugetlb=1'}
 NOT_OURS = {'.git', '.cache', '.mypy_cache', '__pycache__', 'node_modules', 'build'}
 
 

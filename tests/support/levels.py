@@ -6,7 +6,7 @@ import shutil
 import subprocess
 from pathlib import Path
 
-from checkout import ROOT
+from checkout import HUGE_PAGES, ROOT
 
 # docs/storage.md names them, too.
 COMMITS = {1: '705a2b5cf90c5fa4f82aabcfa76594997e2759d2',
@@ -55,22 +55,30 @@ def unpack(commit: str, source: Path) -> None:
     partial.rename(source)
 
 
+def tools_for(level: int, program: str) -> tuple[str, str]:
+    """The compiler and its flags. A gaveld between the releases gets little load, and clang builds it in
+    half the time without optimising."""
+    return ('clang++', '-O0') if level > 1 and program == 'gaveld' else ('c++', '-O1')
+
+
 def built(level: int, program: str) -> Path:
     """Builds it from the level's commit, in build/levels. `level-play` is that commit's gavel-play."""
     folder = ROOT / 'build/levels' / COMMITS[level][:7]
-    source, build = folder / 'source', folder / 'build'
+    compiler, flags = tools_for(level, program)
+    source, build = folder / 'source', folder / f'build{flags}'
     folder.mkdir(parents=True, exist_ok=True)
     with open(folder / 'lock', 'w') as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)  # Tests run side by side.
         if not source.exists():
             unpack(COMMITS[level], source)
         configure = ['-S', str(source), '-B', str(build), '-G', 'Ninja', '-DBUILD_TESTING=OFF',
-                     '-DCMAKE_BUILD_TYPE=Release', '-DCMAKE_CXX_FLAGS_RELEASE=-O1',
+                     '-DCMAKE_BUILD_TYPE=Release', f'-DCMAKE_CXX_COMPILER={compiler}',
+                     f'-DCMAKE_CXX_FLAGS_RELEASE={flags}',
                      f'-DCMAKE_PROJECT_gavel_INCLUDE={ROOT}/tests/levels/player.cmake']
         jobs = os.environ.get('JOBS') or str(os.cpu_count())
         for step in configure, ['--build', str(build), '--target', program, '--parallel', jobs]:
             ran = subprocess.run(['cmake', *step], text=True, stdout=subprocess.PIPE,
-                                 stderr=subprocess.STDOUT)
+                                 stderr=subprocess.STDOUT, env={**os.environ, **HUGE_PAGES})
             if ran.returncode:
                 raise RuntimeError(f'{program} of level {level} does not build:\n{ran.stdout[-4000:]}')
     return build / 'bin' / program
