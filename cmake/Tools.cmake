@@ -4,9 +4,10 @@ if(CCACHE)
   # It may keep what was compiled with a precompiled header: nobody here looks at __DATE__, or for
   # macros that a header would have defined. Paths count from the checkout, so another clone's or
   # work tree's results serve as well. Depend mode saves a run of the preprocessor for each miss.
+  # debhelper sets a locale of its own. A compiler is quicker with its heap on huge pages.
   set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env
-    CCACHE_SLOPPINESS=pch_defines,time_macros CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1
-    CCACHE_DEPEND=1 ${CCACHE})
+    CCACHE_SLOPPINESS=pch_defines,time_macros,locale CCACHE_BASEDIR=${CMAKE_SOURCE_DIR}
+    CCACHE_NOHASHDIR=1 CCACHE_DEPEND=1 GLIBC_TUNABLES=glibc.malloc.hugetlb=1 ${CCACHE})
 endif()
 
 find_program(MOLD mold)

@@ -7,6 +7,9 @@ if(CMAKE_CXX_FLAGS MATCHES "-fsanitize")
     "set(CTEST_CUSTOM_POST_TEST \"${reports} check ${CMAKE_BINARY_DIR}/reports\")\n")
 endif()
 
+# Fortifying needs the optimiser, which most tests do without.
+add_compile_options(-U_FORTIFY_SOURCE -fno-stack-protector)
+
 find_package(GTest 1.12 REQUIRED)
 include(GoogleTest)
 
