@@ -11,7 +11,7 @@ from pathlib import Path
 from answers import listed
 from asking import Answer, ask, await_that
 from history import Operation, flaw_in, operations_of
-from levels import LEVELS, NEWEST, Unavailable, gaveld_of
+from levels import LEVELS, NEWEST, USUALLY_BUILT, Unavailable, gaveld_of
 from parts import Run
 from rig import Cluster
 from usage import await_level, change_program, expect_one_state, gavel, start
@@ -115,8 +115,8 @@ def test_no_write_is_lost_or_done_twice_in_any_order(run: Run) -> None:
     assert not run.long or max(waits) <= LONGEST_PAUSE_S, f'a request took {max(waits):.2f} s'
 
 
-def test_no_write_is_lost_or_done_twice_from_any_level_between(run: Run) -> None:
-    for level in LEVELS[1:-1]:
+def test_no_write_is_lost_or_done_twice_from_a_level_between(run: Run) -> None:
+    for level in (LEVELS[:-1] if run.long else USUALLY_BUILT)[1:]:
         try:
             gaveld_of(level)
         except Unavailable as why:

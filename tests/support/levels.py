@@ -18,6 +18,9 @@ COMMITS = {1: '705a2b5cf90c5fa4f82aabcfa76594997e2759d2',
 # A level has no commit while it may still change.
 LEVELS = [1, 2, 3, 4, 5, 6, 7]
 NEWEST = LEVELS[-1]
+LAST_LEVEL_IN_TABLES = 6
+# Each program takes minutes to build, so only long runs have those of the other levels.
+USUALLY_BUILT = sorted({1, LAST_LEVEL_IN_TABLES, NEWEST - 1})
 GIT = ['git', '-C', str(ROOT)]
 
 

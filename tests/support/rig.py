@@ -14,13 +14,12 @@ from pathlib import Path
 from typing import Any
 
 from asking import Answer, ask, await_that
-from levels import gaveld_of
+from levels import LAST_LEVEL_IN_TABLES, gaveld_of
 from parts import Run
 from ports import free_ports, give_back
 from seam import Seam
 
 MIB = 1 << 20
-LAST_LEVEL_IN_TABLES = 6
 # Under the thread sanitizer one megabyte holds a member up for most of an election timeout.
 SLOW = os.environ.get('GAVEL_SANITIZED') == 'thread'
 FOR_LARGE_VALUES = ['--election-timeout=8s'] if SLOW else []
