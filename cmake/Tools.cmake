@@ -15,7 +15,7 @@ if(MOLD)
   add_link_options(-fuse-ld=mold)
 endif()
 
-# The presets for developers make errors of these; whoever installs is never stopped by a warning.
+# The presets for developers make errors of these; whoever installs is not stopped by them.
 add_compile_options(-Wall -Wextra -Wpedantic -Wconversion)
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   # In a unit, plain -Wshadow would forbid a local name because another file has such a constant,
