@@ -1,14 +1,14 @@
-"""Directories that the programs of the levels between wrote. To open them takes no build of those."""
+"""Directories that the programs of frozen levels wrote. To open them takes no build of those."""
 import json
 import signal
 import subprocess
-from datetime import datetime, timezone
+from datetime import datetime, timedelta, timezone
 from pathlib import Path
 
-from answers import expect_kept
+from answers import expect_kept, history_of
 from archive import clock_at
 from directories import with_past
-from levels import LEVELS, NEWEST, gaveld_of
+from levels import COMMITS, NEWEST, gaveld_of
 from parts import Run
 from rig import Cluster
 from usage import await_level, expect_one_state, gavel, start, use_everything
@@ -36,7 +36,7 @@ def keep(run: Run, level: int) -> None:
 
 
 def test_they_open_whole_and_rise(run: Run) -> None:
-    for level in LEVELS[1:-1]:
+    for level in sorted(COMMITS)[1:]:
         with Cluster(run) as cluster:
             subprocess.run(['tar', '-xf', file_of(level), '--no-same-owner', '-C', cluster.folder],
                            check=True)
@@ -50,7 +50,8 @@ def test_they_open_whole_and_rise(run: Run) -> None:
 
             for member in cluster.members:
                 expect_kept(then['told'], with_past(member), f'{member.name} of level {level}')
-            assert f'rose from format level {level} to {NEWEST}' in gavel(cluster, 'upgrade')
+            if level < NEWEST:
+                assert f'rose from format level {level} to {NEWEST}' in gavel(cluster, 'upgrade')
             await_level(cluster, NEWEST)
             cluster.stop()
             cluster.start()
@@ -58,3 +59,6 @@ def test_they_open_whole_and_rise(run: Run) -> None:
                 expect_kept(then['told'], with_past(member), f'{member.name}, risen from level {level}')
             use_everything(cluster, cluster.members[0])
             expect_one_state(cluster)
+            written = history_of(cluster.members[0], 'whole')[0]['time']
+            later = datetime.fromisoformat(written) - datetime.fromisoformat(then['time'])
+            assert later < timedelta(minutes=15), f'the clock was not set back: {written}'
