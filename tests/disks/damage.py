@@ -3,6 +3,7 @@ import json
 import os
 import re
 import shutil
+import signal
 import subprocess
 import threading
 from collections.abc import Iterator
@@ -144,3 +145,17 @@ def test_a_damaged_entry_locks_no_lagging_member_out(run: Run) -> None:
 
         cluster.expect_whole()
         assert lagging.metric('gavel_snapshots_installed_total') >= 1
+
+
+def test_a_missing_page_names_a_full_volume_before_a_damaged_disk(run: Run) -> None:
+    """A full volume that copies on write raises this signal. Its member is sound, and must not be wiped."""
+    with Cluster(run) as cluster:
+        cluster.start()
+        cluster.write('kept')
+        member = cluster.members[0]
+
+        assert member.stop(signal.SIGBUS) == 70
+        last_words = member.log()
+        assert 0 <= last_words.find('If its volume is full, make room') < last_words.find('join anew')
+        cluster.start()
+        cluster.expect_whole()

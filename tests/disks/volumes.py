@@ -1,5 +1,4 @@
 """Small file systems fill up and are freed. No member ends."""
-import signal
 import subprocess
 import time
 
@@ -232,18 +231,4 @@ def test_members_that_can_write_nothing_wait_and_heed_a_stop(run: Run) -> None:
         for member in cluster.members[1:]:
             member.seam.set_full(False)
 
-        cluster.expect_whole()
-
-
-def test_a_missing_page_names_a_full_volume_before_a_damaged_disk(run: Run) -> None:
-    """A full volume that copies on write raises this signal. Its member is sound, and must not be wiped."""
-    with Cluster(run) as cluster:
-        cluster.start()
-        cluster.write('kept')
-        member = cluster.members[0]
-
-        assert member.stop(signal.SIGBUS) == 70
-        last_words = member.log()
-        assert 0 <= last_words.find('If its volume is full, make room') < last_words.find('join anew')
-        cluster.start()
         cluster.expect_whole()
