@@ -4,7 +4,7 @@ import os
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-# Compilers and linters chase pointers through gigabytes, and are quicker in this environment.
+# Compilers and linters chase pointers through gigabytes, and are quicker on huge pages.
 HUGE_PAGES = {'GLIBC_TUNABLES': 'glibc.malloc.hugetlb=1'}
 NOT_OURS = {'.git', '.cache', '.mypy_cache', '__pycache__', 'node_modules', 'build'}
 
