@@ -76,6 +76,10 @@ function(gavel_room name)
   add_library(gavel-${name} STATIC)
   gavel_sources(gavel-${name} ${sources})
   gavel_precompile(gavel-${name})
+  # A unit uses up the growth that g++ allows for inlining. Even string_view::substr() stays a call then.
+  if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND name MATCHES "^(api|core|daemon|paxos|persistence|proto|statemachine)$")
+    target_compile_options(gavel-${name} PRIVATE --param=inline-unit-growth=300)
+  endif()
   target_link_libraries(gavel-${name} PUBLIC ${ARGN})
 endfunction()
 
