@@ -153,7 +153,10 @@ void Core::on(MemberId from, paxos::Message message) {
     fetch_rather_than_learn();
 }
 
-void Core::peer_died(MemberId peer) { step(paxos::PeerDied{peer}); }
+void Core::peer_died(MemberId peer) {
+    unready_.insert(peer);
+    step(paxos::PeerDied{peer});
+}
 
 void Core::send(MemberId to, proto::PeerMessage message) {
     Outgoing& outgoing = turn_.at_once.emplace_back();

@@ -172,6 +172,7 @@ public:
     void tick(paxos::Tick now, statemachine::TimeMs wall);
     void receive(paxos::MemberId from, proto::PeerMessage message);
     void peer_died(paxos::MemberId peer);
+    void on_readiness(paxos::MemberId peer, bool is_ready);  // As it says itself.
     // It can be reached.
     void connected(paxos::MemberId peer);
     // The handshake with a member told which data directory it has.
@@ -188,7 +189,7 @@ public:
     // Gets whoever leads to let that voter lead.
     void hand_over(std::uint64_t ticket, api::HandOverWish wish, std::uint64_t timeout_ms);
 
-    // Hands leadership to the best informed voter that is in touch, if this member leads, and
+    // Hands leadership to the best informed voter that is in touch, whenever this member leads, and
     // refuses new commands from now on.
     void begin_shutdown();
 
@@ -415,6 +416,8 @@ private:
     void dispatch_keep_alive(std::uint64_t number);
     void dispatch(OwnHandOver& own);
     void answer_hand_overs();
+    void hand_over_again();
+    void leave_to(paxos::MemberId member);
     void leave_leading();
     bool is_near(paxos::MemberId member) const;
     enum class Fitness : std::uint8_t { any, near, near_with_room };
@@ -435,6 +438,7 @@ private:
     void propose_start();
     void start_leading();
     void stop_leasing();
+    std::optional<statemachine::DurationMs> renew(statemachine::SessionId id);
     void confirm_keep_alive(const Confirming& confirming);
     void answer_keep_alive(const Confirming& confirming, proto::KeepAliveAnswer answer);
     void answer_leases(const LeasesAsked& asked, bool confirmed);
@@ -483,6 +487,7 @@ private:
     Turn turn_;
     std::set<paxos::Slot> undecodable_{};  // Nothing is executed from the first of them on.
     bool shutting_down_ = false;
+    std::set<paxos::MemberId> left_to_;  // Were asked to lead since then.
 
     // Chosen, and not executed yet.
     std::deque<paxos::Chosen> chosen_;
@@ -550,6 +555,7 @@ private:
     // Others.
     std::map<paxos::MemberId, Report> reports_;
     std::map<paxos::MemberId, paxos::Tick> contact_;
+    std::set<paxos::MemberId> unready_;                      // Dead, or by their own word.
     std::map<paxos::MemberId, paxos::Tick> expected_since_;  // To be heard from.
     std::map<paxos::MemberId, std::uint64_t> incarnations_;
     paxos::Tick reported_at_{};

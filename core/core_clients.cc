@@ -15,7 +15,6 @@ using paxos::Tick;
 
 constexpr std::uint64_t resend_after_ms = 1'000;
 constexpr std::uint64_t keep_alive_again_ms = 200;
-constexpr std::uint64_t hand_over_again_ms = 500;
 // A member that is just being started is back by then, and most clients still listen.
 constexpr std::uint64_t held_without_majority_ms = 2'000;
 
@@ -140,15 +139,14 @@ void Core::resend() {
         if (now_ - keep_alive.last_sent >= keep_alive_again_ms) unanswered.push_back(number);
     }
     for (const std::uint64_t number : unanswered) dispatch_keep_alive(number);
-    for (auto& own : hand_overs_) {
-        if (now_ - own.last_sent >= hand_over_again_ms || !own.from) dispatch(own);
-    }
+    hand_over_again();
 }
 
 void Core::connected(paxos::MemberId peer) {
     // Before any vote or heartbeat: whoever leads or is ready by them has counted this clock.
     tell_standing(peer);
     step(paxos::PeerMet{peer});
+    unready_.erase(peer);
     if (peer != replica_.leader()) return;
     // What was sent may have gone with the last connection.
     for (auto& [number, pending] : pending_) pending.last_sent = {};
@@ -387,93 +385,6 @@ void Core::on(paxos::MemberId, const proto::LeasesAnswer& answer) {
     }
     turn_.answers.emplace_back(Turn::Leases{own->second.ticket, std::move(leases)});
     leases_asks_.erase(own);
-}
-
-// ---- Leadership ---------------------------------------------------------------------------------
-
-void Core::hand_over(std::uint64_t ticket, api::HandOverWish wish, std::uint64_t timeout_ms) {
-    if (hand_overs_.size() >= config_.limits.hand_overs) {
-        turn_.answers.emplace_back(Turn::HandedOver{ticket, Failure{Failure::Kind::overloaded}});
-        return;
-    }
-    hand_overs_.push_back(
-        {.ticket = ticket, .wish = wish, .from = {wish.instead_of}, .deadline = now_ + timeout_ms});
-    dispatch(hand_overs_.back());
-}
-
-void Core::dispatch(OwnHandOver& own) {
-    const paxos::MemberId leader = replica_.leader();
-    if (!leader) return;
-    // Once another one leads than who was to cease to, there is nothing to ask for any more.
-    if (!own.from) own.from = leader;
-    const auto to = own.wish.to;
-    if (leader.number == to || (to == 0 && leader != own.from)) return;
-    own.last_sent = now_;
-    const proto::HandOverAsk ask{to, own.wish.force};
-    if (leader == config_.self) {
-        on(config_.self, ask);
-    } else {
-        send(leader, ask);
-    }
-}
-
-void Core::on(paxos::MemberId, const proto::HandOverAsk& ask) {
-    if (replica_.role() != paxos::Role::leader) return;
-    if (ask.to == 0) {
-        const auto best = successor(ask.force ? Fitness::any : Fitness::near);
-        if (best) step(paxos::Transfer{*best});
-    } else if (ask.force || is_near({ask.to})) {
-        step(paxos::Transfer{{ask.to}});
-    }
-}
-
-void Core::answer_hand_overs() {
-    const paxos::MemberId leader = replica_.leader();
-    if (hand_overs_.empty() || !hears_leader()) return;
-    if (leader == config_.self && !leader_started_) return;
-    std::erase_if(hand_overs_, [&](const OwnHandOver& own) {
-        const bool done =
-            own.wish.to != 0 ? leader.number == own.wish.to : own.from && leader != own.from;
-        if (!done) return false;
-        turn_.answers.emplace_back(
-            Turn::HandedOver{own.ticket, api::Led{leader.number, replica_.ballot().number()}});
-        return true;
-    });
-}
-
-// It leaves in any case: who is far behind is better than nobody.
-void Core::begin_shutdown() {
-    shutting_down_ = true;
-    if (replica_.role() != paxos::Role::leader) return;
-    if (const auto best = successor(Fitness::any)) step(paxos::Transfer{*best});
-}
-
-// One that is not would depose this leader, and only then learn. It may be the one that asks.
-bool Core::is_near(paxos::MemberId member) const {
-    const auto executed = replica_.executed_by(member);
-    return executed && replica_.chosen_prefix() <= *executed + config_.limits.successor_lag;
-}
-
-// The best informed of those who are there: what a member has executed is remembered when it has
-// died.
-std::optional<paxos::MemberId> Core::successor(Fitness fitness) const {
-    const auto& membership = replica_.membership();
-    const auto& epoch = membership.epoch_of(membership.executed().next());
-    std::optional<paxos::MemberId> best;
-    std::pair<bool, paxos::Slot> best_rank;
-    for (const auto voter : epoch.voters) {
-        if (voter == config_.self || !replica_.executed_by(voter) || !in_touch(voter)) continue;
-        const auto report = reports_.find(voter);
-        if (report != reports_.end() && report->second.volume == VolumeState::unwritable) continue;
-        const bool full = report != reports_.end() && report->second.report.lacks_room;
-        if (fitness == Fitness::near_with_room && full) continue;
-        if (fitness != Fitness::any && !is_near(voter)) continue;
-        const std::pair rank(!full && is_near(voter), *replica_.executed_by(voter));
-        if (best && rank <= best_rank) continue;
-        best = voter;
-        best_rank = rank;
-    }
-    return best;
 }
 
 }  // namespace gavel::core

@@ -32,6 +32,8 @@ void Core::execute_some() {
     while (!chosen_.empty()) {
         const bool may_wait = !is_far_behind() && undecodable_.empty();
         if (may_wait && turn_weight_ >= config_.limits.turn_weight) break;
+        // It was weighed in this turn already, which may take long.
+        if (may_wait && turn_.long_command_follows && chosen_.front().slot > announced_) break;
         if (chosen_.size() > 1 && chosen_.front().slot > expected_) look_ahead();
         paxos::Chosen next = std::move(chosen_.front());
         chosen_.pop_front();

@@ -226,6 +226,14 @@ void Core::age_tokens() {
     propose_own(statemachine::NoteTokenUses{});
 }
 
+// Gives its TTL. None: the session has ended, or is about to.
+std::optional<statemachine::DurationMs> Core::renew(statemachine::SessionId id) {
+    const auto session = machine_.session(id);
+    const bool is_kept = session != nullptr && session->dismissed == 0 &&
+                         leases_.renew(id, static_cast<std::uint64_t>(session->ttl), now_);
+    return is_kept ? std::optional(session->ttl) : std::nullopt;
+}
+
 // A keep-alive counts only once a majority confirmed, after it arrived, that this member still
 // leads: otherwise a new leader may have let the session lapse already.
 void Core::on(paxos::MemberId from, const proto::KeepAlive& keep_alive) {
@@ -233,6 +241,10 @@ void Core::on(paxos::MemberId from, const proto::KeepAlive& keep_alive) {
     if (!leader_started_ || confirming_.size() >= config_.limits.keep_alives) {
         answer_keep_alive(confirming, {.verdict = proto::KeepAliveAnswer::Verdict::not_leader});
         return;
+    }
+    // Its answer may wait for commands that a slow disk holds up. More time harms nobody.
+    if (!machine_.denial_of_keep_alive(confirming.caller, confirming.session)) {
+        renew(confirming.session);
     }
     const std::uint64_t id = next_read_id();
     confirming_.emplace(id, confirming);
@@ -248,14 +260,13 @@ void Core::confirm_keep_alive(const Confirming& confirming) {
                                                                 : Verdict::no_sessions;
         return answer_keep_alive(confirming, {.verdict = verdict});
     }
-    const auto session = machine_.session(confirming.session);
-    if (session == nullptr || session->dismissed != 0 ||
-        !leases_.renew(session->id, static_cast<std::uint64_t>(session->ttl), now_)) {
+    const auto ttl = renew(confirming.session);
+    if (!ttl) {
         answer_keep_alive(confirming, {.verdict = Verdict::not_found});
         return;
     }
     answer_keep_alive(confirming, {.verdict = Verdict::kept,
-                                   .expires_in = session->ttl,
+                                   .expires_in = *ttl,
                                    .leader_start = machine_.globals().leader_start});
 }
 

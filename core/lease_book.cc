@@ -21,6 +21,7 @@ void LeaseBook::clear() {
     batches_ = 0;
     timers_.clear();
     timers_by_time_.clear();
+    ending_waits_.clear();
 }
 
 void LeaseBook::start(const statemachine::Machine& machine, Tick now) {
@@ -123,12 +124,16 @@ void LeaseBook::add_wait(const statemachine::Waiter& waiter, Tick now) {
         std::get<statemachine::LeaveQueue>(present->second.command).attempt == waiter.attempt) {
         return;
     }
+    ending_waits_.erase(waiter.place);
     set_timer(waiter.place,
               {now + static_cast<std::uint64_t>(waiter.wait),
                statemachine::LeaveQueue{waiter.lock, waiter.session, waiter.attempt}});
 }
 
-void LeaseBook::end_wait(Revision place) { end_timer(place); }
+void LeaseBook::end_wait(Revision place) {
+    end_timer(place);
+    ending_waits_.erase(place);
+}
 
 void LeaseBook::add_delay(const statemachine::Lock& lock, statemachine::DurationMs delay,
                           Tick now) {
@@ -173,10 +178,19 @@ std::vector<statemachine::Command> LeaseBook::due(Tick now, const Pace& pace,
            timers_by_time_.begin()->first <= now) {
         const auto due = timers_by_time_.extract(timers_by_time_.begin());
         auto timer = timers_.extract(due.value().second);
+        if (const auto* place = std::get_if<Revision>(&timer.key())) ending_waits_.insert(*place);
         std::visit([&](auto& command) { commands.emplace_back(std::move(command)); },
                    timer.mapped().command);
     }
     return commands;
+}
+
+// A release may be under way before the end of its wait. An expiry behind both would take the lock
+// in the moment of its grant. A session that is held has the number of its place.
+bool LeaseBook::may_yet_be_granted(SessionId session, Tick now) const {
+    if (leases_.at(session).ttl_once_granted_ms == 0) return false;
+    const auto wait = timers_.find(session);
+    return wait != timers_.end() ? wait->second.at <= now : ending_waits_.contains(session);
 }
 
 // The next batch: what the last ones left first.
@@ -190,6 +204,9 @@ std::vector<SessionId> LeaseBook::lapsed(Tick now, const Pace& pace) {
         if (alarms_.begin()->first > now) break;
         const SessionId session = alarms_.extract(alarms_.begin()).value().second;
         Lease& lease = leases_.at(session);
+        constexpr std::uint64_t respite_ms = 100;
+        if (lease.deadline <= now && may_yet_be_granted(session, now))
+            lease.deadline = now + respite_ms;
         if (lease.deadline > now) {
             set_alarm(session, lease);
             continue;

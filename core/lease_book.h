@@ -46,7 +46,7 @@ public:
     bool renew(statemachine::SessionId session, std::uint64_t ttl_ms, paxos::Tick now);
     // A session was opened by an acquire that waits. Its client does not know it and cannot keep it
     // alive before the grant, from which on it has its full time; until then it lives as long as it
-    // may wait.
+    // may wait, and until the end of that wait is executed.
     void hold(statemachine::SessionId session, std::uint64_t ttl_ms, std::uint64_t wait_ms,
               paxos::Tick now);
     void on_grant(statemachine::SessionId session, paxos::Tick now);
@@ -99,6 +99,7 @@ private:
     void set_timer(Timed what, Timer timer);
     void end_timer(const Timed& what);
     void set_alarm(statemachine::SessionId session, Lease& lease);
+    bool may_yet_be_granted(statemachine::SessionId session, paxos::Tick now) const;
     std::vector<statemachine::SessionId> lapsed(paxos::Tick now, const Pace& pace);
 
     std::map<statemachine::SessionId, Lease> leases_;
@@ -114,6 +115,7 @@ private:
     // Of what is waited for and under delay now, and of nothing else.
     std::map<Timed, Timer> timers_;
     std::set<std::pair<paxos::Tick, Timed>> timers_by_time_;
+    std::set<statemachine::Revision> ending_waits_;  // Their ends are given out, and not executed.
 };
 
 }  // namespace gavel::core

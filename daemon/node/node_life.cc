@@ -351,6 +351,7 @@ void Node::Impl::hand_over(std::chrono::milliseconds patience) {
         leaving_ = true;
         if (core_) {
             core_->begin_shutdown();
+            tell_condition(status());  // So that nobody picks it as the next leader.
             turn();
         }
         wait_until_followed(done, Clock::now() + patience);
@@ -361,7 +362,9 @@ void Node::Impl::hand_over(std::chrono::milliseconds patience) {
 void Node::Impl::wait_until_followed(const std::shared_ptr<std::promise<void>>& done,
                                      Clock::time_point deadline) {
     const bool leads = core_ && core_->replica().role() == paxos::Role::leader;
-    const bool alone = globals().epochs.back().members.size() == 1;
+    const bool alone = std::ranges::none_of(globals().epochs.back().members, [&](const auto& one) {
+        return one.id != identity_.member && one.role == statemachine::Role::voter;
+    });
     if (!leads || alone || Clock::now() >= deadline) {
         done->set_value();
         return;

@@ -155,8 +155,10 @@ void Node::Impl::on_farewell(const proto::Farewell& farewell) {
 }
 
 void Node::Impl::receive(paxos::MemberId from, proto::PeerMessage message) {
-    if (auto* condition = std::get_if<proto::Condition>(&message))
+    if (auto* condition = std::get_if<proto::Condition>(&message)) {
+        if (core_) core_->on_readiness(from, condition->ready);
         return conditions_.hear(from.number, std::move(*condition), Clock::now());
+    }
     const auto* report = std::get_if<proto::MemberReport>(&message);
     if ((report != nullptr && hears_of_founding(from, *report)) || !core_) return;
     const auto* removal = report != nullptr ? core::find_removed(globals(), from.number) : nullptr;

@@ -2,8 +2,10 @@
 
 #include <gmock/gmock.h>
 
+#include <algorithm>
 #include <chrono>
 #include <deque>
+#include <iterator>
 #include <map>
 #include <memory>
 #include <optional>
@@ -91,6 +93,10 @@ public:
             busy = busy || turn.has_more;
             if (turn.diverged) diverged[id] = *turn.diverged;
             if (turn.retired) retired.insert(id);
+            auto& unsynced = unsynced_[id];
+            std::ranges::move(turn.once_durable, std::back_inserter(unsynced));
+            turn.once_durable.clear();
+            if (!stalled_disks.contains(id.number)) turn.once_durable.swap(unsynced);
             for (auto& messages : {&turn.once_durable, &turn.at_once}) {
                 for (auto& outgoing : *messages) {
                     bag_.push_back({id, std::move(outgoing)});
@@ -167,6 +173,7 @@ public:
     std::map<MemberId, std::vector<statemachine::Ptr<statemachine::Change>>> changes;
     std::map<MemberId, paxos::Slot> diverged;
     std::set<MemberId> retired;
+    std::set<std::uint16_t> stalled_disks;
     std::set<std::uint16_t> cut_link;  // These two do not hear each other.
     // While it is set, forwarded commands are counted here and never executed.
     std::optional<std::size_t> held_forwards{};
@@ -192,6 +199,7 @@ private:
     std::vector<statemachine::Member> members_;
     std::map<MemberId, std::unique_ptr<Core>> cores_;
     std::set<MemberId> cut_off_;
+    std::map<MemberId, std::vector<Outgoing>> unsynced_;
     std::deque<std::pair<MemberId, Outgoing>> bag_;
     Tick now_{1'000};
     statemachine::TimeMs wall_ = 1'700'000'000'000;
