@@ -57,6 +57,7 @@ private:
         bool is_stale{};
         bool is_last{};
         bool is_large{};
+        Turns::Where where{};  // Of a large one.
         int failures{};
     };
     struct Seen {
@@ -102,14 +103,16 @@ private:
         return identify(*call_->services.gateway.access(), call_->pass.shown).rights;
     }
 
-    void look_in_turn(bool is_last) {
+    void look_in_turn(bool is_last, Turns::Where where) {
         attention_ = nullptr;
         call_->services.turns.take(
-            call_->services.mailbox, [self = shared_from_this(), is_last](Turns::Turn turn) {
+            call_->services.mailbox, where,
+            [self = shared_from_this(), is_last, where](Turns::Turn turn) {
                 const auto bound = self->bound_.lock();
                 if (!bound || self->call_->is_gone()) return;
                 bound->turn = std::move(turn);
-                self->look({.is_stale = true, .is_last = is_last, .is_large = true});
+                self->look(
+                    {.is_stale = true, .is_last = is_last, .is_large = true, .where = where});
             });
     }
 
@@ -132,13 +135,8 @@ private:
         if (!bound || call_->is_gone()) return;
         if (seen.lacks_level)
             return respond(call_, to_problem(Failure{Failure::Kind::needs_level}, false));
-        if (seen.takes_long) return look_in_turn(way.is_last);
-        if (seen.answer) {
-            return seen.answer(call_, [call = call_, index = seen.index,
-                                       is_stale = wish_.is_stale](Response response) {
-                call->respond(with_index(std::move(response), index, contact_of(*call, is_stale)));
-            });
-        }
+        if (seen.takes_long) return look_in_turn(way.is_last, Turns::Where::in_line);
+        if (seen.answer) return answer(way, seen);
         bound->turn = nullptr;
         WatchHub& hub = call_->services.hub;
         if (hub.stopped()) return look_again();
@@ -148,6 +146,20 @@ private:
         is_held_ = true;
         seen_at_ = applied;
         if (question_.filter.names() == 0) glance_ = after(glance_interval, &HeldRead::on_glance);
+    }
+
+    void answer(Way way, const Seen& seen) {
+        Done done{[call = call_, index = seen.index, is_stale = wish_.is_stale](Response response) {
+            call->respond(with_index(std::move(response), index, contact_of(*call, is_stale)));
+        }};
+        if (way.is_large && way.where == Turns::Where::in_line)
+            done.lacks_room = [self = shared_from_this()] { self->step_aside(); };
+        seen.answer(call_, done);
+    }
+
+    void step_aside() {
+        if (const auto bound = bound_.lock()) bound->turn = nullptr;
+        look_in_turn(true, Turns::Where::aside);
     }
 
     Timer after(std::chrono::milliseconds delay, void (HeldRead::*step)()) {
@@ -189,16 +201,17 @@ private:
 
 // Clients take an error for the loss of their lock, so an answer waits some 30 s for its room.
 void render_in_turn(const CallPtr& call, std::size_t bytes, const std::function<void()>& answer,
-                    int tries_left = 300) {
+                    const std::function<void()>& lacks_room, int tries_left = 300) {
     call->services.mailbox.in_turn(std::min(bytes, page_bytes_max), [=] {
         if (call->is_gone()) return;
         if (call->services.answers.has_room_for(bytes)) return answer();
         if (tries_left == 0 || call->services.hub.stopped())
             return respond(call, no_room_for_answer());
+        if (lacks_room) return lacks_room();
         const auto timer = std::make_shared<Timer>();  // Its own task keeps it.
         *timer = call->services.mailbox.after(
             std::chrono::milliseconds(100), [timer, call, bytes, answer, tries_left] {
-                render_in_turn(call, bytes, answer, tries_left - 1);
+                render_in_turn(call, bytes, answer, {}, tries_left - 1);
             });
     });
 }
@@ -208,8 +221,9 @@ void render_in_turn(const CallPtr& call, std::size_t bytes, const std::function<
 Answering rendered(std::size_t bytes, std::function<Response(const Call&)> render) {
     const auto shared = std::make_shared<decltype(render)>(std::move(render));
     return [bytes, shared](const CallPtr& call, const Done& done) {
-        if (bytes <= Budget::small_bytes) return done((*shared)(*call));
-        render_in_turn(call, bytes, [call, shared, done] { done((*shared)(*call)); });
+        if (bytes <= Budget::small_bytes) return done.answer((*shared)(*call));
+        render_in_turn(
+            call, bytes, [call, shared, done] { done.answer((*shared)(*call)); }, done.lacks_room);
     };
 }
 

@@ -14,8 +14,11 @@ struct Indexes {
     statemachine::Revision changed{};  // The result is the same ever since; not above `told`.
 };
 
-// Answers on the HTTP thread, through `done`, which adds the index.
-using Done = std::function<void(Response)>;
+struct Done {
+    std::function<void(Response)> answer{};  // It adds the index.
+    std::function<void()> lacks_room{};      // Instead of that. None: the answer waits for room.
+};
+// On the HTTP thread.
 using Answering = std::function<void(const CallPtr& call, const Done& done)>;
 
 // Its functions run on the core thread.

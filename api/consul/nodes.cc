@@ -66,7 +66,7 @@ void answer_catalog(const CallPtr& call, const ReadWish& wish, const WriteMember
         look_at_status(read, [write, is_stale, done](const CallPtr& back, const Status& status) {
             Response response = members_answer(*back, status, write);
             response.add("X-Consul-Effective-Consistency", is_stale ? "stale" : "leader");
-            done(std::move(response));
+            done.answer(std::move(response));
         });
     };
     answer_blocking(call, wish,

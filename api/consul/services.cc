@@ -149,7 +149,7 @@ void answer_of_agent(const CallPtr& call, Response (*render)(const Call&, const 
         const std::size_t bytes = known->services.agent.size() * 2 * Agent::entry_bytes_max;
         const auto answer =
             rendered(bytes, [render, status](const Call& back) { return render(back, status); });
-        answer(known, [known](Response response) { known->respond(std::move(response)); });
+        answer(known, {[known](Response response) { known->respond(std::move(response)); }});
     });
 }
 

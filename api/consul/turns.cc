@@ -4,9 +4,10 @@
 
 namespace gavel::api::consul {
 
-void Turns::take(Mailbox& mailbox, std::function<void(Turn)> then) {
-    line_->waiting.push_back(std::move(then));
-    go_on(mailbox, line_);
+void Turns::take(Mailbox& mailbox, Where where, std::function<void(Turn)> then) {
+    const auto& line = where == Where::aside ? aside_ : line_;
+    line->waiting.push_back(std::move(then));
+    go_on(mailbox, line);
 }
 
 void Turns::go_on(Mailbox& mailbox, const std::shared_ptr<Line>& line) {

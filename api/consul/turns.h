@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <deque>
 #include <functional>
 #include <memory>
@@ -14,7 +15,10 @@ class Turns {
 public:
     using Turn = std::shared_ptr<void>;  // The next one's comes when it goes.
 
-    void take(Mailbox& mailbox, std::function<void(Turn)> then);
+    // Those that found no room for their answers stand aside, so that they hold up nobody else.
+    enum class Where : std::uint8_t { in_line, aside };
+
+    void take(Mailbox& mailbox, Where where, std::function<void(Turn)> then);
 
 private:
     static constexpr std::size_t at_once = 4;
@@ -26,6 +30,7 @@ private:
     static void go_on(Mailbox& mailbox, const std::shared_ptr<Line>& line);
 
     std::shared_ptr<Line> line_ = std::make_shared<Line>();
+    std::shared_ptr<Line> aside_ = std::make_shared<Line>();
 };
 
 }  // namespace gavel::api::consul

@@ -122,7 +122,9 @@ bool Clients::deliver(std::vector<core::Turn::Answer> answers, const Machine& ma
     if (began < rests_until_) return reads_.empty();
     serve(large_reads_, machine, end);
     const auto ended = callbacks_.now();
-    rests_until_ = ended + std::min<std::chrono::nanoseconds>(2 * (ended - began), rest_max);
+    repaid_at_ = std::min(std::max(repaid_at_, began) + 3 * (ended - began), ended + rest_max);
+    // Only a tick ends a rest on a quiet member, so shorter ones are saved up.
+    if (repaid_at_ - ended >= reads_time) rests_until_ = repaid_at_;
     return reads_.empty() && (large_reads_.empty() || ended < rests_until_);
 }
 

@@ -96,6 +96,7 @@ private:
     Reads reads_;
     Reads large_reads_;
     std::chrono::steady_clock::time_point rests_until_{};  // From large reads.
+    std::chrono::steady_clock::time_point repaid_at_{};    // By then they took a third of the time.
     std::vector<std::weak_ptr<Sink>> sinks_;
 };
 

@@ -1,7 +1,9 @@
 """One state behind both APIs, and what Consul's API does when members fail."""
 import base64
+import contextlib
 import http.client
 import signal
+import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
@@ -185,6 +187,31 @@ def test_a_refused_query_gives_its_turn_back(run: Run) -> None:
             assert agent.call('PUT', f'kv/big/{number}', bytes(500_000))
         kept_alive = [http.client.HTTPConnection('127.0.0.1', agent.port, timeout=20) for _ in range(6)]
         assert [ask(each, 'GET', '/v1/kv/big/?recurse').status for each in kept_alive] == [400] * 6
+
+
+def test_queries_that_wait_for_room_hold_up_no_small_answer(run: Run) -> None:
+    with Agents(run) as cluster, ThreadPoolExecutor(16) as pool:
+        agent, hurry = cluster.agent(), threading.Event()
+        for number in range(24):
+            assert agent.call('PUT', f'kv/big/{number}', bytes(500_000))
+        agent.call('PUT', 'txn', [{'KV': {'Verb': 'set', 'Key': f'small/{n}'}} for n in range(64)])
+
+        def read_slowly() -> int:
+            with contextlib.closing(http.client.HTTPConnection('127.0.0.1', agent.port, timeout=90)) as connection:
+                connection.request('GET', '/v1/kv/big/?recurse')
+                answer = connection.getresponse()
+                while answer.read(32_000):
+                    hurry.wait(0.1)
+                return answer.status
+
+        readers = [pool.submit(read_slowly) for _ in range(16)]
+        await_that('no room is left', lambda: cluster.members[0].metric('gavel_http_answer_bytes') >= 128 << 20)
+
+        assert len(agent.call('GET', 'kv/small/?keys')) == 64
+
+        assert not any(reader.done() for reader in readers)
+        hurry.set()
+        assert [reader.result() for reader in readers] == [200] * 16
 
 
 def test_a_leader_that_stalls_ends_no_session(run: Run) -> None:

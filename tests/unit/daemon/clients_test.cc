@@ -194,6 +194,25 @@ TEST_F(ClientsTest, LeaveTheCoreTwoThirdsOfItsTimeBesideLargeReads) {
     EXPECT_THAT(told, ElementsAre("reader at 0", "next at 0"));
 }
 
+TEST_F(ClientsTest, SaveUpTheRestsOfLargeReadsThatAreQuick) {
+    using std::chrono::milliseconds;
+    int served = 0;
+    const auto quick = [&](const Machine*, std::optional<Failure>) {
+        now += milliseconds(1);
+        ++served;
+    };
+
+    for (int asked = 0; asked < 8; ++asked) {
+        const auto ticket = clients.await(Clients::LargeRead{quick, later});
+        clients.deliver({core::Turn::ReadReady{ticket, {}}}, machine, milliseconds(10));
+    }
+    EXPECT_EQ(served, 5);
+
+    now += milliseconds(10);
+    clients.deliver({}, machine, milliseconds(10));
+    EXPECT_EQ(served, 8);
+}
+
 TEST_F(ClientsTest, AreRefusedAtOnceWhenTooManyLargeReadsWait) {
     std::vector<core::Turn::Answer> ready;
     for (std::size_t i = 0; i <= Clients::large_reads_max; ++i) {
