@@ -17,6 +17,7 @@
 #include "api/server/response_head.h"
 #include "api/server/transport.h"
 #include "api/server/worker.h"
+#include "base/let_go.h"
 
 namespace gavel::api {
 namespace {
@@ -273,15 +274,14 @@ private:
 
     // Streams are many and long, and nothing more is asked on this connection.
     void let_go_of_request() {
-        request.target = {};
-        request.headers = {};
+        let_go_of(request.target);
+        let_go_of(request.headers);
         parameters = {};
         output_.give_back_room(true);
         filled_ = 0;
         if (reading_) return;
-        input_ = {};
+        let_go_of(input_);
         input_.resize(input_bytes_streaming);
-        input_.shrink_to_fit();
     }
 
     void read() {
@@ -579,8 +579,9 @@ private:
         services.metrics.bytes_out.fetch_add(count, std::memory_order_relaxed);
         output_.on_written();
         if (count > write_bytes_max) bound_unsent(stream_.socket(), 0);
-        if (closing_) return linger();
-        next_request();
+        if (!closing_) return next_request();
+        if (worker_->draining() && has_unsent_bytes(stream_.socket())) return linger_until_taken();
+        linger();
     }
 
     void flush() {
@@ -629,6 +630,10 @@ private:
     // The rest of the last answer may still be in the kernel, and the next request on its way.
     void end_idle() {
         if (!has_unsent_bytes(stream_.socket())) return close();
+        linger_until_taken();
+    }
+
+    void linger_until_taken() {
         linger();
         lingers_until_taken_ = true;
         deadline_ = steady_clock::time_point::max();  // The stop has a limit of its own.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string_view>
 #include <utility>
+#include "base/let_go.h"
 
 namespace gavel::api {
 namespace {

@@ -14,9 +14,6 @@
 // What a connection holds for its client until the client has taken it.
 namespace gavel::api {
 
-// An assignment would keep its memory.
-inline void let_go_of(std::string& text) { std::string().swap(text); }
-
 // One answer. A small body is copied behind the head; a large one is held, and counts.
 class AnswerOutput {
 public:

@@ -788,13 +788,16 @@ TEST(Server, FinishesWhatIsUnderWayWhenItStops) {
 }
 
 TEST(Server, LetsAnAnswerArriveWhenItStopsThoughTheNextRequestIsSentAhead) {
-    for (const std::size_t bytes : {200'000U, 1'000'000U}) {
+    // The stop itself answers a long poll.
+    for (const auto& [bytes, behind] : {std::pair{200'000U, std::string()},
+                                        {1'000'000U, ""},
+                                        {200'000U, get("/v1/watch?key=none&wait=50s")}}) {
         Running running({.linger_time = milliseconds(40)});
         running.gateway.put("large", std::string(bytes, 'v') + "end");
         auto idle = running.client();
         idle.ask(get("/livez"));
         auto reader = running.client();
-        reader.send(get("/v1/config/large"));
+        reader.send(get("/v1/config/large") + behind);
         reader.read_until("200 OK");
         const auto started = steady_clock::now();
         std::thread stopping([&] { running.server.stop(milliseconds(60'000)); });
@@ -805,7 +808,10 @@ TEST(Server, LetsAnAnswerArriveWhenItStopsThoughTheNextRequestIsSentAhead) {
 
         reader.send(get("/livez"));
 
-        EXPECT_TRUE(reader.read_to_end().ends_with("vend")) << bytes;
+        const std::string rest = reader.read_to_end();
+        EXPECT_TRUE(behind.empty() ? rest.ends_with("vend")
+                                   : rest.find("vendHTTP/1.1") != std::string::npos)
+            << bytes << behind;
         stopping.join();
         EXPECT_LT(steady_clock::now() - started, milliseconds(50'000)) << "it need not hang up";
     }
