@@ -200,6 +200,9 @@ void Versions::forget_first(Step& step, Record& record) {
     const Piece first = std::move(record.past.front());
     const Revision revision = first.turn->revision;
     record.past.erase(record.past.begin());
+    // Only the pieces count against the limit, and not the room that a busy key once needed.
+    if (record.past.size() * 4 <= record.past.capacity() && !record.past.empty())
+        record.past.shrink_to_fit();
     turns_.erase(first.turn);
     bytes_ -= footprint(*first.version);
     step.rows.erase(version_row(record.key, revision), first.hash);
@@ -316,6 +319,7 @@ void Versions::check_invariants() const {
         const Past& past = *one.past;
         invariant(find(one.key) == &past, "a past is found by its name");
         invariant(past.size() <= limits_.versions_per_key, "a past has no more than allowed");
+        invariant(past.capacity() <= 4 * past.size(), "a past holds little room to spare");
         for (const Piece& piece : past) {
             bytes += footprint(*piece.version);
             invariant(&piece.turn->record->past == &past &&

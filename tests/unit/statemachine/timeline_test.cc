@@ -219,6 +219,16 @@ TEST(Timeline, ForgetsTheOldestWhenThereIsTooMuch) {
     EXPECT_EQ(driver.machine().version_count(), 0U) << "one that is larger than all leaves none";
 }
 
+TEST(Timeline, GivesBackTheRoomOfAKeyThatWasBusy) {
+    Driver driver({.version_bytes = 40 * 600});
+    for (int i = 0; i < 40; ++i) driver.put("busy", "v");
+
+    // The driver checks the room of each past after each command.
+    for (int i = 0; i < 60; ++i) driver.put("other", "v");
+
+    EXPECT_EQ(at(driver.machine(), "busy", 39), "410 from 40");
+}
+
 // A member that has loaded its state knows no other order.
 TEST(Timeline, ForgetsWhatOneCommandReplacedInTheOrderOfTheNames) {
     Driver driver({.version_bytes = 2 * 600});
