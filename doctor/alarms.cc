@@ -41,6 +41,8 @@ std::string advice_on_alarm(const std::string& alarm) {
     // A member that cannot write does not execute a delete either.
     if (is_of_full_volume(alarm))
         return "Remove other files or enlarge the volume. Then delete keys (gavel rm -r FOLDER).";
+    if (alarm.starts_with("the volume of the data directory lacks"))
+        return "Remove other files or enlarge the volume; df and df -i show what is lacking.";
     if (alarm.starts_with("the volume of the data directory"))
         return "Delete keys (gavel rm -r FOLDER), remove other files or enlarge the volume.";
     if (is_of_removed_file(alarm)) {

@@ -1,5 +1,6 @@
 #include "persistence/room_wait.h"
 
+#include <algorithm>
 #include <chrono>
 #include <optional>
 #include <thread>
@@ -26,6 +27,7 @@ bool RoomWait::run_within(std::chrono::steady_clock::duration patience,
                           const std::function<void()>& write) {
     using Clock = std::chrono::steady_clock;
     constexpr std::chrono::milliseconds pause{100};
+    constexpr Clock::duration longest_pause = std::chrono::seconds(5);
     for (std::optional<Clock::time_point> waits_since;;) {
         const auto began = Clock::now();
         const bool is_written = found_room(write);
@@ -37,8 +39,10 @@ bool RoomWait::run_within(std::chrono::steady_clock::duration patience,
             waits_since = Clock::now();
             ++waiting_;
         }
-        // A large transaction that is tried in vain takes a fifth of a processor at most.
-        const auto again_at = Clock::now() + pause + 4 * (Clock::now() - began);
+        // A large transaction that is tried in vain takes a fifth of a processor. But room that is
+        // back must be found soon.
+        const auto again_at =
+            Clock::now() + std::min(pause + 4 * (Clock::now() - began), longest_pause);
         while (allowed_ && Clock::now() < again_at) std::this_thread::sleep_for(pause);
     }
 }

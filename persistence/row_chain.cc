@@ -168,16 +168,17 @@ void RowChain::add(std::shared_ptr<const RowFile> file) {
 }
 
 // Leftovers go first, or one of them could take the place of a file that goes.
-void RowChain::cut_back(std::size_t count) {
-    sweep();
-    for (; !beyond_damage_.empty(); beyond_damage_.pop_back())
-        folder_.remove(beyond_damage_.back().file_name());
-    const std::lock_guard guard(mutex_);
-    for (; files_.size() > count; files_.pop_back()) {
-        folder_.remove(files_.back()->commits().file_name());
-        bytes_ -= files_.back()->bytes();
+void RowChain::cut_back(std::size_t count, Cut cut) {
+    if (cut == Cut::on_disk) {
+        sweep();
+        for (; !beyond_damage_.empty(); beyond_damage_.pop_back())
+            folder_.remove(beyond_damage_.back().file_name());
+        for (std::size_t at = files_.size(); at > count; --at)
+            folder_.remove(files_[at - 1]->commits().file_name());
+        folder_.sync();
     }
-    folder_.sync();
+    const std::lock_guard guard(mutex_);
+    for (; files_.size() > count; files_.pop_back()) bytes_ -= files_.back()->bytes();
     damage_.reset();
 }
 

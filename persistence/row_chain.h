@@ -31,8 +31,9 @@ public:
     void add(std::shared_ptr<const RowFile> file);
     // A merge in place has written that note.
     void advance(const MergeNote& note);
+    enum class Cut : std::uint8_t { on_disk, in_memory };
     // Removes all files but the oldest `count`.
-    void cut_back(std::size_t count);
+    void cut_back(std::size_t count, Cut cut);
 
     // Files and blocks that are of no use any more. Freeing many takes long, so only sweep() does
     // it.

@@ -108,7 +108,7 @@ std::shared_ptr<const RowFile> RowFile::open(const RowFolder& folder, const Seal
     return file;
 }
 
-std::shared_ptr<const RowFile> RowFile::create_part(const RowFolder& folder, Commits commits,
+std::shared_ptr<const RowFile> RowFile::create_part(RowFolder& folder, Commits commits,
                                                     FileEnding ending) {
     auto part = std::make_shared<RowFile>();
     part->name_ = commits.file_name().append(part_ending);

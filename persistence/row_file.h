@@ -72,7 +72,7 @@ public:
                                                Commits commits);
 
     // The file that a merge in place writes. Its index stands in the merge's note until its end.
-    static std::shared_ptr<const RowFile> create_part(const RowFolder& folder, Commits commits,
+    static std::shared_ptr<const RowFile> create_part(RowFolder& folder, Commits commits,
                                                       FileEnding ending);
     static std::shared_ptr<const RowFile> open_part(const RowFolder& folder, Commits commits,
                                                     std::uint64_t bytes, std::string_view index);

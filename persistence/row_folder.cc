@@ -17,6 +17,7 @@ namespace {
 constexpr const char* reserve_name = "reserve";
 constexpr std::uint64_t wanted_at_first_bytes = 256U << 20U;
 constexpr std::uint64_t left_to_the_log_bytes = 16U << 20U;
+constexpr std::uint64_t given_for_a_name_bytes = 64U << 10U;
 
 // Connections may have taken the descriptors. Those that are too many end soon.
 Descriptor open_patiently(int folder, const char* name, int flags) {
@@ -64,17 +65,23 @@ Descriptor RowFolder::open_to_write(const std::string& name) const {
     return file;
 }
 
-Descriptor RowFolder::create(const std::string& name) const {
-    Descriptor file = open_patiently(folder_.get(), name.c_str(), O_RDWR | O_CREAT | O_TRUNC);
-    if (file.get() < 0 && errno == ENOENT) file = Descriptor(::memfd_create("rows", MFD_CLOEXEC));
-    if (file.get() < 0) throw DiskError{"make a file of rows", errno};
-    return file;
+// XFS wants free blocks even for an empty file.
+Descriptor RowFolder::create(const std::string& name) {
+    for (;;) {
+        Descriptor file = open_patiently(folder_.get(), name.c_str(), O_RDWR | O_CREAT | O_TRUNC);
+        if (file.get() < 0 && errno == ENOENT)
+            file = Descriptor(::memfd_create("rows", MFD_CLOEXEC));
+        if (file.get() >= 0) return file;
+        give_or_throw("make a file of rows", errno, given_for_a_name_bytes);
+    }
 }
 
-bool RowFolder::rename(const std::string& from, const std::string& to) const {
-    if (::renameat(folder_.get(), from.c_str(), folder_.get(), to.c_str()) == 0) return true;
-    if (errno != ENOENT) throw DiskError{"name a file of rows", errno};
-    return false;
+bool RowFolder::rename(const std::string& from, const std::string& to) {
+    while (::renameat(folder_.get(), from.c_str(), folder_.get(), to.c_str()) != 0) {
+        if (errno == ENOENT) return false;
+        give_or_throw("name a file of rows", errno, given_for_a_name_bytes);
+    }
+    return true;
 }
 
 std::uint64_t RowFolder::remove(const std::string& name) const noexcept {
@@ -106,7 +113,7 @@ void RowFolder::show_what_is_free() const {
 
 void RowFolder::write(const Descriptor& file, std::string_view bytes, std::uint64_t at) {
     // The last free blocks are the log's.
-    if (free_bytes() < reserved_bytes_ + bytes.size()) give(bytes.size());
+    if (!gives_in_vain() && free_bytes() < reserved_bytes_ + bytes.size()) give(bytes.size());
     const std::uint64_t all = bytes.size();
     while (!bytes.empty()) {
         const ssize_t written =
@@ -114,13 +121,22 @@ void RowFolder::write(const Descriptor& file, std::string_view bytes, std::uint6
         if (written > 0) {
             bytes.remove_prefix(static_cast<std::size_t>(written));
             at += static_cast<std::uint64_t>(written);
-            continue;
+        } else if (const int code = written == 0 ? ENOSPC : errno; code != EINTR) {
+            give_or_throw("write a file of rows", code, bytes.size());
         }
-        const DiskError error{"write a file of rows", written == 0 ? ENOSPC : errno};
-        if (error.code != EINTR && !(error.is_for_want_of_room() && give(bytes.size())))
-            throw DiskError(error);
     }
+    given_in_vain_ = 0;
     draft_bytes_ += all;
+}
+
+// A call has failed. The gifts double, for each failure may wait for the volume's journal.
+void RowFolder::give_or_throw(const char* what, int code, std::uint64_t bytes) {
+    const DiskError error{what, code};
+    if (!error.is_for_want_of_room() || gives_in_vain()) throw DiskError(error);
+    const std::uint64_t so_far = given_in_vain_;
+    const std::uint64_t gift = std::max(bytes, std::min(so_far, given_in_vain_max - so_far));
+    if (!give(gift)) throw DiskError(error);
+    given_in_vain_ += gift;
 }
 
 void RowFolder::keep_reserve(std::uint64_t bytes, std::uint64_t bytes_max) {

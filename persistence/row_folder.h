@@ -39,9 +39,9 @@ public:
     Descriptor open(const std::string& name) const;
     Descriptor open_to_write(const std::string& name) const;  // None: somebody has removed it.
     // Where somebody has removed the folder, the file is in memory: a backup can still be taken.
-    Descriptor create(const std::string& name) const;
+    Descriptor create(const std::string& name);
     // False: somebody has removed the file.
-    bool rename(const std::string& from, const std::string& to) const;
+    bool rename(const std::string& from, const std::string& to);
     // Gives the file's bytes. One that stays only takes room, and the next start tries again.
     std::uint64_t remove(const std::string& name) const noexcept;
     // Frees the blocks before that offset. False: it failed.
@@ -65,13 +65,20 @@ public:
     // rest.
     std::uint64_t refill_reserve(std::uint64_t freed_bytes);
 
+    // Its last gifts have helped no write. They may go to root's share of ext4, or inodes are
+    // lacking.
+    bool gives_in_vain() const { return given_in_vain_ >= given_in_vain_max; }
+
     // Of the reserve and the volume.
     Space::OfFile space() const;
     std::uint64_t device() const;
     bool is_removed() const { return has_no_name(folder_.get()); }
 
 private:
+    static constexpr std::uint64_t given_in_vain_max = 4U << 20U;
+
     std::uint64_t free_bytes() const;
+    void give_or_throw(const char* what, int code, std::uint64_t bytes);
     bool give(std::uint64_t bytes);
     bool cut_reserve(std::uint64_t bytes);
     void grow_reserve(std::uint64_t bytes);
@@ -85,7 +92,8 @@ private:
     std::uint64_t wanted_bytes_ = 0;
     // When it first gave some since the last refill. The log may need some of it again.
     std::uint64_t free_before_giving_ = 0;
-    bool has_given_ = false;  // Since the last refill.
+    bool has_given_ = false;                        // Since the last refill.
+    std::atomic<std::uint64_t> given_in_vain_ = 0;  // After failures, since the last write.
     std::atomic<std::uint64_t> draft_bytes_ = 0;
 };
 

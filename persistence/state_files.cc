@@ -90,7 +90,8 @@ std::unique_ptr<StateReader> StateFiles::snapshot() const {
     return files.empty() ? nullptr : reader_of(std::move(files), of_snapshots_);
 }
 
-bool StateFiles::go_back(statemachine::Revision log_oldest, statemachine::Revision log_last) {
+bool StateFiles::go_back(statemachine::Revision log_oldest, statemachine::Revision log_last,
+                         RowChain::Cut cut) {
     std::size_t count = 0;
     {
         const RowFiles files = chain_.files();
@@ -102,7 +103,7 @@ bool StateFiles::go_back(statemachine::Revision log_oldest, statemachine::Revisi
             return false;
         }
     }
-    chain_.cut_back(count);
+    chain_.cut_back(count, cut);
     return true;
 }
 

@@ -44,7 +44,8 @@ public:
     // A step of a merge in place, due or not. No other merge may be under way. False: it failed.
     bool merge_in_place(const Between& between);
     // As StateStore::go_back().
-    bool go_back(statemachine::Revision log_oldest, statemachine::Revision log_last);
+    bool go_back(statemachine::Revision log_oldest, statemachine::Revision log_last,
+                 RowChain::Cut cut);
 
     // From any thread.
     const RowChain& chain() const { return chain_; }

@@ -60,6 +60,7 @@ struct StateStore::Impl {
     Clock::time_point no_move_before{};
     Clock::time_point no_tidying_before{};  // The last try found no room.
     bool has_told_of_room = false;
+    RowChain::Cut cut = RowChain::Cut::on_disk;
     std::atomic<std::uint64_t> freeing_bytes =
         0;  // Of the tables, until the volume shows them as free.
     // The writer changes these two under the lock. They go once the rows are in files.
@@ -90,6 +91,7 @@ void StateStore::Impl::note_mark() {
 
 Result<StateStore, StorageError> StateStore::open_to_read(const std::filesystem::path& folder) {
     auto impl = std::make_unique<Impl>(plain(folder) / state_folder);
+    impl->cut = RowChain::Cut::in_memory;
     auto tables = StateTables::open_to_read(impl->place, impl->room_wait);
     if (!tables) return tables.error();
     if (auto error = impl->take(std::move(*tables), 0)) return *error;
@@ -257,7 +259,7 @@ void StateStore::Impl::close_tables() {
 
 bool StateStore::go_back(statemachine::Revision log_oldest, statemachine::Revision log_last) {
     try {
-        return is_in_files() && impl_->files->go_back(log_oldest, log_last);
+        return is_in_files() && impl_->files->go_back(log_oldest, log_last, impl_->cut);
     } catch (const DiskError&) {
         return false;
     }
@@ -320,6 +322,10 @@ std::uint64_t StateStore::bytes_held() const {
 }
 
 bool StateStore::bars_snapshots() const { return impl_->files->bars_snapshots(); }
+
+bool StateStore::cannot_use_its_reserve() const {
+    return is_in_files() && impl_->files->folder().gives_in_vain();
+}
 
 std::shared_ptr<VolumeFile> StateStore::Impl::file_of_tables() const {
     const std::lock_guard guard(mutex);

@@ -72,7 +72,8 @@ public:
     Result<std::optional<statemachine::Globals>, StorageError> load_ready(
         const TakeReady& take) const;
     // After a load() that failed: removes a damaged file and those behind it, if a log with these
-    // first and last slots holds their commands. False: nothing has changed.
+    // first and last slots holds their commands. False: nothing has changed. A store that is only
+    // read leaves them on the disk.
     bool go_back(statemachine::Revision log_oldest, statemachine::Revision log_last);
 
     // Takes the pages that load() has read of a large state out of this process's memory.
@@ -98,6 +99,8 @@ public:
     std::uint64_t bytes_held() const;
     // Writes need room that stale rows can give only without snapshots.
     bool bars_snapshots() const;
+    // The volume refuses writes, whatever the reserve frees.
+    bool cannot_use_its_reserve() const;
 
     // These two may take as long as the disk does, and belong to one other thread.
     Space::OfState look() const;

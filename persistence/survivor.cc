@@ -72,6 +72,13 @@ Result<LogRemains, StorageError> open_log(const fs::path& folder) {
     }
 }
 
+Slot last_slot_of(const LogRemains& log) {
+    paxos::Durable journal;
+    for (const auto& record : log.unsettled) replay(record, journal);
+    const Slot last = std::max(log.tables.last(), log.marks.cut);
+    return journal.log.empty() ? last : std::max(last, journal.log.rbegin()->first);
+}
+
 // `above`: what stands beyond `applied`, with all of the journal, which outranks the tables.
 std::map<Slot, std::uint64_t> chosen_in(const LogTables& tables, const paxos::Durable& above,
                                         Slot applied) {
@@ -120,6 +127,10 @@ Result<Survivor, StorageError> Survivor::open(const fs::path& given) {
             in(folder, {"the state belongs to another member than the log beside it: to '" +
                         impl->state->owner().name +
                         "'; put it beside its own log, or into a directory by itself"});
+    }
+    // As a start would, before a damaged file.
+    if (impl->log && impl->state) {
+        impl->state->go_back(impl->log->marks.cut.next().number, last_slot_of(*impl->log).number);
     }
     return Survivor(std::move(impl));
 }

@@ -129,9 +129,17 @@ private:
     bool writer_may_rest();
 
     // Room on the disk.
-    enum class VolumeIs : std::uint8_t { roomy, filling, short_of_room, full, without_a_file };
+    enum class VolumeIs : std::uint8_t {
+        roomy,
+        filling,
+        short_of_room,
+        full_for_the_state,
+        full,
+        without_a_file
+    };
     static const char* words_for(VolumeIs volume);
     VolumeIs judge_volume() const;
+    bool goes_on_in_its_log() const;
     void watch_volume();
     std::uint64_t growth_to_commit() const;  // Of the state's file, in bytes, about.
     bool cannot_write() const { return volume_ >= VolumeIs::full; }

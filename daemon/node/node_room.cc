@@ -11,6 +11,7 @@ namespace gavel::daemon {
 namespace {
 
 constexpr std::chrono::milliseconds volume_interval{100};
+constexpr std::uint64_t unwritten_weight_max = 8 * StateRhythm::weight_max;
 constexpr std::uint64_t few_key_bytes = 2ULL << 20;
 constexpr std::uint64_t history_bytes_on_disk = 3 * statemachine::Limits{}.history_bytes;
 
@@ -22,6 +23,9 @@ const char* Node::Impl::words_for(VolumeIs volume) {
             return "the volume of the data directory is filling up";
         case VolumeIs::short_of_room:
             return "the volume of the data directory has no room for a larger state";
+        case VolumeIs::full_for_the_state:
+            return "the volume of the data directory lacks blocks or inodes for the state: this "
+                   "member serves until its log is full";
         case VolumeIs::full:
             return "the volume of the data directory is full: this member waits for room";
         case VolumeIs::without_a_file:
@@ -36,9 +40,20 @@ Node::Impl::VolumeIs Node::Impl::judge_volume() const {
     const Room& room = disk_.room();
     // The process goes on, for it may have the last copy of the state: a backup can still be taken.
     if (room.space.lost_a_file) return VolumeIs::without_a_file;
-    if (disk_.waits_for_room() || Clock::now() < full_until_) return VolumeIs::full;
+    if (Clock::now() < full_until_) return VolumeIs::full;
+    if (disk_.waits_for_room())
+        return goes_on_in_its_log() ? VolumeIs::full_for_the_state : VolumeIs::full;
     if (room.is_short() || misses_a_snapshot()) return VolumeIs::short_of_room;
     return room.is_filling() || Clock::now() < filling_until_ ? VolumeIs::filling : VolumeIs::roomy;
+}
+
+// The state's reserve has to be freed before it is used, which some volumes defeat. The log's lies
+// in its own file. Once room is back, the commit still takes a moment.
+bool Node::Impl::goes_on_in_its_log() const {
+    if (!disk_.state().cannot_use_its_reserve() && volume_ != VolumeIs::full_for_the_state)
+        return false;
+    return core_ && core_->dirty_weight() <= unwritten_weight_max &&
+           !disk_.log().room_wait().is_waiting() && !disk_.log_is_nearly_full();
 }
 
 // It takes no values, and the others go on, or may without its knowing.
@@ -94,8 +109,9 @@ bool Node::Impl::lacks_room() const {
     if (cannot_write()) return true;
     if (!core_) return false;
     // Behind a slow disk neither the next commit nor the next start may grow without end.
-    const bool is_much = core_->dirty_bytes() > disk_.room().for_a_commit() ||
-                         core_->dirty_weight() > 8 * StateRhythm::weight_max;
+    const bool is_much = core_->dirty_weight() > unwritten_weight_max ||
+                         (core_->dirty_bytes() > disk_.room().for_a_commit() &&
+                          volume_ != VolumeIs::full_for_the_state);
     if (is_much && !disk_.state_is_idle()) return true;
     if (!disk_.log_is_nearly_full()) return false;
     const std::uint64_t durable = disk_.durable_applied();
@@ -120,7 +136,8 @@ void Node::Impl::tell_room() {
     // What is on its way comes and goes with each commit; the alarm should not.
     if (to_be.is_filling()) filling_until_ = Clock::now() + std::chrono::seconds(3);
     using enum core::VolumeState;
-    const bool is_short = to_be.is_short() || misses_a_snapshot();
+    const bool is_short =
+        to_be.is_short() || misses_a_snapshot() || volume_ == VolumeIs::full_for_the_state;
     core_->on_volume(stands_still() ? unwritable : is_short ? short_of_room : roomy);
     // The rest of the map is for pages that a commit writes anew before those they replace are
     // free, and for a snapshot beside the state that it takes the place of.

@@ -98,6 +98,9 @@ def test_a_start_goes_back_before_a_damaged_file_while_the_log_reaches_there(run
             cluster.write(f'k{number}')
             assert member.stop() == 0
             name = flip_a_bit(run, member, -1)
+            files = member.row_files()
+            assert cluster.recover([member.directory])[1]['directories'][0]['can_start']
+            assert member.row_files() == files
 
             cluster.start()
 
@@ -229,3 +232,26 @@ def test_an_installation_that_is_cut_short_is_begun_anew(run: Run) -> None:
 
         cluster.expect_whole()
         assert away.metric('gavel_snapshots_installed_total') >= 1
+
+
+def test_members_go_on_in_their_logs_when_freed_blocks_go_to_root(run: Run) -> None:
+    with Cluster(run, options=['--log-map-size=16MiB'], seam=True) as cluster:
+        cluster.start()
+        for member in cluster.members:
+            await_files(member)
+            (member.seam.folder / 'rows-full').touch()
+        cluster.write('first')
+        await_that('all say so', lambda: all(each.has_alarm('lacks blocks') for each in cluster.members))
+
+        assert all(cluster.put(f'k{number}').ok for number in range(50))
+        for member in cluster.members:
+            assert (member.directory / 'state/reserve').stat().st_blocks * 512 > 56 * MIB
+        assert not all(cluster.put(f'large{number}', MIB).ok for number in range(40))
+        assert any(each.has_alarm('waits for room') for each in cluster.members)
+
+        for member in cluster.members:
+            (member.seam.folder / 'rows-full').unlink()
+        cluster.write('last')
+        cluster.lose_power()
+        cluster.start()
+        cluster.expect_whole()

@@ -11,6 +11,7 @@
 //   fault         "N HOW TEXT": the Nth call with TEXT in "call:PATH" fails; then it is `fired`.
 //                 `stall` holds all calls while the file is there, and `stall-alone` only that one
 //   full          while it is there, no write finds room
+//   rows-full     the same for files of rows alone, whose blocks are not reserved in place
 //   cached        while it is there, a write that bypasses the cache is refused
 // It takes a removal and a hole for durable at once, and a truncation at the file's next sync.
 
@@ -110,6 +111,8 @@ ssize_t write_parts(int file, const iovec* parts, int count, off_t at) {
     }
     const bool is_synchronous = (::fcntl(file, F_GETFL) & O_DSYNC) != 0;
     if (!is_synchronous && fs::exists(kept("full"))) return failure("enospc");
+    if (name.find(".rows") != std::string::npos && fs::exists(kept("rows-full")))
+        return failure("enospc");
     const std::string how = fate_of("write:" + name);
     // A disk writes a sector whole or not at all.
     const iovec half{parts->iov_base, parts->iov_len / 1'024 * 512};

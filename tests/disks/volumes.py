@@ -1,4 +1,5 @@
 """Small file systems fill up and are freed. No member ends."""
+import os
 import subprocess
 import time
 
@@ -231,4 +232,22 @@ def test_members_that_can_write_nothing_wait_and_heed_a_stop(run: Run) -> None:
         for member in cluster.members[1:]:
             member.seam.set_full(False)
 
+        cluster.expect_whole()
+
+
+def test_a_member_without_inodes_goes_on_in_its_log(run: Run) -> None:
+    with Cluster(run, 1, volume_mib=512) as cluster:
+        member, = cluster.members
+        cluster.start()
+        await_that('it has a reserve', (member.directory / 'state/reserve').exists)
+        inodes = os.statvfs(member.volume)
+        remount = ['mount', '--options-mode=ignore', str(member.volume), '-o']
+        subprocess.run([*remount, f'remount,nr_inodes={inodes.f_files - inodes.f_ffree}'], check=True)
+
+        cluster.write('k')
+        await_that('it says so', lambda: member.has_alarm('inodes'))
+
+        assert cluster.put('meanwhile').ok and 'waits for room' not in member.log()
+        subprocess.run([*remount, f'remount,nr_inodes={inodes.f_files}'], check=True)
+        await_that('the state is written', lambda: not member.has_alarm('inodes'))
         cluster.expect_whole()
