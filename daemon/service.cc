@@ -264,11 +264,16 @@ End wait_for_the_end(const Options& options, const Node& node, const ReadOptions
     };
     for (;;) {
         const bool has_chores = wires.has_tls() || may_be_late();
-        const int signal = sigtimedwait(&set, nullptr, has_chores ? &pause : nullptr);
+        siginfo_t sender{};
+        const int signal = sigtimedwait(&set, &sender, has_chores ? &pause : nullptr);
         if (signal < 0) {
             if (wires.has_tls()) wires.tend();
             if (may_be_late() && founder.has_missed_the_founding() && may_be_late())
                 return End::missed_the_founding;
+            continue;
+        }
+        if (signal == removed_signal && sender.si_pid != ::getpid()) {
+            log::warning("SIGUSR1 is ignored; SIGHUP reloads, and SIGTERM stops");
             continue;
         }
         if (signal == SIGHUP) {

@@ -176,6 +176,14 @@ def test_a_reload_names_what_it_does_not_take_over(run: Run) -> None:
         assert member.log().count('needs a restart') == 1 and 'log_level=debug' in member.log()
 
 
+def test_a_signal_from_outside_passes_for_no_removal(run: Run) -> None:
+    with Cluster(run, 1) as cluster:
+        cluster.start()
+        cluster.members[0].send(signal.SIGUSR1)
+        await_that('it says so', lambda: 'SIGUSR1 is ignored' in cluster.members[0].log())
+        assert cluster.put('k').ok
+
+
 def test_a_refused_environment_spoils_no_later_reload(run: Run) -> None:
     with Cluster(run, 1) as cluster:
         member, runtime = cluster.members[0], cluster.folder / 'gavel'
