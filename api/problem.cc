@@ -279,7 +279,7 @@ Problem refused(const statemachine::RollBackRefused& outcome) {
     }
     return {Code::rollback_too_large,
             "it would put back more than 4 MiB: each changed key counts with its value, name, "
-            "author, reason and 128 bytes"};
+            "content type, author, reason and 128 bytes"};
 }
 
 Problem limit(statemachine::LimitReached::What what) {
