@@ -238,13 +238,13 @@ std::optional<statemachine::DurationMs> Core::renew(statemachine::SessionId id) 
 // leads: otherwise a new leader may have let the session lapse already.
 void Core::on(paxos::MemberId from, const proto::KeepAlive& keep_alive) {
     const Confirming confirming{from, keep_alive.number, keep_alive.session, keep_alive.caller};
+    // Its answer may wait for commands that a slow disk holds up. A later end is always safe.
+    if (leader_started_ && !machine_.denial_of_keep_alive(confirming.caller, confirming.session)) {
+        renew(confirming.session);
+    }
     if (!leader_started_ || confirming_.size() >= config_.limits.keep_alives) {
         answer_keep_alive(confirming, {.verdict = proto::KeepAliveAnswer::Verdict::not_leader});
         return;
-    }
-    // Its answer may wait for commands that a slow disk holds up. More time harms nobody.
-    if (!machine_.denial_of_keep_alive(confirming.caller, confirming.session)) {
-        renew(confirming.session);
     }
     const std::uint64_t id = next_read_id();
     confirming_.emplace(id, confirming);

@@ -40,7 +40,7 @@ TEST(StalledDisks, TakeNoTimeFromASessionThatBeginsWithItsGrant) {
 TEST(StalledDisks, EndNoSessionWhoseKeepAlivesArrive) {
     using Kind = paxos::LearnerMode::Kind;
     for (const auto mode : {paxos::LearnerMode{}, {Kind::broadcast}, {Kind::set, 2}}) {
-        CoreCluster cluster(3, mode);
+        CoreCluster cluster(3, mode, {.keep_alives = 6});  // Their repeats fill that.
         const auto leader = cluster.leader();
         const auto kept = cluster.open_session(leader, 1'000);
         const auto abandoned = cluster.open_session(leader, 1'000);
