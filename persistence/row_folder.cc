@@ -132,8 +132,13 @@ void RowFolder::write(const Descriptor& file, std::string_view bytes, std::uint6
 // A call has failed. The gifts double, for each failure may wait for the volume's journal.
 void RowFolder::give_or_throw(const char* what, int code, std::uint64_t bytes) {
     const DiskError error{what, code};
-    if (!error.is_for_want_of_room() || gives_in_vain()) throw DiskError(error);
-    const std::uint64_t so_far = given_in_vain_;
+    // What has defeated them may be over, though the volume is still full.
+    constexpr std::chrono::seconds again_after{30};
+    const auto now = std::chrono::steady_clock::now();
+    if (!error.is_for_want_of_room() || (gives_in_vain() && now - given_at_ < again_after))
+        throw DiskError(error);
+    given_at_ = now;
+    const std::uint64_t so_far = std::min(given_in_vain_.load(), given_in_vain_max);
     const std::uint64_t gift = std::max(bytes, std::min(so_far, given_in_vain_max - so_far));
     if (!give(gift)) throw DiskError(error);
     given_in_vain_ += gift;

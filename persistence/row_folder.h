@@ -1,6 +1,7 @@
 #pragma once
 
 #include <atomic>
+#include <chrono>
 #include <cstdint>
 #include <filesystem>
 #include <mutex>
@@ -92,8 +93,9 @@ private:
     std::uint64_t wanted_bytes_ = 0;
     // When it first gave some since the last refill. The log may need some of it again.
     std::uint64_t free_before_giving_ = 0;
-    bool has_given_ = false;                        // Since the last refill.
-    std::atomic<std::uint64_t> given_in_vain_ = 0;  // After failures, since the last write.
+    bool has_given_ = false;                            // Since the last refill.
+    std::atomic<std::uint64_t> given_in_vain_ = 0;      // After failures, since the last write.
+    std::chrono::steady_clock::time_point given_at_{};  // The latest of those gifts.
     std::atomic<std::uint64_t> draft_bytes_ = 0;
 };
 

@@ -111,6 +111,7 @@ struct Survivor::Impl {
     Result<LogRemains, StorageError> log;
     Result<StateStore, StorageError> state;
     Identity identity{};
+    bool has_gone_back{};
 };
 
 Result<Survivor, StorageError> Survivor::open(const fs::path& given) {
@@ -130,7 +131,8 @@ Result<Survivor, StorageError> Survivor::open(const fs::path& given) {
     }
     // As a start would, before a damaged file.
     if (impl->log && impl->state) {
-        impl->state->go_back(impl->log->marks.cut.next().number, last_slot_of(*impl->log).number);
+        impl->has_gone_back = impl->state->go_back(impl->log->marks.cut.next().number,
+                                                   last_slot_of(*impl->log).number);
     }
     return Survivor(std::move(impl));
 }
@@ -141,6 +143,7 @@ Survivor::Survivor(Survivor&&) noexcept = default;
 Survivor& Survivor::operator=(Survivor&&) noexcept = default;
 
 const Identity& Survivor::identity() const { return impl_->identity; }
+bool Survivor::has_gone_back() const { return impl_->has_gone_back; }
 
 std::uint64_t Survivor::state_map_bytes() const {
     return impl_->state ? impl_->state->map_bytes() : 0;
@@ -148,7 +151,7 @@ std::uint64_t Survivor::state_map_bytes() const {
 
 Result<Survivor::State, StorageError> Survivor::load_state(
     const std::function<void(statemachine::Row)>& row) const {
-    const auto& [lock, folder, log, store, identity] = *impl_;
+    const auto& [lock, folder, log, store, identity, has_gone_back] = *impl_;
     State state;
     if (store) {
         auto globals = store->load(row);

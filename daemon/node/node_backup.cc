@@ -37,9 +37,10 @@ private:
 void Node::Impl::backup(statemachine::Revision least, std::chrono::milliseconds timeout,
                         std::function<void(api::BackupResult)> done) {
     if (!core_ || lacks_state()) return done(api::Failure{unavailable()});
+    const bool is_full = volume_ == VolumeIs::full || volume_ == VolumeIs::full_for_the_state;
     // Of a state from nothing there is no copy.
     waiting_backups_.push_back({.least = std::max<statemachine::Revision>(least, 1),
-                                .wished = volume_ == VolumeIs::full ? 0 : globals().applied,
+                                .wished = is_full ? 0 : globals().applied,
                                 .wished_until = Clock::now() + timeout / 2,
                                 .deadline = Clock::now() + timeout,
                                 .done = std::move(done)});

@@ -65,6 +65,8 @@ std::string state_text(const Witness& witness) {
     std::string text =
         line("state", "slot " + std::to_string(witness.applied().number) + ", hash " +
                           hex(witness.hash) + ", last command of " + time_of(witness.globals));
+    if (witness.survivor && witness.survivor->has_gone_back())
+        text += line("damaged", "a newer file of the state; the log stands in for it");
     if (witness.globals.founded_at != 0) {
         text += line("founded", api::format_time(witness.globals.founded_at));
     }
@@ -225,6 +227,7 @@ json part_json(const Witness& witness) {
                  {"name", witness.identity.name},
                  {"cluster_id", witness.identity.cluster_id},
                  {"alpha", witness.identity.alpha}});
+    if (witness.survivor && witness.survivor->has_gone_back()) told["state_went_back"] = true;
     if (!witness.contradiction.empty()) told["contradiction"] = witness.contradiction;
     if (witness.globals.founded_at != 0) {
         told["founded"] = api::format_time(witness.globals.founded_at);

@@ -99,7 +99,8 @@ def test_a_start_goes_back_before_a_damaged_file_while_the_log_reaches_there(run
             assert member.stop() == 0
             name = flip_a_bit(run, member, -1)
             files = member.row_files()
-            assert cluster.recover([member.directory])[1]['directories'][0]['can_start']
+            told = cluster.recover([member.directory])[1]['directories'][0]
+            assert told['can_start'] and told['state_went_back']
             assert member.row_files() == files
 
             cluster.start()
@@ -243,11 +244,13 @@ def test_members_go_on_in_their_logs_when_freed_blocks_go_to_root(run: Run) -> N
         cluster.write('first')
         await_that('all say so', lambda: all(each.has_alarm('lacks blocks') for each in cluster.members))
 
-        assert all(cluster.put(f'k{number}').ok for number in range(50))
+        for number in range(50):
+            cluster.write(f'k{number}')
         for member in cluster.members:
+            assert 'waits for room' not in member.log()
             assert (member.directory / 'state/reserve').stat().st_blocks * 512 > 56 * MIB
         assert not all(cluster.put(f'large{number}', MIB).ok for number in range(40))
-        assert any(each.has_alarm('waits for room') for each in cluster.members)
+        await_that('one waits', lambda: any(each.has_alarm('waits for room') for each in cluster.members))
 
         for member in cluster.members:
             (member.seam.folder / 'rows-full').unlink()

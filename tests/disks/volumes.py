@@ -248,6 +248,7 @@ def test_a_member_without_inodes_goes_on_in_its_log(run: Run) -> None:
         await_that('it says so', lambda: member.has_alarm('inodes'))
 
         assert cluster.put('meanwhile').ok and 'waits for room' not in member.log()
+        await_that('only the reserve has blocks', member.shrink_volume)
         subprocess.run([*remount, f'remount,nr_inodes={inodes.f_files}'], check=True)
-        await_that('the state is written', lambda: not member.has_alarm('inodes'))
+        await_that('the state is written', lambda: not member.has_alarm('inodes'), 120)
         cluster.expect_whole()
