@@ -197,7 +197,8 @@ def test_queries_that_wait_for_room_hold_up_no_small_answer(run: Run) -> None:
         agent.call('PUT', 'txn', [{'KV': {'Verb': 'set', 'Key': f'small/{n}'}} for n in range(64)])
 
         def read_slowly() -> int:
-            with contextlib.closing(http.client.HTTPConnection('127.0.0.1', agent.port, timeout=90)) as connection:
+            connection = http.client.HTTPConnection('127.0.0.1', agent.port, timeout=90)
+            with contextlib.closing(connection):
                 connection.request('GET', '/v1/kv/big/?recurse')
                 answer = connection.getresponse()
                 while answer.read(32_000):
@@ -205,7 +206,8 @@ def test_queries_that_wait_for_room_hold_up_no_small_answer(run: Run) -> None:
                 return answer.status
 
         readers = [pool.submit(read_slowly) for _ in range(16)]
-        await_that('no room is left', lambda: cluster.members[0].metric('gavel_http_answer_bytes') >= 128 << 20)
+        await_that('no room is left',
+                   lambda: cluster.members[0].metric('gavel_http_answer_bytes') >= 128 << 20)
 
         assert len(agent.call('GET', 'kv/small/?keys')) == 64
 
