@@ -234,7 +234,7 @@ std::optional<statemachine::DurationMs> Core::renew(statemachine::SessionId id) 
     return is_kept ? std::optional(session->ttl) : std::nullopt;
 }
 
-// A keep-alive counts only once a majority confirmed, after it arrived, that this member still
+// A keep-alive succeeds only once a majority confirmed, after it arrived, that this member still
 // leads: otherwise a new leader may have let the session lapse already.
 void Core::on(paxos::MemberId from, const proto::KeepAlive& keep_alive) {
     const Confirming confirming{from, keep_alive.number, keep_alive.session, keep_alive.caller};
