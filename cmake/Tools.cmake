@@ -78,7 +78,12 @@ function(gavel_room name)
   gavel_precompile(gavel-${name})
   # A unit uses up the growth that g++ allows for inlining. Even string_view::substr() stays a call then.
   if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND name MATCHES "^(api|core|daemon|paxos|persistence|proto|statemachine)$")
-    target_compile_options(gavel-${name} PRIVATE --param=inline-unit-growth=300)
+    target_compile_options(gavel-${name} PRIVATE --param=inline-unit-growth=300 -fno-plt)
+    # The program still runs on any x86-64. Tuned for none, g++ clears small objects with `rep stos`,
+    # which is slow to begin. Many Intel servers decode a jump across 32 bytes anew each time.
+    if(CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64 AND NOT CMAKE_CXX_FLAGS MATCHES "-m(arch|tune)=")
+      target_compile_options(gavel-${name} PRIVATE -mtune=skylake -Wa,-mbranches-within-32B-boundaries)
+    endif()
   endif()
   target_link_libraries(gavel-${name} PUBLIC ${ARGN})
 endfunction()
