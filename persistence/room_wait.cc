@@ -8,6 +8,16 @@
 #include "persistence/failure.h"
 
 namespace gavel::persistence {
+namespace {
+
+constexpr std::chrono::milliseconds shortest_room_pause{100};
+constexpr std::chrono::nanoseconds longest_room_pause = std::chrono::seconds(5);
+
+}  // namespace
+
+std::chrono::nanoseconds RoomWait::pause_after(std::chrono::nanoseconds try_in_vain) {
+    return std::min(shortest_room_pause + 4 * try_in_vain, longest_room_pause);
+}
 
 bool RoomWait::found_room(const std::function<void()>& write) const {
     try {
@@ -26,8 +36,6 @@ void RoomWait::run(const std::function<void()>& write) {
 bool RoomWait::run_within(std::chrono::steady_clock::duration patience,
                           const std::function<void()>& write) {
     using Clock = std::chrono::steady_clock;
-    constexpr std::chrono::milliseconds pause{100};
-    constexpr Clock::duration longest_pause = std::chrono::seconds(5);
     for (std::optional<Clock::time_point> waits_since;;) {
         const auto began = Clock::now();
         const bool is_written = found_room(write);
@@ -39,11 +47,9 @@ bool RoomWait::run_within(std::chrono::steady_clock::duration patience,
             waits_since = Clock::now();
             ++waiting_;
         }
-        // A large transaction that is tried in vain takes a fifth of a processor. But room that is
-        // back must be found soon.
-        const auto again_at =
-            Clock::now() + std::min(pause + 4 * (Clock::now() - began), longest_pause);
-        while (allowed_ && Clock::now() < again_at) std::this_thread::sleep_for(pause);
+        const auto again_at = Clock::now() + pause_after(Clock::now() - began);
+        while (allowed_ && Clock::now() < again_at)
+            std::this_thread::sleep_for(shortest_room_pause);
     }
 }
 

@@ -20,6 +20,10 @@ public:
     // One try of these. False: it failed for want of room.
     bool found_room(const std::function<void()>& write) const;
 
+    // A large transaction that is tried in vain takes a fifth of a processor. But room that is back
+    // must be found soon.
+    static std::chrono::nanoseconds pause_after(std::chrono::nanoseconds try_in_vain);
+
     // Not allowed at first, and no longer when the member is to stop.
     void allow(bool allowed) { allowed_ = allowed; }
     bool is_waiting() const { return waiting_ > 0; }

@@ -1,0 +1,16 @@
+#include "persistence/room_wait.h"
+
+#include <gtest/gtest.h>
+
+namespace gavel::persistence {
+namespace {
+
+TEST(RoomWait, PausesLongerAfterALongTryButNotBeyondFiveSeconds) {
+    using std::chrono::milliseconds;
+    EXPECT_EQ(RoomWait::pause_after(milliseconds(0)), milliseconds(100));
+    EXPECT_EQ(RoomWait::pause_after(milliseconds(500)), milliseconds(2'100));
+    EXPECT_EQ(RoomWait::pause_after(milliseconds(36'000)), milliseconds(5'000));
+}
+
+}  // namespace
+}  // namespace gavel::persistence
