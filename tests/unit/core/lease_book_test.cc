@@ -36,6 +36,21 @@ statemachine::Machine machine_with(std::size_t sessions, statemachine::Limits li
     return machine;
 }
 
+TEST(LeaseBook, OfANewLeaderAddsNoWaitToASessionThatHoldsALock) {
+    using statemachine::AcquireLock;
+    auto machine = machine_with(0);
+    machine.apply(1, {.command = AcquireLock{.name = "a", .ttl = 60'000}});
+    machine.apply(2, {.command = AcquireLock{.name = "a", .wait = 20'000, .ttl = 2'000}});
+    LeaseBook book;
+    book.start(machine, Tick{0});
+    EXPECT_THAT(book.due(Tick{2'000}, pace, leader_start), IsEmpty());
+
+    machine.apply(3, {.command = AcquireLock{.name = "b", .session = 2}});
+    book.start(machine, Tick{0});
+
+    EXPECT_THAT(lapsing(book.due(Tick{2'000}, pace, leader_start)), ElementsAre(2));
+}
+
 TEST(LeaseBook, LetsASessionLapseWhenItsTimeIsUp) {
     LeaseBook book;
     book.renew(1, 1'000, Tick{0});
