@@ -85,6 +85,7 @@ public:
     struct StreamEvents {
         Task on_gone{};     // Once, later than start_stream(); nothing is called after it.
         Task on_drained{};  // All that was written has left.
+        Task on_stalled{};  // The client took nothing for too long, and on_gone follows.
         // May stand between any two pieces and means nothing: sent to see if the client is there.
         std::string_view idle_piece{};
         bool has_own_limit{};  // Of time, for a client that takes nothing.

@@ -160,10 +160,9 @@ public:
                               : options.stream_bytes_max + streaming_->output.excused();
         if (streaming_->output.bytes() > most) return false;
         // One large value must not make a quick client look slow while it is on its way.
-        const bool is_excused =
-            piece->size() > options.stream_bytes_max / 2 && streaming_->output.excused() == 0;
+        const bool is_large = piece->size() > options.stream_bytes_max / 2;
         streaming_->output.add(std::move(piece));
-        if (is_excused) streaming_->output.excuse();
+        if (is_large) streaming_->output.excuse_once();
         flush();
         return true;
     }
@@ -481,6 +480,8 @@ private:
         if (phase_ == Phase::reading && parser_ != nullptr) {
             return refuse_part({ProblemCode::request_timeout, "the request did not come in time"});
         }
+        if (phase_ == Phase::streaming && streaming_->events.on_stalled)
+            std::exchange(streaming_->events.on_stalled, {})();
         close();
     }
 
@@ -593,7 +594,7 @@ private:
                 me->streaming_->awaits_turn = false;
                 me->streaming_->output.excuse();
                 if (!me->stream_.is_still_trusted()) me->close();
-                if (me->phase_ == Phase::streaming) me->flush();
+                if (me->phase_ == Phase::streaming) me->flush_in_turn();
             });
         }
         if (!out.output.has_more()) {
@@ -601,6 +602,18 @@ private:
             return;
         }
         send(out.output.begin_write(), &StreamConnection::on_flushed);
+    }
+
+    // Most watchers of a crowd get one small event, which needs no round of the loop.
+    void flush_in_turn() {
+        const std::string_view piece = streaming_->output.sole_piece();
+        if (piece.empty() || piece.size() > Budget::small_bytes || stream_.session() != nullptr)
+            return flush();
+        const std::size_t count = send_without_waiting(stream_.socket(), asio::buffer(piece));
+        if (count == 0) return flush();
+        streaming_->output.drop_from_sole_piece(count);
+        progress_.end_write(count);
+        on_flushed({}, count);
     }
 
     void on_flushed(error_code error, std::size_t count) {

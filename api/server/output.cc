@@ -63,10 +63,24 @@ std::vector<boost::asio::const_buffer> StreamOutput::begin_write() {
     return buffers;
 }
 
+std::string_view StreamOutput::sole_piece() const {
+    return queue_.size() == 1 && !is_writing() ? *queue_.front() : std::string_view();
+}
+
+void StreamOutput::drop_from_sole_piece(std::size_t count) {
+    if (count == queue_.front()->size()) return queue_.clear();
+    queue_.front() = std::make_shared<const std::string>(queue_.front()->substr(count));
+}
+
 void StreamOutput::on_written(std::size_t count) {
     leaving_.clear();
     bytes_ -= count;
     excused_ = std::min(excused_, bytes_);
+    if (bytes_ == 0) is_excused_once_ = false;
+}
+
+void StreamOutput::excuse_once() {
+    if (!std::exchange(is_excused_once_, true)) excuse();
 }
 
 void OutputProgress::end_write(std::size_t count) {

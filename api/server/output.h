@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "api/budget.h"
@@ -42,8 +43,14 @@ public:
     // Some of those that wait. They count until on_written().
     std::vector<boost::asio::const_buffer> begin_write();
     void on_written(std::size_t count);
+    // Empty unless exactly one piece waits, and no write is under way.
+    std::string_view sole_piece() const;
+    // The kernel has taken that many bytes of it. They count until on_written().
+    void drop_from_sole_piece(std::size_t count);
     // What has gathered so far is not the client's fault.
     void excuse() { excused_ = bytes_; }
+    // The same for a large piece, but only for one until the client has taken everything.
+    void excuse_once();
 
     bool has_more() const { return !queue_.empty(); }
     bool is_writing() const { return !leaving_.empty(); }
@@ -55,6 +62,7 @@ private:
     std::vector<Piece> leaving_;  // In the write under way.
     std::size_t bytes_{};         // Of both.
     std::size_t excused_{};
+    bool is_excused_once_{};
 };
 
 // How far the client has got with all that was written to it.

@@ -129,6 +129,7 @@ void Worker::submit_with_others(Gateway::Submit&& submit) {
     const auto hand_over = [this] {
         if (!submits_.empty()) shared_->gateway.submit_all(std::exchange(submits_, {}));
     };
+    submits_.reserve(submits_max);
     submits_.push_back(std::move(submit));
     if (submits_.size() == 1) asio::post(context_, hand_over);
     if (submits_.size() == submits_max) hand_over();

@@ -231,7 +231,10 @@ std::shared_ptr<void> place_among(Places& places, const CallPtr& call) {
     }
     auto place = places.take();
     if (place == nullptr) {
-        respond(call, {ProblemCode::overloaded, "as many requests wait here as may"});
+        const bool is_a_stream = &places == &call->services.watches;
+        respond(call, {ProblemCode::overloaded,
+                       is_a_stream ? "as many event streams are open here as may be"
+                                   : "as many requests wait here as may"});
     }
     return place;
 }

@@ -49,6 +49,7 @@ void Stream::start(NewStream given) {
     hub().add(filter_, self, std::move(given.attention));
     call_->start_stream(std::move(head), {.on_gone = [self] { self->leave(); },
                                           .on_drained = [self] { self->on_drained(); },
+                                          .on_stalled = [self] { self->cut(); },
                                           .idle_piece = ":\n"});
     last_bookmark_ = std::chrono::steady_clock::now();
     call_->pass.on_refused = [weak = weak_from_this()](const Problem& problem) {

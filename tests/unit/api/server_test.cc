@@ -512,6 +512,22 @@ TEST(Server, CutsAWatcherThatDoesNotReadWhileOthersGoOn) {
     EXPECT_EQ(rest.size(), written - ids.size());
 }
 
+TEST(Server, CountsAWatcherThatTakesNothingForTooLongAsCut) {
+    ServerOptions options{.stream_bytes_max = 1U << 30U};
+    options.write_time = std::chrono::milliseconds(300);
+    Running running(options);
+    auto stalled = running.client();
+    stalled.send(get("/v1/watch?prefix="));
+    stalled.read_until("id: 0.c1a2b3c4\n\n");
+
+    ASSERT_TRUE(eventually([&] {
+        running.gateway.put("a", std::string(100'000, 'x'));
+        return metric(running, "gavel_http_watches") == "0";
+    }));
+
+    EXPECT_EQ(metric(running, "gavel_http_watches_cut_total{reason=\"client\"}"), "1");
+}
+
 TEST(Server, StreamsASnapshotOfManyKeysAsFastAsItIsTakenAndNoFaster) {
     Running running({.bookmark_interval = std::chrono::minutes(10)});
     constexpr int keys = 100'000;
