@@ -93,6 +93,7 @@ void Core::step(const paxos::Input& input) {
 }
 
 void Core::spend(paxos::Effects effects) {
+    if (!effects.records.empty()) turn_.records.reserve(Turn::usual_count);
     std::move(effects.records.begin(), effects.records.end(), std::back_inserter(turn_.records));
     take_messages(effects.once_durable, turn_.once_durable);
     take_messages(effects.at_once, turn_.at_once);
@@ -116,7 +117,8 @@ void Core::take_messages(std::vector<paxos::Envelope>& from, std::vector<Outgoin
         // What is being fetched need not be learned as well.
         if (learns_later() && std::holds_alternative<paxos::Learn>(envelope.message)) continue;
         if (envelope.peer != config_.self) ++sent_.at(envelope.message.index());
-        into.push_back({envelope.peer, std::move(envelope.message)});
+        into.reserve(Turn::usual_count);
+        into.emplace_back(envelope.peer, std::move(envelope.message));
     }
 }
 
@@ -137,7 +139,7 @@ void Core::tick(Tick now, statemachine::TimeMs wall) {
     go_on_fetching();
 }
 
-void Core::receive(MemberId from, proto::PeerMessage message) {
+void Core::receive(MemberId from, proto::PeerMessage&& message) {
     // A hand-over, for one, may rest on the change of members that came just before it.
     if (!is_of_the_stream(message)) execute_some();
     // A number that the state has not given out may be a newer member's, or anybody's.
@@ -147,7 +149,7 @@ void Core::receive(MemberId from, proto::PeerMessage message) {
     std::visit([&](auto& alternative) { on(from, std::move(alternative)); }, message);
 }
 
-void Core::on(MemberId from, paxos::Message message) {
+void Core::on(MemberId from, paxos::Message&& message) {
     if (learns_later() && std::holds_alternative<paxos::LearnAnswer>(message)) return;
     step(paxos::Received{{from, std::move(message)}});
     fetch_rather_than_learn();
@@ -159,9 +161,7 @@ void Core::peer_died(MemberId peer) {
 }
 
 void Core::send(MemberId to, proto::PeerMessage message) {
-    Outgoing& outgoing = turn_.at_once.emplace_back();
-    outgoing.to = to;
-    outgoing.message = std::move(message);
+    turn_.at_once.emplace_back(to, std::move(message));
 }
 
 std::optional<EarlyPart> Core::hand_on() {

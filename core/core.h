@@ -15,6 +15,7 @@
 
 #include "api/gateway.h"
 #include "api/member_plan.h"
+#include "base/result.h"
 #include "core/absences.h"
 #include "core/clock_book.h"
 #include "core/dirty_rows.h"
@@ -33,6 +34,12 @@
 namespace gavel::core {
 
 struct Outgoing {
+    Outgoing() = default;
+    // For emplace_back(), which saves a move: that is dear with so many alternatives.
+    template <class Message = proto::PeerMessage>
+    Outgoing(paxos::MemberId peer, Message&& what)
+        : to(peer), message(std::forward<Message>(what)) {}
+
     paxos::MemberId to{};
     proto::PeerMessage message{};
 };
@@ -48,6 +55,9 @@ struct EarlyPart {
 // spends it: messages and, in whichever order, records and what waits for them to the log's writer;
 // then changes to those who watch; then the answers.
 struct Turn {
+    // A list that is used gets room for so many at once, or each would be moved twice more.
+    static constexpr std::size_t usual_count = 32;
+
     struct Submitted {
         std::uint64_t ticket{};
         api::SubmitResult result{};
@@ -170,7 +180,7 @@ public:
 
     // `now` never goes back; `wall` may jump. At least a few times per heartbeat.
     void tick(paxos::Tick now, statemachine::TimeMs wall);
-    void receive(paxos::MemberId from, proto::PeerMessage message);
+    void receive(paxos::MemberId from, proto::PeerMessage&& message);
     void peer_died(paxos::MemberId peer);
     void on_readiness(paxos::MemberId peer, bool is_ready);  // As it says itself.
     // It can be reached.
@@ -179,7 +189,7 @@ public:
     void met(paxos::MemberId peer, std::uint64_t incarnation);
 
     // `ticket` names the request in the answer; the caller never uses one twice.
-    void submit(std::uint64_t ticket, api::Submission submission);
+    void submit(std::uint64_t ticket, api::Submission&& submission);
     void read(std::uint64_t ticket, const api::ReadOptions& options);
     void keep_alive(std::uint64_t ticket, statemachine::SessionId session, std::uint64_t timeout_ms,
                     statemachine::Caller caller = {});
@@ -372,7 +382,7 @@ private:
     // False: it is left for the next turn.
     bool execute(const paxos::Chosen& chosen, bool may_wait);
     void note_named_slots();
-    std::optional<statemachine::Entry> command_in(const paxos::Chosen& chosen);
+    Result<statemachine::Entry> command_in(const paxos::Chosen& chosen);
     static std::optional<Acquire> acquire_of(const statemachine::Command& command);
     void settle(const statemachine::Entry& entry, const statemachine::Applied& applied);
     void time_what_began(const statemachine::Entry& entry, const statemachine::Applied& applied);
@@ -390,12 +400,12 @@ private:
     void tell(const Wait& wait, statemachine::SessionId session, statemachine::Outcome outcome,
               bool repeated = false);
     void end_leases(const statemachine::Entry& entry, const statemachine::Applied& applied);
-    void answer(std::uint64_t ticket, api::SubmitResult result);
+    void answer(std::uint64_t ticket, api::SubmitResult&& result);
     void on_role(const paxos::RoleReport& role);
     void on_read_confirmed(const paxos::ReadConfirmed& confirmed);
     void on_question_confirmed(std::uint64_t read);
 
-    void on(paxos::MemberId from, paxos::Message message);
+    void on(paxos::MemberId from, paxos::Message&& message);
     void on(paxos::MemberId from, proto::Forward forward);
     void on(paxos::MemberId from, const proto::KeepAlive& keep_alive);
     void on(paxos::MemberId from, const proto::KeepAliveAnswer& answer);
@@ -409,7 +419,7 @@ private:
     void on(paxos::MemberId from, proto::SnapshotChunk chunk);
 
     void send(paxos::MemberId to, proto::PeerMessage message);
-    void send_off(std::uint64_t ticket, api::Submission submission);
+    void send_off(std::uint64_t ticket, api::Submission&& submission);
     void let_heavy_ones_go();
     void on_done(std::uint64_t ticket);
     void dispatch(Pending& pending);

@@ -36,7 +36,7 @@ api::KeepAliveResult result_of(const proto::KeepAliveAnswer& answer) {
 
 }  // namespace
 
-void Core::submit(std::uint64_t ticket, api::Submission submission) {
+void Core::submit(std::uint64_t ticket, api::Submission&& submission) {
     auto lines = lock_line_.lines_for(submission.command, machine_);
     const bool lines_up = !lines.empty();
     std::uint64_t weight = weight_of(submission.command, machine_, submission.caller);
@@ -63,7 +63,7 @@ void Core::on_done(std::uint64_t ticket) {
     sluice_.on_done(ticket, now_);
 }
 
-void Core::send_off(std::uint64_t ticket, api::Submission submission) {
+void Core::send_off(std::uint64_t ticket, api::Submission&& submission) {
     const auto refuse = [&](Failure::Kind kind) { answer(ticket, Failure{kind}); };
     if (shutting_down_ || has_left()) return refuse(Failure::Kind::shutting_down);
     const bool is_filler = ticket == 0;
@@ -98,7 +98,7 @@ void Core::send_off(std::uint64_t ticket, api::Submission submission) {
     Bytes encoded(*std::move(bytes));
     // Every member ends at a chosen command that it cannot read, at each restart again.
     if (!proto::decode_entry(encoded.view())) return refuse(Failure::Kind::unreadable);
-    Pending& pending = pending_[number];
+    Pending& pending = pending_.try_emplace(pending_.end(), number)->second;
     pending = {.ticket = ticket,
                .request = entry.request,
                .entry = std::move(encoded),
@@ -260,7 +260,7 @@ void Core::read(std::uint64_t ticket, const api::ReadOptions& options) {
         return;
     }
     const std::uint64_t id = next_read_id();
-    reads_.emplace(id, read);
+    reads_.emplace_hint(reads_.end(), id, read);
     step(paxos::ReadRequest{id});
 }
 
@@ -272,7 +272,8 @@ void Core::on_read_confirmed(const paxos::ReadConfirmed& confirmed) {
     const auto read = reads_.find(confirmed.read);
     if (read == reads_.end()) return;  // Its time was up.
     read->second.confirmed = true;
-    ready_at_.emplace(std::max(confirmed.index.number, read->second.min_revision), read->second);
+    ready_at_.emplace_hint(
+        ready_at_.end(), std::max(confirmed.index.number, read->second.min_revision), read->second);
     reads_.erase(read);
 }
 

@@ -399,9 +399,11 @@ void Core::end_leases(const statemachine::Entry& entry, const statemachine::Appl
     }
 }
 
-void Core::answer(std::uint64_t ticket, api::SubmitResult result) {
+void Core::answer(std::uint64_t ticket, api::SubmitResult&& result) {
     on_done(ticket);
-    if (ticket != 0) turn_.answers.emplace_back(Turn::Submitted{ticket, std::move(result)});
+    if (ticket == 0) return;
+    turn_.answers.reserve(Turn::usual_count);
+    turn_.answers.emplace_back(Turn::Submitted{ticket, std::move(result)});
 }
 
 }  // namespace gavel::core

@@ -17,23 +17,17 @@ void Core::note_named_slots() {
 // What there is to execute in the slot: nothing for a no-op, or for a command that cannot be
 // decoded. One that can be decoded is executed though its slot is named: else the members that have
 // the option would differ from those that do not.
-std::optional<statemachine::Entry> Core::command_in(const paxos::Chosen& chosen) {
-    const bool named = config_.skipped.contains(chosen.slot);
-    const auto note = [&](Fate fate) {
-        if (named) turn_.named.push_back({chosen.slot, fate});
-    };
-    if (chosen.value.is_noop()) {
-        note(Fate::empty);
-        return std::nullopt;
+Result<statemachine::Entry> Core::command_in(const paxos::Chosen& chosen) {
+    const bool is_empty = chosen.value.is_noop();
+    auto entry = is_empty ? make_error_code(boost::system::errc::no_message)
+                          : proto::decode_entry(chosen.value.command.view(), config_.newest_level);
+    if (config_.skipped.contains(chosen.slot)) {
+        const Fate without_command = is_empty ? Fate::empty : Fate::skipped;
+        turn_.named.push_back({chosen.slot, entry ? Fate::executed : without_command});
+    } else if (!entry && !is_empty) {
+        undecodable_.insert(chosen.slot);
     }
-    auto entry = proto::decode_entry(chosen.value.command.view(), config_.newest_level);
-    if (entry) {
-        note(Fate::executed);
-        return std::move(*entry);
-    }
-    note(Fate::skipped);
-    if (!named) undecodable_.insert(chosen.slot);
-    return std::nullopt;
+    return entry;
 }
 
 }  // namespace gavel::core

@@ -52,10 +52,10 @@ void DirtyRows::merge(const Place& latest) {
                                 !std::holds_alternative<std::monostate>(kept);
     bytes_ -= std::exchange(place->room, room);
     kept = std::move(rows_[at].value);
-    free(at);
+    holes_.push_back(at);
     if (!needs_no_write) return;
     bytes_ -= room;
-    free(place->at);
+    holes_.push_back(place->at);
     places.erase(place);
 }
 
@@ -89,11 +89,6 @@ std::uint32_t DirtyRows::store(statemachine::Row&& row) {
     holes_.pop_back();
     rows_[at] = std::move(row);
     return at;
-}
-
-void DirtyRows::free(std::uint32_t at) {
-    rows_[at] = {};
-    holes_.push_back(at);
 }
 
 }  // namespace gavel::core

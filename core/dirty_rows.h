@@ -54,10 +54,9 @@ private:
     void merge(const Place& latest);
     Places& places_of(statemachine::Table table, std::uint64_t hash);
     std::uint32_t store(statemachine::Row&& row);
-    void free(std::uint32_t at);
 
     RowPile rows_;
-    std::vector<std::uint32_t> holes_;  // Among the rows; the next ones fill them.
+    std::vector<std::uint32_t> holes_;  // Rows without a value; the next ones replace them.
     std::vector<Place> latest_;         // Stored and counted, but not merged yet.
     std::uint64_t latest_bytes_ = 0;
     // Each command changes rows of these two small tables. Apart, they stay in the cache.

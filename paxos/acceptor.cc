@@ -20,13 +20,13 @@ std::size_t size_of(const Report& report) {
 
 }  // namespace
 
-Acceptor::Acceptor(std::uint64_t boot, Limits limits, const Durable& restored, Slot executed)
+Acceptor::Acceptor(std::uint64_t boot, Limits limits, const Durable& restored, Slot prefix)
     : boot_(boot),
       limits_(limits),
       promised_(restored.promised),
-      chosen_prefix_(executed),
+      chosen_prefix_(prefix),
       recorded_prefix_(restored.chosen_prefix) {
-    for (auto it = restored.log.upper_bound(executed); it != restored.log.end(); ++it) {
+    for (auto it = restored.log.upper_bound(prefix); it != restored.log.end(); ++it) {
         const auto& [slot, entry] = *it;
         const bool chosen = entry.chosen || slot <= restored.chosen_prefix;
         if (chosen) chosen_.emplace_hint(chosen_.end(), slot, entry.proposal.value);
@@ -34,7 +34,7 @@ Acceptor::Acceptor(std::uint64_t boot, Limits limits, const Durable& restored, S
         accepted_.emplace_hint(accepted_.end(), slot, entry.proposal);
         accepted_bytes_ += entry.proposal.value.command.size();
     }
-    faulty_.insert(restored.faulty.upper_bound(executed), restored.faulty.end());
+    faulty_.insert(restored.faulty.upper_bound(prefix), restored.faulty.end());
     check_invariants();
 }
 
@@ -103,14 +103,15 @@ Effects Acceptor::on_accept(MemberId from, const Accept& accept) {
         // Chosen already, and another value: this ballot is too old to get a quorum there.
         const auto known = chosen_.find(accept.slot);
         if (known != chosen_.end() && known->second != accept.value) return {};
-        const auto before = accepted_.find(accept.slot);
+        const bool is_highest = accepted_.empty() || accepted_.rbegin()->first < accept.slot;
+        const auto before = is_highest ? accepted_.end() : accepted_.find(accept.slot);
         if (before == accepted_.end() || before->second.ballot < accept.ballot) {
             if (before != accepted_.end()) accepted_bytes_ -= before->second.value.command.size();
             accepted_bytes_ += accept.value.command.size();
             // Accepting implies promising. Otherwise a leader that prepared earlier could still
             // overwrite the value accepted here (S10; Paxos Made Simple, section 2.2).
             promised_ = accept.ballot;
-            accepted_[accept.slot] = {accept.ballot, accept.value};
+            accepted_.insert_or_assign(before, accept.slot, Proposal{accept.ballot, accept.value});
             faulty_.erase(accept.slot);
             effects.records.emplace_back(AcceptRecord{accept.slot, {accept.ballot, accept.value}});
         } else {
@@ -140,8 +141,9 @@ bool Acceptor::too_far_ahead(Slot slot) const {
 // A member that lags can learn without voting, and the leader sends the value again. One that has
 // caught up takes any value, or nothing might be chosen: the window bounds what it holds then.
 bool Acceptor::has_to_learn_first(const Accept& accept) const {
-    return accept.chosen_prefix > chosen_prefix_ && !accepted_.contains(accept.slot) &&
-           accepted_bytes_ + accept.value.command.size() > limits_.accept_ahead_bytes;
+    return accept.chosen_prefix > chosen_prefix_ &&
+           accepted_bytes_ + accept.value.command.size() > limits_.accept_ahead_bytes &&
+           !accepted_.contains(accept.slot);
 }
 
 void Acceptor::on_chosen(Slot slot, const Value& value) {

@@ -14,8 +14,8 @@ namespace gavel::paxos {
 // restart and still keep its word (S18). Owned by one Replica, touched by one thread.
 class Acceptor {
 public:
-    // Slots up to `executed` are chosen and in the state.
-    Acceptor(std::uint64_t boot, Limits limits, const Durable& restored, Slot executed);
+    // Slots up to `prefix` are chosen, and the state or the learner has their values.
+    Acceptor(std::uint64_t boot, Limits limits, const Durable& restored, Slot prefix);
 
     // Phase 1b. One promise covers every slot from `prepare.from` on: one round trip per leader. It
     // leaves in parts of bounded size.
@@ -32,6 +32,8 @@ public:
     Ballot promised() const { return promised_; }
     // What was accepted in a slot above the chosen prefix; null: nothing.
     const Proposal* accepted(Slot slot) const;
+    // Slots above the chosen prefix whose entries the disk has lost.
+    const std::set<Slot>& faulty() const { return faulty_; }
     void check_invariants() const;
 
 private:

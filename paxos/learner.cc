@@ -10,15 +10,21 @@ namespace gavel::paxos {
 Learner::Learner(Limits limits, const Durable& restored, Slot executed)
     : limits_(limits), prefix_(executed), heard_of_(restored.chosen_prefix) {
     for (auto it = restored.log.upper_bound(executed); it != restored.log.end(); ++it) {
-        if (it->first <= restored.chosen_prefix || it->second.chosen) {
-            above_.emplace_hint(above_.end(), it->first, it->second.proposal.value);
+        const auto& [slot, entry] = *it;
+        if (slot > restored.chosen_prefix && !entry.chosen) continue;
+        if (slot == executed.next() + restored_.size()) {
+            restored_.push_back(entry.proposal.value);
+        } else {
+            above_.emplace_hint(above_.end(), slot, entry.proposal.value);
         }
     }
 }
 
 Effects Learner::start() {
     Effects effects;
-    hand_out_consecutive(effects);
+    effects.chosen.reserve(restored_.size());
+    for (Value& value : std::exchange(restored_, {}))
+        take(prefix_.next(), std::move(value), effects);
     return effects;
 }
 
@@ -79,6 +85,9 @@ void Learner::remember(Value value) {
         recent_bytes_ -= recent_.front().command.size();
         recent_.pop_front();
     }
+    // The oldest values have long left the cache, and the next calls free them.
+    constexpr std::size_t ahead = 4;
+    if (recent_.size() > ahead) recent_[ahead].command.prefetch_head();
 }
 
 Effects Learner::on_learn(MemberId from, const Learn& learn) const {

@@ -3,6 +3,7 @@
 #include <deque>
 #include <map>
 #include <optional>
+#include <vector>
 
 #include "paxos/acceptor.h"
 #include "paxos/effects.h"
@@ -19,7 +20,7 @@ public:
     // Chosen slots up to `executed` are in the state already and are not handed out again.
     Learner(Limits limits, const Durable& restored, Slot executed);
 
-    // Hands out what was recovered as chosen but not executed yet.
+    // Hands out what was recovered as chosen but not executed yet. It is the first call.
     Effects start();
 
     // `value` is chosen in `slot`. Hands out everything that is now chosen without a gap.
@@ -53,6 +54,7 @@ private:
     Slot prefix_;                  // Every slot up to here is chosen and handed out.
     std::map<Slot, Value> above_;  // Chosen beyond a gap.
     std::deque<Value> recent_;     // Of the slots up to prefix_; for those who ask.
+    std::vector<Value> restored_;  // Of the slots right above prefix_, until start().
     std::size_t recent_bytes_ = 0;
     Slot heard_of_;
 };

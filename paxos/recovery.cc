@@ -38,6 +38,16 @@ void replay(const Record& record, Durable& onto) {
     std::visit([&onto](const auto& alternative) { replay(alternative, onto); }, record);
 }
 
+Slot chosen_without_a_gap(const Durable& log, Slot executed) {
+    Slot last = executed;
+    for (auto it = log.log.upper_bound(executed); it != log.log.end(); ++it) {
+        const auto& [slot, entry] = *it;
+        if (slot != last.next() || !(entry.chosen || slot <= log.chosen_prefix)) break;
+        last = slot;
+    }
+    return last;
+}
+
 Durable recover(Durable log, Slot applied) {
     // The state holds what these slots did; as entries to hand on they are as good as cut.
     const auto above = log.faulty.upper_bound(applied);
@@ -45,8 +55,13 @@ Durable recover(Durable log, Slot applied) {
     log.faulty.erase(log.faulty.begin(), above);
     log.log.erase(log.log.begin(), log.log.upper_bound(log.cut));
 
+    auto entry = log.log.upper_bound(applied);
     for (Slot slot = applied.next(); slot <= log.chosen_prefix; slot = slot.next()) {
-        if (!log.log.contains(slot)) log.faulty.insert(slot);
+        if (entry != log.log.end() && entry->first == slot) {
+            ++entry;
+        } else {
+            log.faulty.insert(slot);
+        }
     }
     log.chosen_prefix = std::max(log.chosen_prefix, applied);
     return log;

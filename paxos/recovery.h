@@ -12,6 +12,9 @@ namespace gavel::paxos {
 // there once.
 Durable recover(Durable log, Slot applied);
 
+// The last slot up to which the log has a chosen value for each slot above `executed`.
+Slot chosen_without_a_gap(const Durable& log, Slot executed);
+
 // Replays one record onto the memory, as writing it to the log and reading it back would.
 void replay(const Record& record, Durable& onto);
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/invariant.h"
+#include "paxos/recovery.h"
 
 namespace gavel::paxos {
 namespace {
@@ -19,7 +20,7 @@ Replica::Replica(Config config, const Restored& restored, Tick now)
     : config_(std::move(config)),
       membership_(restored.alpha, restored.executed, restored.epochs),
       acceptor_(config_.boot, with_window(config_.limits, restored.alpha), restored.durable,
-                restored.executed),
+                chosen_without_a_gap(restored.durable, restored.executed)),
       learner_(config_.limits, restored.durable, restored.executed),
       proposer_(config_.self, config_.limits, membership_, learner_, config_.protocol.learner_mode),
       elector_(config_.seed, config_.protocol.heartbeat_ms, config_.protocol.election_timeout_ms,

@@ -89,7 +89,7 @@ public:
     };
     // What storage and state machine hold at the start.
     struct Restored {
-        Durable durable{};
+        const Durable& durable;  // Read only while the replica is made.
         std::uint64_t alpha{};
         Slot executed{};
         std::map<Slot, Epoch> epochs{};
@@ -108,6 +108,7 @@ public:
     bool hears_leader() const { return proposer_.leads() || !elector_.would_promise(now_); }
     Ballot ballot() const { return proposer_.leads() ? proposer_.ballot() : leader_ballot_; }
     Ballot promised() const { return acceptor_.promised(); }
+    const std::set<Slot>& faulty() const { return acceptor_.faulty(); }
     Slot chosen_prefix() const { return learner_.chosen_prefix(); }
     Slot known_chosen() const { return learner_.heard_of(); }
     const Membership& membership() const { return membership_; }

@@ -80,18 +80,34 @@ private:
     }
 
     [[gnu::always_inline]] std::uint64_t varint(std::uint64_t most) {
-        const std::string_view rest = rest_;
+        const bool is_short = !rest_.empty() && byte(0) < 0x80;
+        const Varint read = is_short ? Varint{byte(0), 1} : long_varint(rest_);
+        if (read.value == 0 || read.value > most) {
+            is_sound_ = false;
+            return 0;
+        }
+        rest_.remove_prefix(read.bytes);
+        return read.value;
+    }
+
+    struct Varint {
+        std::uint64_t value{};  // 0: there is none.
+        std::size_t bytes{};
+    };
+
+    // Revisions and times fill six bytes and more. Unrolled, each shift is by a constant.
+    [[gnu::noinline]] static Varint long_varint(std::string_view bytes) {
         std::uint64_t value = 0;
-        for (std::size_t at = 0; at < rest.size() && at < 10; ++at) {
-            const std::uint64_t part = static_cast<unsigned char>(rest[at]);
+#pragma GCC unroll 10
+        for (std::size_t at = 0; at < 10; ++at) {
+            if (at == bytes.size()) break;
+            const std::uint64_t part = static_cast<unsigned char>(bytes[at]);
             value |= (part & 0x7FU) << (7 * at);
             if (part >= 0x80) continue;
-            if (part == 0 || (at == 9 && part != 1) || value > most) break;
-            rest_.remove_prefix(at + 1);
-            return value;
+            if (part == 0 || (at == 9 && part != 1)) break;
+            return {value, at + 1};
         }
-        is_sound_ = false;
-        return 0;
+        return {};
     }
 
     std::string_view rest_;

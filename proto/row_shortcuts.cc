@@ -92,7 +92,8 @@ std::optional<statemachine::KeyView> view_key_row(std::string_view bytes) {
     using statemachine::label_bytes_max;
     static_assert(fields_of<statemachine::KeyView> == 14);
     FieldsInOrder fields(bytes);
-    statemachine::KeyView key;
+    std::optional<statemachine::KeyView> view(std::in_place);
+    statemachine::KeyView& key = *view;
     key.key = fields.text(Schema::kKeyFieldNumber, statemachine::name_bytes_max);
     key.value = fields.text(Schema::kValueFieldNumber, statemachine::value_bytes_max);
     key.content_type = fields.text(Schema::kContentTypeFieldNumber, label_bytes_max);
@@ -106,8 +107,8 @@ std::optional<statemachine::KeyView> view_key_row(std::string_view bytes) {
     key.schema = fields.number(Schema::kSchemaFieldNumber);
     key.deleted_before = fields.number(Schema::kDeletedBeforeFieldNumber);
     key.identity = fields.text(Schema::kIdentityFieldNumber, statemachine::access_name_bytes_max);
-    if (!fields.has_read_all()) return std::nullopt;
-    return key;
+    if (!fields.has_read_all()) view.reset();
+    return view;
 }
 
 }  // namespace gavel::proto

@@ -18,11 +18,13 @@ std::optional<std::string> encode_by_shortcut(const statemachine::RowValue& valu
 bool decode_by_shortcut(std::string_view bytes, statemachine::Entry& into);
 bool decode_by_shortcut(std::string_view bytes, PeerMessage& into);
 bool decode_by_shortcut(std::string_view bytes, statemachine::PastVersion& into);
+bool decode_by_shortcut(std::string_view bytes, paxos::LogEntry& into);
 
 std::string encode_by_schema(const statemachine::Entry& entry);
 std::string encode_by_schema(const PeerMessage& message);
 std::string encode_by_schema(const statemachine::RowValue& value);
 Result<statemachine::Entry> decode_entry_by_schema(std::string_view bytes);
+Result<paxos::LogEntry> decode_log_entry_by_schema(std::string_view bytes);
 Result<PeerMessage> decode_peer_message_by_schema(std::string_view bytes);
 Result<statemachine::RowValue> decode_row_by_schema(statemachine::Table table,
                                                     std::string_view bytes);

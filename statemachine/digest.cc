@@ -6,11 +6,12 @@ namespace {
 constexpr std::size_t short_text_bytes_max = 32;
 }
 
-Digest& Digest::text(std::string_view text) {
-    number(text.size());
-    if (text.size() > short_text_bytes_max) return number(hash64(text));
-    if (!text.empty()) std::memcpy(room_for(text.size()), text.data(), text.size());
-    return *this;
+void Digest::add_content(std::string_view text) {
+    if (text.size() > short_text_bytes_max) {
+        number(hash64(text));
+    } else {
+        std::memcpy(room_for(text.size()), text.data(), text.size());
+    }
 }
 
 void Digest::fold() {

@@ -21,7 +21,11 @@ public:
         std::memcpy(room_for(sizeof value), &value, sizeof value);
         return *this;
     }
-    Digest& text(std::string_view text);
+    [[gnu::always_inline]] Digest& text(std::string_view text) {
+        number(text.size());
+        if (!text.empty()) add_content(text);
+        return *this;
+    }
 
     std::uint64_t value() const { return hash64({buffer_.data(), used_}, folded_); }
 
@@ -31,6 +35,7 @@ private:
         used_ += bytes;
         return buffer_.data() + used_ - bytes;
     }
+    void add_content(std::string_view text);
     void fold();
 
     std::array<char, 256> buffer_;  // Only what is used is ever read.

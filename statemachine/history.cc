@@ -96,9 +96,12 @@ void History::forget_oldest(Step& step) {
     step.rows.erase(history_row(oldest->revision), oldest->hash);
     changes_.pop_front();
     // The next commands free these, which have long left the cache.
-    if (changes_.size() < 2) return;
-    prefetch(changes_[0].change->events.data(), sizeof(Event));
-    prefetch_shared(changes_[1].change);
+    if (changes_.size() < 3) return;
+    const auto& next = changes_[0].change->events;
+    const auto* put = next.empty() ? nullptr : std::get_if<KeyPutEvent>(&next.front().body);
+    if (put != nullptr) prefetch_shared(put->value);
+    prefetch(changes_[1].change->events.data(), sizeof(Event));
+    prefetch_shared(changes_[2].change);
 }
 
 void History::keep(Ptr<Change> change, std::uint64_t hash) {

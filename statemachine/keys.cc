@@ -1,6 +1,7 @@
 #include "statemachine/keys.h"
 
 #include <algorithm>
+#include <boost/container/small_vector.hpp>
 #include <iterator>
 #include <limits>
 #include <optional>
@@ -158,7 +159,7 @@ std::vector<Ptr<KeyValue>> Keys::end_session(Step& step, const Session& session,
 std::optional<Outcome> Keys::refusal(const Step& step, std::span<const KeyChange> changes) const {
     std::int64_t keys = 0, bytes = 0;  // More than there were.
     std::map<SessionId, std::int64_t> ephemeral;
-    std::vector<Quotas::Growth> growths;
+    boost::container::small_vector<Quotas::Growth, 1> growths;
     for (const auto& [before, after] : changes) {
         const Revision schema = after ? schemas_.governing(after->key) : 0;
         if (after && after->schema != schema) return SchemaChanged{schema};
@@ -183,7 +184,8 @@ std::optional<Outcome> Keys::refusal(const Step& step, std::span<const KeyChange
             return LimitReached{What::keys_per_session};
         }
     }
-    if (auto exceeded = quotas_.forbids(growths)) return *std::move(exceeded);
+    if (auto exceeded = quotas_.forbids({growths.data(), growths.size()}))
+        return *std::move(exceeded);
     return std::nullopt;
 }
 
@@ -260,7 +262,7 @@ void Keys::load(KeptKey::Owned key) {
     const auto at = keys_.insert(keys_.end(), std::move(key));
     if (keys_.size() == before) return;
     join(kept);
-    if (std::next(at) == keys_.end()) {
+    if (at == std::prev(keys_.end())) {
         tally_.append(kept.name(), kept.bytes());
     } else {
         tally_.add(kept.name(), kept.bytes());

@@ -371,7 +371,7 @@ void Locks::rest(Step& step, Table::iterator at) {
         locks_.erase(at);
         return;
     }
-    idle_.emplace(entry.record->last_release->revision, at->first);
+    idle_.emplace_hint(idle_.end(), entry.record->last_release->revision, at->first);
     if (idle_.size() <= limits_.free_locks) return;
 
     const auto oldest = locks_.find(idle_.begin()->second);

@@ -37,25 +37,37 @@ std::uint64_t number_in(const RowKey& row) {
     return number;
 }
 
+bool has_lower_key(const Row* one, const Row* other) { return one->key < other->key; }
+
 // Stable. The rows of one table come in a few long runs, so most halves need no merging.
 void sort_runs(std::span<Row*> rows) {
     if (rows.size() < 2) return;
-    const auto by_key = [](const Row* a, const Row* b) { return a->key < b->key; };
     const std::size_t half = rows.size() / 2;
     sort_runs(rows.first(half));
     sort_runs(rows.subspan(half));
-    if (!by_key(rows[half], rows[half - 1])) return;
-    std::ranges::inplace_merge(rows, rows.begin() + static_cast<std::ptrdiff_t>(half), by_key);
+    if (!has_lower_key(rows[half], rows[half - 1])) return;
+    std::ranges::inplace_merge(rows, rows.begin() + static_cast<std::ptrdiff_t>(half),
+                               has_lower_key);
 }
 
-std::vector<Row*> in_order(std::vector<Row>& rows) {
+// Stable. Most commands change a handful of rows, and a merge would allocate.
+void order_few(std::vector<Row>& rows, std::span<Row*> ordered) {
+    for (std::size_t next = 0; next < rows.size(); ++next) {
+        std::size_t at = next;
+        for (; at > 0 && has_lower_key(&rows[next], ordered[at - 1]); --at)
+            ordered[at] = ordered[at - 1];
+        ordered[at] = &rows[next];
+    }
+}
+
+void order_rows(std::vector<Row>& rows, std::span<Row*> ordered) {
+    constexpr std::size_t few = 8;
+    if (rows.size() <= few) return order_few(rows, ordered);
     std::array<std::size_t, table_max + 2> starts{};
     for (const Row& row : rows) ++starts.at(static_cast<std::size_t>(row.key.table) + 1);
     std::partial_sum(starts.begin(), starts.end(), starts.begin());
-    std::vector<Row*> ordered(rows.size());
     for (Row& row : rows) ordered[starts[static_cast<std::size_t>(row.key.table)]++] = &row;
     sort_runs(ordered);
-    return ordered;
 }
 
 }  // namespace
@@ -118,22 +130,24 @@ RowKey identity_row(std::string_view name) {
 
 RowKey token_row(TokenId id) { return {Table::access, 't' + big_endian<8>(id)}; }
 
-std::uint64_t Rows::put(RowKey key, RowValue value, std::uint64_t replaced) {
+std::uint64_t Rows::put(RowKey&& key, RowValue&& value, std::uint64_t replaced) {
     const std::uint64_t hash = row_hash(key, value);
     hash_ += hash - replaced;
-    changed_.push_back({std::move(key), std::move(value)});
+    changed_.emplace_back(std::move(key), std::move(value));
     return hash;
 }
 
-void Rows::erase(RowKey key, std::uint64_t erased) {
+void Rows::erase(RowKey&& key, std::uint64_t erased) {
     hash_ -= erased;
-    changed_.push_back({std::move(key), {}});
+    changed_.emplace_back(std::move(key), std::monostate{});
 }
 
 std::vector<Row> Rows::take_changed() {
     std::vector<Row> taken;
     taken.reserve(changed_.size());
-    for (Row* row : in_order(changed_)) {
+    ordered_.resize(changed_.size());
+    order_rows(changed_, ordered_);
+    for (Row* row : ordered_) {
         // Of the values that one row went through, the last one stays.
         if (!taken.empty() && taken.back().key == row->key) taken.pop_back();
         taken.push_back(std::move(*row));

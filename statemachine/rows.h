@@ -36,8 +36,8 @@ RowKey token_row(TokenId id);
 class Rows {
 public:
     // Returns the hash of the new row. `replaced` is that of the old one; 0 when there was none.
-    std::uint64_t put(RowKey key, RowValue value, std::uint64_t replaced = 0);
-    void erase(RowKey key, std::uint64_t erased);
+    std::uint64_t put(RowKey&& key, RowValue&& value, std::uint64_t replaced = 0);
+    void erase(RowKey&& key, std::uint64_t erased);
 
     // Rows that are there already enter the sum only.
     void load(std::uint64_t hash) { hash_ += hash; }
@@ -48,6 +48,7 @@ public:
 
 private:
     std::vector<Row> changed_;
+    std::vector<Row*> ordered_;  // Only within take_changed(); kept for its room.
     std::uint64_t hash_{};
 };
 

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -322,6 +323,12 @@ using RowValue = std::variant<std::monostate, Ptr<Session>, Ptr<Lock>, Ptr<Waite
                               Ptr<Policy>, Ptr<Identity>, Ptr<AccessToken>, Ptr<KeyDelay>>;
 
 struct Row {
+    Row() = default;
+    // For emplace_back(), which saves a move: that is dear with so many alternatives.
+    template <class Key = RowKey, class Value = RowValue>
+    Row(Key&& its_key, Value&& its_value)
+        : key(std::forward<Key>(its_key)), value(std::forward<Value>(its_value)) {}
+
     RowKey key{};
     RowValue value{};
 };

@@ -91,7 +91,7 @@ std::uint64_t Clients::await_read(const api::ReadOptions& options, api::Query qu
     return await(KeyRead{std::move(query), options.key});
 }
 
-void Clients::deliver(core::Turn::Answer answer, const Machine& machine) {
+void Clients::deliver(core::Turn::Answer&& answer, const Machine& machine) {
     const auto found =
         waiting_.find(std::visit([](const auto& each) { return each.ticket; }, answer));
     if (found == waiting_.end()) return;

@@ -58,7 +58,7 @@ public:
     std::uint64_t await(Waiting waiting);
     std::uint64_t await_read(const api::ReadOptions& options, api::Query query);
     // To whom it belongs, if he still waits; what was read is as `machine` is now.
-    void deliver(core::Turn::Answer answer, const statemachine::Machine& machine);
+    void deliver(core::Turn::Answer&& answer, const statemachine::Machine& machine);
     // All of a turn. Some reads take long, and meanwhile nobody hears of this member: one is
     // served, and more for as long as that takes no more than `reads_time`. So it is with large
     // ones, which come behind the others and take at most a third of the time. False: the next

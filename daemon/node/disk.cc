@@ -5,6 +5,7 @@
 #include <memory>
 #include <utility>
 
+#include "base/append_all.h"
 #include "base/invariant.h"
 #include "daemon/log.h"
 #include "daemon/node/machine_loading.h"
@@ -101,9 +102,8 @@ void Disk::append(std::vector<paxos::Record> records, std::vector<core::Outgoing
     for (const auto& record : records) bytes += bytes_of(record);
     collecting_.bytes += bytes;
     waiting_bytes_ += bytes;
-    std::move(records.begin(), records.end(), std::back_inserter(collecting_.records));
-    std::move(once_durable.begin(), once_durable.end(),
-              std::back_inserter(collecting_.once_durable));
+    append_all(collecting_.records, std::move(records));
+    append_all(collecting_.once_durable, std::move(once_durable));
     start_log();
 }
 

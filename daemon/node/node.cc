@@ -297,7 +297,7 @@ bool Node::Impl::writer_may_rest() {
 
 // ---- The doors, on the core thread --------------------------------------------------------------
 
-void Node::Impl::submit(api::Submission submission, std::function<void(api::SubmitResult)> done) {
+void Node::Impl::submit(api::Submission&& submission, std::function<void(api::SubmitResult)> done) {
     if (holds_requests(submission.timeout)) {
         const auto timeout = submission.timeout;
         return lobby_.hold(timeout, [this, submission = std::move(submission),

@@ -54,7 +54,7 @@ public:
     // From any thread: runs on the core thread, together with whatever else came meanwhile.
     void enter(std::function<void()> call) { clients_.enter(std::move(call)); }
 
-    void submit(api::Submission submission, std::function<void(api::SubmitResult)> done);
+    void submit(api::Submission&& submission, std::function<void(api::SubmitResult)> done);
     void read(const api::ReadOptions& options, api::Query query);
     void keep_alive(statemachine::SessionId session, statemachine::Caller caller,
                     std::chrono::milliseconds timeout,
@@ -163,7 +163,7 @@ private:
     void on_connected(const proto::Hello& hello);
     void on_down(paxos::MemberId member, bool refused);
     void on_farewell(const proto::Farewell& farewell);
-    void receive(paxos::MemberId from, proto::PeerMessage message);
+    void receive(paxos::MemberId from, proto::PeerMessage&& message);
     void send(const std::vector<core::Outgoing>& messages);
     bool may_vote() const;
     void follow_members();

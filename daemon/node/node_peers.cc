@@ -74,7 +74,7 @@ void Node::Impl::make_peers() {
         .admit = [this](const proto::Hello& hello) { return admit(hello); },
         .on_connected = [this](paxos::MemberId, const proto::Hello& hello) { on_connected(hello); },
         .on_message = [this](paxos::MemberId from,
-                             proto::PeerMessage message) { receive(from, std::move(message)); },
+                             proto::PeerMessage&& message) { receive(from, std::move(message)); },
         .on_writes =
             [this](const proto::Hello& from, std::uint64_t writes) {
                 others_.heard(from.member, from.runs.back().id, writes);
@@ -154,7 +154,7 @@ void Node::Impl::on_farewell(const proto::Farewell& farewell) {
     }
 }
 
-void Node::Impl::receive(paxos::MemberId from, proto::PeerMessage message) {
+void Node::Impl::receive(paxos::MemberId from, proto::PeerMessage&& message) {
     if (auto* condition = std::get_if<proto::Condition>(&message)) {
         if (core_) core_->on_readiness(from, condition->ready);
         return conditions_.hear(from.number, std::move(*condition), Clock::now());

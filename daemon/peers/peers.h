@@ -70,7 +70,7 @@ public:
         std::function<std::optional<proto::Refusal>(const proto::Hello&)> admit{};
         // From now on messages to it leave.
         std::function<void(paxos::MemberId, const proto::Hello&)> on_connected{};
-        std::function<void(paxos::MemberId, proto::PeerMessage)> on_message{};
+        std::function<void(paxos::MemberId, proto::PeerMessage&&)> on_message{};
         // Before the messages that rest on it: it has made so much durable in the run of that
         // Hello, which `admit` let in.
         std::function<void(const proto::Hello&, std::uint64_t writes)> on_writes{};

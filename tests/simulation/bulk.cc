@@ -18,7 +18,8 @@ void Bulk::come() {
             submission.idempotency = {std::string(idempotency_key_bytes_max, 'k'), prng_.below(2)};
         }
         world_.member(prng_.next())
-            .call([submission](core::Core& core, auto ticket) { core.submit(ticket, submission); },
+            .call([submission](core::Core& core,
+                               auto ticket) { core.submit(ticket, api::Submission(submission)); },
                   [this](const core::Core*, const core::Turn::Answer* answer) {
                       if (answer == nullptr) return;
                       const auto& result = std::get<core::Turn::Submitted>(*answer).result;

@@ -377,7 +377,8 @@ void Client::submit(Operation operation) {
 
 void Client::attempt(const std::shared_ptr<Operation>& operation) {
     const api::Submission submission{operation->command, operation->key, timeout()};
-    send([submission](core::Core& core, std::uint64_t ticket) { core.submit(ticket, submission); },
+    send([submission](core::Core& core,
+                      std::uint64_t ticket) { core.submit(ticket, api::Submission(submission)); },
          [this, operation](const core::Core&, const core::Turn::Answer& answer) -> Copied {
              const auto& result = std::get<core::Turn::Submitted>(answer).result;
              return [this, operation, result] { on_result(operation, result); };
@@ -495,7 +496,8 @@ void Client::check_repeat(const Operation& operation, const api::Executed& first
 // The same request again, long after its answer: it does nothing.
 void Client::ask_again(const Operation& operation, const api::Executed& first) {
     const api::Submission submission{operation.command, operation.key, timeout()};
-    send([submission](core::Core& core, std::uint64_t ticket) { core.submit(ticket, submission); },
+    send([submission](core::Core& core,
+                      std::uint64_t ticket) { core.submit(ticket, api::Submission(submission)); },
          [this, first, operation](const core::Core&, const core::Turn::Answer& answer) -> Copied {
              const auto& result = std::get<core::Turn::Submitted>(answer).result;
              const auto* executed = std::get_if<api::Executed>(&result);

@@ -22,7 +22,9 @@ void Crowd::come(Member& through) {
         const std::uint64_t locks = prng_.chance(10) ? prng_.between(4, 20) : prng_.below(3);
         const bool waits = prng_.chance(30);
         through.call(
-            [open](core::Core& core, std::uint64_t ticket) { core.submit(ticket, open); },
+            [open](core::Core& core, std::uint64_t ticket) {
+                core.submit(ticket, api::Submission(open));
+            },
             [this, &through, locks, waits](const core::Core*, const core::Turn::Answer* answer) {
                 if (answer == nullptr || !through.is_up()) return;
                 const auto& result = std::get<core::Turn::Submitted>(*answer).result;
@@ -45,9 +47,9 @@ void Crowd::lock(Member& through, const std::string& name, statemachine::Session
         statemachine::AcquireLock{.name = name, .session = session, .wait = wait},
         {},
         std::chrono::milliseconds(world_.settings().request_timeout / millisecond)};
-    through.call(
-        [acquire](core::Core& core, std::uint64_t ticket) { core.submit(ticket, acquire); },
-        [](const core::Core*, const core::Turn::Answer*) {});
+    through.call([acquire](core::Core& core,
+                           std::uint64_t ticket) { core.submit(ticket, api::Submission(acquire)); },
+                 [](const core::Core*, const core::Turn::Answer*) {});
 }
 
 }  // namespace gavel::simulation

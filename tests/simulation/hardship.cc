@@ -366,7 +366,9 @@ Member::Ask Hardship::write_at(const Member& member) const {
     const api::Submission put{statemachine::PutKey{.key = "h" + std::to_string(member.id().number)},
                               {},
                               std::chrono::milliseconds(elections(4) / millisecond)};
-    return [put](core::Core& core, std::uint64_t ticket) { core.submit(ticket, put); };
+    return [put](core::Core& core, std::uint64_t ticket) {
+        core.submit(ticket, api::Submission(put));
+    };
 }
 
 void Hardship::ask(Member& member) {

@@ -681,7 +681,8 @@ void Member::spend(core::Turn turn) {
 void Member::send(paxos::MemberId to, const proto::PeerMessage& message) {
     around_.observer.on_send(id_, to, message);
     if (to == id_) {
-        enter([this, message](core::Core& core) { core.receive(id_, message); });
+        enter(
+            [this, message](core::Core& core) { core.receive(id_, proto::PeerMessage(message)); });
     } else {
         around_.network.send(id_, to, proto::encode(message), {run(), disk_.directory().writes});
     }

@@ -102,7 +102,9 @@ void Warden::submit(Member& member, Command command, const Caller& caller) {
     const api::Submission submission{
         .command = std::move(command), .timeout = std::chrono::seconds(1), .caller = caller};
     member.call(
-        [submission](core::Core& core, std::uint64_t ticket) { core.submit(ticket, submission); },
+        [submission](core::Core& core, std::uint64_t ticket) {
+            core.submit(ticket, api::Submission(submission));
+        },
         [this, caller](const core::Core*, const core::Turn::Answer* answer) {
             if (answer == nullptr) return;
             const auto& result = std::get<core::Turn::Submitted>(*answer).result;

@@ -354,7 +354,9 @@ void World::propose(Member& at, const statemachine::ChangeMembers& change) {
     }
     const api::Submission submission{asked, {}, std::chrono::seconds(4)};
     at.call(
-        [submission](core::Core& core, std::uint64_t ticket) { core.submit(ticket, submission); },
+        [submission](core::Core& core, std::uint64_t ticket) {
+            core.submit(ticket, api::Submission(submission));
+        },
         [this, change](const core::Core*, const core::Turn::Answer* answer) {
             if (answer == nullptr) return;
             const auto& result = std::get<core::Turn::Submitted>(*answer).result;

@@ -100,9 +100,11 @@ void World::demand_service(Member& member) {
     const Time limit = schedule_.now() + patience();
     while (!*executed && schedule_.now() < limit) {
         // Again and again: one that refuses, being full, may not do so for long.
-        member.call([submission](core::Core& core,
-                                 std::uint64_t ticket) { core.submit(ticket, submission); },
-                    answered);
+        member.call(
+            [submission](core::Core& core, std::uint64_t ticket) {
+                core.submit(ticket, api::Submission(submission));
+            },
+            answered);
         for (int waits = 0; waits < 100 && !*executed; ++waits) {
             run_until(schedule_.now() + 10 * millisecond);
         }

@@ -46,7 +46,7 @@ TEST(Core, DoesNothingThatANumberAsksForWhichTheStateHasNotGivenOut) {
         const auto leader = cluster.leader();
         cluster.run_for(2'000);
         const auto is_heeded_from = [&](std::uint16_t number) {
-            cluster.core(leader).receive({number}, question);
+            cluster.core(leader).receive({number}, proto::PeerMessage(question));
             const Turn turn = cluster.core(leader).end_turn();
             cluster.run_for(200);
             return !turn.at_once.empty() || !turn.log_reads.empty() ||

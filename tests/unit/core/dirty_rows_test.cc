@@ -23,7 +23,8 @@ TEST(DirtyRows, GiveTheLatestOfEachRowAndNothingOfAChangeThatCameAndWent) {
             statemachine::Row row{{prng.chance(50)   ? Table::history
                                    : prng.chance(50) ? Table::keys
                                                      : Table::requests,
-                                   std::to_string(prng.between(0, commit % 2 == 0 ? 99 : 999))}};
+                                   std::to_string(prng.between(0, commit % 2 == 0 ? 99 : 999))},
+                                  {}};
             if (prng.chance(60)) row.value = std::make_shared<const statemachine::Change>();
             const bool came_and_went = row.key.table == Table::history && row.value.index() == 0 &&
                                        expected[row.key].index() != 0;

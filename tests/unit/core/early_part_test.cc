@@ -42,7 +42,7 @@ TEST_F(EarlyPartTest, LetsAFollowerSyncWhileItExecutes) {
     submit("b");
     const Outgoing proposal = leader.end_turn().at_once.at(0);
     Core& follower = cluster.core(proposal.to.number);
-    follower.receive({cluster.leader()}, proposal.message);
+    follower.receive({cluster.leader()}, proto::PeerMessage(proposal.message));
 
     const EarlyPart early = follower.hand_on().value();
 

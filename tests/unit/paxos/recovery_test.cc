@@ -2,6 +2,9 @@
 
 #include <gtest/gtest.h>
 
+#include <utility>
+
+#include "paxos/learner.h"
 #include "tests/unit/paxos/driven.h"
 
 namespace gavel::paxos {
@@ -20,6 +23,28 @@ Durable log_of_ten(Slot prefix) {
         log.log[{number}] = {{newer, {"command"}}, false};
     }
     return log;
+}
+
+// The acceptor forgets these slots at once. One too many, and a promise would hide a vote.
+TEST(Recovery, CountsAsChosenWithoutAGapWhatTheLearnerHandsOut) {
+    constexpr std::uint64_t slots = 4;
+    constexpr std::uint64_t cases = 81 * (slots + 1) * (slots + 1);
+    for (std::uint64_t number = 0; number < cases; ++number) {
+        std::uint64_t rest = number;
+        const auto choice = [&rest](std::uint64_t of) {
+            return std::exchange(rest, rest / of) % of;
+        };
+        Durable log{.chosen_prefix = {choice(slots + 1)}};
+        const Slot executed{choice(slots + 1)};
+        for (std::uint64_t slot = 1; slot <= slots; ++slot) {
+            if (const auto kind = choice(3)) log.log[{slot}] = {{newer, {"command"}}, kind == 2};
+        }
+        Learner learner({}, log, executed);
+
+        const std::size_t handed_out = learner.start().chosen.size();
+
+        ASSERT_EQ(chosen_without_a_gap(log, executed), executed + handed_out) << number;
+    }
 }
 
 TEST(Replay, RemembersTheHighestBallotsWhateverTheirOrder) {

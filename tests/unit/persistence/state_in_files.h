@@ -38,7 +38,7 @@ protected:
         ++slot;
         for (const auto& [key, size] : changes) {
             statemachine::Row& row =
-                rows.emplace_back(statemachine::Row{{statemachine::Table::keys, key}});
+                rows.emplace_back(statemachine::Row{{statemachine::Table::keys, key}, {}});
             model.erase(row.key);
             if (!size) continue;
             row.value = std::make_shared<const statemachine::KeyValue>(statemachine::KeyValue{

@@ -55,6 +55,10 @@ public:
             statemachine::PastVersion{key(), number(), signed_number()});
     }
 
+    paxos::LogEntry log_entry() {
+        return {{paxos::Ballot::from_number(number()), {text(200)}}, prng_.chance(50)};
+    }
+
     std::string perhaps_damaged(const std::string& bytes) {
         return prng_.chance(70) ? damaged(bytes, prng_) : bytes;
     }
@@ -174,6 +178,20 @@ TEST(Shortcuts, ReadOnlyMessagesThatTheSchemaReadsAlike) {
         ++taken;
         const auto expected = decode_peer_message_by_schema(bytes);
         ASSERT_TRUE(expected && *expected == message) << i;
+    }
+    EXPECT_GT(taken, 10'000);
+}
+
+TEST(Shortcuts, ReadOnlyLogEntriesThatTheSchemaReadsAlike) {
+    CommonForms forms;
+    int taken = 0;
+    for (int i = 0; i < 100'000; ++i) {
+        const std::string bytes = forms.perhaps_damaged(encode(forms.log_entry()));
+        paxos::LogEntry entry;
+        if (!decode_by_shortcut(bytes, entry)) continue;
+        ++taken;
+        const auto expected = decode_log_entry_by_schema(bytes);
+        ASSERT_TRUE(expected && *expected == entry) << i;
     }
     EXPECT_GT(taken, 10'000);
 }
