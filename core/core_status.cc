@@ -162,6 +162,10 @@ std::vector<std::string> Core::alarms() const {
                              " has no room for a larger state");
         }
     }
+    if (const auto& faulty = replica_.faulty(); !faulty.empty()) {
+        alarms.push_back("the log's entry of slot " + std::to_string(faulty.begin()->number) +
+                         " is damaged; if nobody leads while all members run, see gaveld recover");
+    }
     if (auto alarm = rise_.alarm(now_, machine_.globals())) alarms.push_back(*std::move(alarm));
     if (auto alarm = alarm_of_clock()) alarms.push_back(*std::move(alarm));
     if (const auto source = sink_.source()) {
