@@ -33,6 +33,10 @@ bool is_alarm_of_catching_up(const std::string& alarm) {
     return alarm.starts_with("fetching a snapshot") || is_alarm_of_installing(alarm);
 }
 
+bool is_alarm_of_damaged_log(const std::string& alarm) {
+    return alarm.starts_with("the log's entry of slot");
+}
+
 bool is_alarm_of_plain(const std::string& alarm) {
     return alarm.starts_with("--tls is prefer") || alarm.starts_with("--peer-tls is prefer");
 }
@@ -48,6 +52,10 @@ std::string advice_on_alarm(const std::string& alarm) {
     if (is_of_removed_file(alarm)) {
         return "Do not stop it yet: it may have the last copy. If no other member is whole, run "
                "gavel backup --stale at its endpoint. Then replace it.";
+    }
+    if (is_alarm_of_damaged_log(alarm)) {
+        return "A log is damaged; look at its disk. Start all members, for another one may have "
+               "the entry. If nobody leads then, see gaveld recover in docs/recovery.md.";
     }
     return "Look for this alarm in docs/operating.md, and at the log.";
 }

@@ -230,6 +230,16 @@ std::string Examination::advice_on_lost_majority() const {
                    "good: gaveld recover.");
 }
 
+std::string Examination::advice_on_no_leader() const {
+    for (const MemberStatus* told : picture_.told) {
+        const auto alarm = std::ranges::find_if(told->alarms, is_alarm_of_damaged_log);
+        if (alarm != told->alarms.end()) return advice_on_alarm(*alarm);
+    }
+    return "An election takes a second. If it does not end, a majority of the voters is down, cut "
+           "off or cannot write. " +
+           advice_on_lost_majority();
+}
+
 void Examination::leader() {
     std::set<std::uint64_t> leaders;
     std::string without;
@@ -242,9 +252,7 @@ void Examination::leader() {
     }
     if (leaders == std::set<std::uint64_t>{0} && !picture_.is_partial) {
         add(Level::problem, "no-leader", "", "nobody leads: no writes, no linearizable reads",
-            "An election takes a second. If it does not end, a majority of the voters is down, cut "
-            "off or cannot write. " +
-                advice_on_lost_majority());
+            advice_on_no_leader());
     } else if (leaders.contains(0)) {
         add(Level::problem, "no-leader-known", without, "knows of no leader",
             "Look whether it reaches the other members' peer addresses.");

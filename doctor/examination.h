@@ -87,6 +87,7 @@ private:
     void add(Finding::Level level, const std::string& code, const std::string& who,
              const std::string& what, const std::string& advice);
     std::string advice_on_lost_majority() const;
+    std::string advice_on_no_leader() const;
     void leader();
     void links();
     void margin();

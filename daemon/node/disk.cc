@@ -261,6 +261,11 @@ paxos::LearnAnswer Disk::read(const paxos::LogRead& wanted) {
     const bool held = wanted.from >= answer.oldest && wanted.from.number <= durable_applied_;
     if (!answer.values.empty() || !held) return answer;
     if (log_.is_damaged(wanted.from)) {
+        if (wanted.from > told_damaged_) {
+            told_damaged_ = wanted.from;
+            log::warning("a log entry is damaged or missing; who lacks it gets a snapshot",
+                         {{"slot", wanted.from.number}});
+        }
         // As good as cut: who lacks it is given the state, which holds what it did.
         answer.oldest = wanted.from.next();
     } else {

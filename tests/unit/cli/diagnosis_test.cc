@@ -205,6 +205,20 @@ TEST(Diagnosis, BelievesAlarmsOfSilenceWhateverTheListsSay) {
     EXPECT_EQ(margin_of(survey).tolerated(), 0);
 }
 
+TEST(Diagnosis, NamesADamagedLogWhereNobodyLeads) {
+    auto survey = healthy();
+    for (auto& asked : survey.asked) {
+        asked.status.leader = 0;
+        asked.status.role = "follower";
+    }
+    EXPECT_THAT(diagnose(survey).front().advice, testing::StartsWith("An election takes"));
+
+    survey.asked[1].status.alarms = {"the log's entry of slot 7 is damaged"};
+
+    EXPECT_EQ(found(survey).front(), "problem no-leader");
+    EXPECT_THAT(diagnose(survey).front().advice, testing::StartsWith("A log is damaged"));
+}
+
 TEST(Diagnosis, CountsNoVoterThatCannotWrite) {
     for (const char* alarm :
          {"the volume of the data directory is full: this member waits for room",
