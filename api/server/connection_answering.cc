@@ -1,0 +1,118 @@
+// StreamConnection: an answer in one piece.
+
+#include <utility>
+
+#include "api/consul/answers.h"
+#include "api/consul/wishes.h"
+#include "api/server/connection.h"
+
+namespace gavel::api {
+
+void StreamConnection::respond(Response response) {
+    if (phase_ != Phase::handling) return tell_witness(response.status);
+    phase_ = Phase::writing;
+    waiting.reset();
+    // A query gives its turn back now, and not with the next request on this connection.
+    if (speaks_consul) watching.reset();
+    pass.place.reset();
+    note(response);
+    let_go_of_body();
+    closing_ = closing_ || response.close || !request.keep_alive || worker_->draining();
+    std::string& head = output_.begin_head();
+    append_head(head, response, common(response, response.streamed));
+    head.erase(0, std::exchange(sent_ahead_, 0));
+    probes_due_ = 0;
+    const bool has_body = request.method != Method::head && !response.content().empty() &&
+                          response.status != 304 && response.status != 204;
+    if (has_body) output_.take_body(response, services.answers);
+    if (may_write_at_once()) return has_sent_whole_answer() ? next_request() : write();
+    worker_->in_turn(0,
+                     [me = self()] { me->stream_.is_still_trusted() ? me->write() : me->close(); });
+}
+
+Response StreamConnection::answer_to(const Problem& problem) const {
+    return speaks_consul ? consul::answer_to(problem) : to_response(problem, request_id);
+}
+
+void StreamConnection::fail(const Problem& problem) {
+    auto response = answer_to(problem);
+    response.close = true;
+    respond(std::move(response));
+}
+
+CommonFields StreamConnection::common(const Response& response, bool streamed) {
+    const auto& origins = services.options.origins;
+    const bool hides = is_of_a_stranger || pass.is_outsider();
+    return {.date = worker_->date(),
+            .request_id = request_id,
+            .applied = hides ? 0 : response.applied.value_or(revision),
+            .leader = hides ? std::uint16_t{0} : services.gateway.leader(),
+            .http_1_0 = request.http_1_0,
+            .keep_alive = !closing_,
+            .streamed = streamed,
+            .origin = listed_origin(request, origins),
+            .depends_on_origin = !origins.empty(),
+            .depends_on_caller = pass.is_judged,
+            .is_partial = pass.is_partial && response.status == 200};
+}
+
+// Also when the client has gone: what it asked for may have been done.
+void StreamConnection::tell_witness(unsigned status) {
+    if (std::exchange(is_untold_, false)) witness_.tell(*this, status);
+}
+
+void StreamConnection::note(const Response& response) {
+    const unsigned status = response.status;
+    const auto took = steady_clock::now() - started_;
+    services.metrics.count(route, status, took, asks_to_wait);
+    tell_witness(status);
+    const auto& log = services.options.access_log;
+    if (!log) return;
+    const auto* trace = request.header("traceparent");
+    const std::string discreet = speaks_consul ? consul::without_token(request.target) : "";
+    log({.method = to_string(request.method),
+         .target = speaks_consul ? discreet : request.target,
+         .status = status,
+         .took = std::chrono::duration_cast<std::chrono::microseconds>(took),
+         .revision = response.applied.value_or(revision),
+         .request_id = request_id,
+         .traceparent = trace != nullptr ? std::string_view(*trace) : std::string_view()});
+}
+
+// What has happened since a new revocation list waits until the client is judged by it.
+bool StreamConnection::may_write_at_once() {
+    return worker_->may_write_at_once() && !stream_.is_to_be_judged_again();
+}
+
+// Most answers fit into the kernel at once, and need no round of the loop. Nothing is read or
+// closed within the call that answers.
+bool StreamConnection::has_sent_whole_answer() {
+    if (closing_ || filled_ > 0 || half_closed_ || stream_.session() != nullptr) return false;
+    const auto [head, body] = output_.buffers();
+    if (body.size() > 0) return false;
+    const std::size_t count = send_without_waiting(stream_.socket(), head);
+    progress_.end_write(count);
+    services.metrics.bytes_out.fetch_add(count, std::memory_order_relaxed);
+    output_.drop_from_head(count);
+    return count == head.size();
+}
+
+void StreamConnection::write() {
+    const auto buffers = output_.buffers();
+    // In the kernel it would take as much memory, beside the budget.
+    if (buffers.back().size() > write_bytes_max) bound_unsent(stream_.socket(), write_bytes_max);
+    send(buffers, &StreamConnection::on_written);
+}
+
+void StreamConnection::on_written(error_code error, std::size_t count) {
+    if (phase_ == Phase::closed) return;
+    if (error) return close();
+    services.metrics.bytes_out.fetch_add(count, std::memory_order_relaxed);
+    output_.on_written();
+    if (count > write_bytes_max) bound_unsent(stream_.socket(), 0);
+    if (!closing_) return next_request();
+    if (worker_->draining() && has_unsent_bytes(stream_.socket())) return linger_until_taken();
+    linger();
+}
+
+}  // namespace gavel::api
