@@ -224,19 +224,18 @@ void stopping(const CallPtr& call, const WatchRequest& asked) {
 }
 
 // The place among waiting requests, or none with the answer given.
-std::shared_ptr<void> place_among(Places& places, const CallPtr& call) {
+std::shared_ptr<void> place_among(Places& places, const CallPtr& call, const char* if_full) {
     if (call->services.hub.stopped()) {
         respond(call, {ProblemCode::shutting_down, "the member is stopping; ask another member"});
         return nullptr;
     }
     auto place = places.take();
-    if (place == nullptr) {
-        const bool is_a_stream = &places == &call->services.watches;
-        respond(call, {ProblemCode::overloaded,
-                       is_a_stream ? "as many event streams are open here as may be"
-                                   : "as many requests wait here as may"});
-    }
+    if (place == nullptr) respond(call, {ProblemCode::overloaded, if_full});
     return place;
+}
+
+std::shared_ptr<void> place_to_wait(const CallPtr& call) {
+    return place_among(call->services.waits, call, "as many requests wait here as may");
 }
 
 Problem too_many_names() {
@@ -310,7 +309,7 @@ void search_for_poll(const CallPtr& call, const WatchRequest& asked, const Start
     if (left.count() == 0 && since.revision > start.applied) return answer_nothing_yet(call, since);
     if (left.count() == 0) return call->respond(poll_response(events, position));
     if (!call->services.hub.has_room_for(asked.filter)) return respond(call, too_many_names());
-    auto place = place_among(call->services.waits, call);
+    auto place = place_to_wait(call);
     if (place == nullptr) return;
     const auto answer = [since](const CallPtr& back, const Matched* matched) {
         return end_poll(back, matched, since);
@@ -428,7 +427,8 @@ void watch(const CallPtr& call) {
     // Before it costs the core anything. A poll that finds something does not wait.
     if (!asked.wait && call->request.method != Method::head) {
         if (call->services.hub.stopped()) return stopping(call, asked);
-        asked.place = place_among(call->services.watches, call);
+        asked.place = place_among(call->services.watches, call,
+                                  "as many event streams are open here as may be");
         if (asked.place == nullptr) return;
     }
     if (asked.wait) OnceWatcher::announce(*call);
@@ -486,7 +486,7 @@ void wait_for_key(const CallPtr& call, ReadOptions options, milliseconds wait) {
             const auto left = left_until(wait_end);
             if (!conditions.is_unchanged(value) || left.count() == 0)
                 return tell_key(back, {value, applied}, conditions);
-            auto place = place_among(back->services.waits, back);
+            auto place = place_to_wait(back);
             if (place == nullptr) return;
             const auto answer = [conditions, seen = KeySeen{value, applied}](
                                     const CallPtr& asker, const Matched* matched) mutable {
