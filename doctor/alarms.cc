@@ -54,8 +54,8 @@ std::string advice_on_alarm(const std::string& alarm) {
                "gavel backup --stale at its endpoint. Then replace it.";
     }
     if (is_alarm_of_damaged_log(alarm)) {
-        return "A log is damaged; look at its disk. Start all members, for another one may have "
-               "the entry. If nobody leads then, see gaveld recover in docs/recovery.md.";
+        return "A log is damaged; look at its disk. Another member may have the entry. If nobody "
+               "leads while all run and hear each other, see gaveld recover in docs/recovery.md.";
     }
     return "Look for this alarm in docs/operating.md, and at the log.";
 }

@@ -230,14 +230,17 @@ std::string Examination::advice_on_lost_majority() const {
                    "good: gaveld recover.");
 }
 
+// The network comes first: a member that is cut off may have the damaged entry.
 std::string Examination::advice_on_no_leader() const {
+    std::string advice =
+        "An election takes a second. If it does not end, a majority of the voters is down, cut "
+        "off or cannot write. " +
+        advice_on_lost_majority();
     for (const MemberStatus* told : picture_.told) {
         const auto alarm = std::ranges::find_if(told->alarms, is_alarm_of_damaged_log);
-        if (alarm != told->alarms.end()) return advice_on_alarm(*alarm);
+        if (alarm != told->alarms.end()) return in_turn(advice, advice_on_alarm(*alarm));
     }
-    return "An election takes a second. If it does not end, a majority of the voters is down, cut "
-           "off or cannot write. " +
-           advice_on_lost_majority();
+    return advice;
 }
 
 void Examination::leader() {

@@ -211,12 +211,14 @@ TEST(Diagnosis, NamesADamagedLogWhereNobodyLeads) {
         asked.status.leader = 0;
         asked.status.role = "follower";
     }
-    EXPECT_THAT(diagnose(survey).front().advice, testing::StartsWith("An election takes"));
+    const std::string on_the_majority = diagnose(survey).front().advice;
+    EXPECT_THAT(on_the_majority, testing::StartsWith("An election takes"));
 
     survey.asked[1].status.alarms = {"the log's entry of slot 7 is damaged"};
 
     EXPECT_EQ(found(survey).front(), "problem no-leader");
-    EXPECT_THAT(diagnose(survey).front().advice, testing::StartsWith("A log is damaged"));
+    EXPECT_THAT(diagnose(survey).front().advice,
+                testing::StartsWith(on_the_majority + " A log is damaged"));
 }
 
 TEST(Diagnosis, CountsNoVoterThatCannotWrite) {
