@@ -261,10 +261,9 @@ paxos::LearnAnswer Disk::read(const paxos::LogRead& wanted) {
     const bool held = wanted.from >= answer.oldest && wanted.from.number <= durable_applied_;
     if (!answer.values.empty() || !held) return answer;
     if (log_.is_damaged(wanted.from)) {
-        if (wanted.from > told_damaged_) {
-            told_damaged_ = wanted.from;
+        if (std::exchange(told_damaged_[wanted.to], wanted.from) != wanted.from) {
             log::warning("a log entry is damaged or missing; who lacks it gets a snapshot",
-                         {{"slot", wanted.from.number}});
+                         {{"slot", wanted.from.number}, {"asked_by", wanted.to.number}});
         }
         // As good as cut: who lacks it is given the state, which holds what it did.
         answer.oldest = wanted.from.next();

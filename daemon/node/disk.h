@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <stop_token>
@@ -183,7 +184,8 @@ private:
     statemachine::FormatLevel marked_ = log_.marked();
     statemachine::FormatLevel state_marked_at_first_ = state_.marked();
     paxos::Slot cut_target_{};
-    paxos::Slot told_damaged_{};  // A peer may ask for the same slot again and again.
+    // A peer may ask for the same slot again and again.
+    std::map<paxos::MemberId, paxos::Slot> told_damaged_;
     // Last, so that they end before what their jobs touch.
     Writer log_writer_{"gaveld-log"};
     Writer log_keeper_{"gaveld-keeper"};

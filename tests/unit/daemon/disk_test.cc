@@ -201,6 +201,29 @@ TEST_F(DiskTest, SaysOfADamagedEntryThatItIsCut) {
     EXPECT_TRUE(disk_->idle()) << "keeping the log does not mend it";
 }
 
+TEST_F(DiskTest, WarnsOnceOfEachDamagedEntryThatAPeerAsksFor) {
+    disk_->append({paxos::PromiseRecord{ballot(1)}}, {});
+    run_reports_until_idle();
+    disk_->append({paxos::AcceptRecord{{1}, {ballot(1), {"the older value"}}},
+                   paxos::AcceptRecord{{2}, {ballot(1), {"the newer value"}}}},
+                  {});
+    disk_->commit_state(state_at(2));
+    run_reports_until_idle();
+    disk_->read({second_id, {1}, {2}});
+    run_reports_until_idle();
+    for (const char* value : {"the older value", "the newer value"})
+        ASSERT_GT(persistence::flip(folder_.path() / "log" / "data.mdb", value), 0U);
+    const auto logged = [this](paxos::MemberId asker, std::uint64_t slot) {
+        testing::internal::CaptureStderr();
+        disk_->read({asker, {slot}, {2}});
+        return testing::internal::GetCapturedStderr();
+    };
+
+    EXPECT_THAT(logged(second_id, 2), testing::HasSubstr("a log entry is damaged"));
+    EXPECT_THAT(logged(third_id, 1), testing::HasSubstr("a log entry is damaged"));
+    EXPECT_THAT(logged(second_id, 2) + logged(third_id, 1), IsEmpty());
+}
+
 // It is told that they are gone, and keeping the log would not bring them back.
 TEST_F(DiskTest, KeepsTheLogForNobodyWhoAsksForWhatIsCut) {
     constexpr std::uint64_t slots = 5'000;
