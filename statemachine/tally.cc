@@ -78,6 +78,7 @@ void Tally::split(Blocks::iterator block) {
     take_from(upper, lower);
     block->second = lower;
     blocks_.emplace_hint(std::next(block), std::move(middle), upper);
+    if (block != blocks_.begin()) join(std::prev(block), block);  // That one may be empty.
 }
 
 // So few blocks stay that two neighbours always hold more than one would.

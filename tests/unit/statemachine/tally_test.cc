@@ -75,6 +75,17 @@ TEST(Tally, CountsNamesInOrderWithoutAWalk) {
         EXPECT_EQ(counted.tally().with_prefix(prefix), counted.recount(prefix)) << prefix;
 }
 
+TEST(Tally, KeepsNoEmptyBlockBeforeOneThatSplits) {
+    Counted counted;
+    for (int number = 10'000; number <= 12'048; ++number) counted.put(std::to_string(number), 1);
+    for (int number = 10'000; number < 11'024; ++number) counted.erase(std::to_string(number));
+
+    for (int number = 20'000; number < 21'024; ++number) counted.put(std::to_string(number), 1);
+
+    EXPECT_EQ(counted.tally().blocks(), 2U);
+    EXPECT_EQ(counted.tally().with_prefix("1"), counted.recount("1"));
+}
+
 TEST(Tally, KnowsPrefixesThatNoTextFollows) {
     Counted counted;
     counted.put("a\xFF\xFF", 1);
