@@ -143,7 +143,8 @@ public:
     }
 
     Judge judge_of(const Caller& caller) const {
-        return {*registry_.book(), sessions_, locks_, keys_, history_.floor(), caller};
+        return {*registry_.book(), sessions_,      locks_, keys_,
+                history_.floor(),  globals_.level, caller};
     }
 
     Limits limits_;

@@ -49,6 +49,9 @@ std::optional<Denied> Judge::denial(const Command& command) const {
 
     const SessionId let_go = let_go_of_by(command);
     auto denied = denial_of(command, *rights_, history_floor_);
+    const auto* back = std::get_if<RollBack>(&command);
+    if (!denied && back != nullptr && level_ >= files_level)
+        denied = rights_->denial(needs_of_condition(*back), history_floor_);
     if (owner_of(let_go) == rights_->id() && (!denied || has_what_it_lets_go(let_go, command))) {
         return std::nullopt;
     }

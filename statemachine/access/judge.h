@@ -5,6 +5,7 @@
 #include "statemachine/access/book.h"
 #include "statemachine/commands.h"
 #include "statemachine/keys.h"
+#include "statemachine/levels.h"
 #include "statemachine/locks.h"
 #include "statemachine/sessions.h"
 
@@ -18,12 +19,13 @@ namespace gavel::statemachine {
 class Judge {
 public:
     Judge(const AccessBook& book, const Sessions& sessions, const Locks& locks, const Keys& keys,
-          Revision history_floor, const Caller& caller)
+          Revision history_floor, FormatLevel level, const Caller& caller)
         : book_(book),
           sessions_(sessions),
           locks_(locks),
           keys_(keys),
           history_floor_(history_floor),
+          level_(level),
           caller_(caller),
           rights_(book.rights_of(caller)) {}
 
@@ -46,6 +48,7 @@ private:
     const Locks& locks_;
     const Keys& keys_;
     Revision history_floor_;
+    FormatLevel level_;
     const Caller& caller_;
     Ptr<Rights> rights_;
 };

@@ -136,6 +136,12 @@ std::optional<Denied> denial_of(const Command& command, const Rights& rights,
     return first;
 }
 
+Needs needs_of_condition(const RollBack& command) {
+    if (!command.if_as_at) return {};
+    const auto kind = command.is_prefix ? Need::Kind::prefix : Need::Kind::name;
+    return {need_of_history(command.target, kind, *command.if_as_at)};
+}
+
 Need need_of_history(std::string name, Need::Kind kind, Revision revision) {
     return {kind, Realm::config, verb::history, std::move(name), revision};
 }

@@ -12,6 +12,9 @@ Needs needs_of(const Command& command);
 std::optional<Denied> denial_of(const Command& command, const Rights& rights,
                                 Revision history_floor);
 
+// Beside needs_of(): a rollback that is refused for its `if_as_at` names a key of that revision.
+Needs needs_of_condition(const RollBack& command);
+
 // To read one key, or all with a prefix, as they were at a revision.
 Need need_of_history(std::string name, Need::Kind kind, Revision revision);
 

@@ -123,3 +123,7 @@ def test_the_past_needs_history_beyond_where_watches_resume(run: Run) -> None:
         assert b'"old"' not in reader.ask('GET', 'history?key=a').body
         assert historian.ask('POST', 'rollback?dry_run', {'key': 'a', 'to_revision': old}).status == 403
         assert reader.ask('POST', 'rollback', {'key': 'a', 'to_revision': old}).status == 403
+        looking_back = {'key': 'a', 'to_revision': reader.call('PUT', 'config/b', 1)['revision']}
+        for target in 'rollback', 'rollback?dry_run':
+            assert reader.ask('POST', target, looking_back).ok
+            assert reader.ask('POST', target, {**looking_back, 'if_as_at': old}).status == 403

@@ -126,6 +126,22 @@ TEST_F(Access, JudgesEachCommandByItsRules) {
     }
 }
 
+TEST_F(Access, GuardsThePastThatARollbackComparesWithFromLevel7On) {
+    const Caller writer = enrol("writer", {{Realm::config, "", verb::read | verb::write}});
+    const Caller historian = enrol("historian", {{Realm::config, "", verbs_of(Realm::config)}});
+    const Revision old = driver.machine().applied();
+    for (const char* value : {"one", "two"}) as(socket, PutKey{.key = "k", .value = value});
+    as(socket, ErasePast{"k"});
+    const RollBack back{.target = "a", .to = driver.machine().applied(), .if_as_at = old};
+
+    for (const FormatLevel level : {consul_level, files_level}) {
+        driver.run(RaiseLevel{level, driver.machine().globals().epochs.back().number});
+
+        EXPECT_EQ(is_denied(as(writer, back)), level == files_level);
+        EXPECT_FALSE(is_denied(as(historian, back)));
+    }
+}
+
 TEST_F(Access, IsSwitchedOnOnlyAtTheSocketAndLeavesNoRowBefore) {
     EXPECT_EQ(as({}, ChangeAccess{EnableAccess{}}), Outcome(Denied{Why::not_at_socket}));
     EXPECT_EQ(change(SetPolicy{{"p"}}), Outcome(AccessRefused{Reason::off}));
