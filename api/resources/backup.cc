@@ -22,17 +22,19 @@ public:
     Copy(CallPtr call, std::shared_ptr<Backup> backup, std::shared_ptr<void> place)
         : call_(std::move(call)), backup_(std::move(backup)), place_(std::move(place)) {}
 
-    void start() {
+    // The head waits for the first piece: after it, a failure looks like an end to curl.
+    void start() { read(); }
+
+private:
+    void begin_stream() {
         Response response = head();
         response.applied = backup_->applied();
         auto me = shared_from_this();
         call_->start_stream(std::move(response), {.on_gone = [me] { me->end(); },
                                                   .on_drained = [me] { me->read(); },
                                                   .has_own_limit = true});
-        read();
     }
 
-private:
     void read() {
         if (backup_ == nullptr || std::exchange(reading_, true)) return;
         if (was_last_) {
@@ -52,6 +54,7 @@ private:
     void write(const Backup::Piece& piece) {
         reading_ = false;
         if (backup_ == nullptr) return;
+        if (piece.bytes != nullptr && !std::exchange(has_begun_, true)) begin_stream();
         // What is missing at the end is how the client knows.
         if (piece.bytes == nullptr || objection_now(*call_) || !call_->write_stream(piece.bytes))
             end();
@@ -63,13 +66,16 @@ private:
         backup_.reset();
         place_.reset();
         timer_.reset();
-        call_->end_stream();
+        if (has_begun_) return call_->end_stream();
+        respond(call_, {ProblemCode::overloaded,
+                        "the state could not be read; ask again, or ask another member"});
     }
 
     CallPtr call_;
     std::shared_ptr<Backup> backup_;  // Null: it has ended.
     std::shared_ptr<void> place_;
     Timer timer_{};
+    bool has_begun_{};
     bool reading_{};
     bool was_last_{};
 };

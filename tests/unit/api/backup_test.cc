@@ -68,6 +68,15 @@ TEST(BackupResource, EndsEarlyWhenItCannotGoOn) {
     EXPECT_EQ(desk.gateway.backups_open, 0);
 }
 
+TEST(BackupResource, IsRefusedWhenItsFirstPieceCannotBeRead) {
+    Desk desk;
+    desk.gateway.backup_pieces = {""};
+
+    EXPECT_EQ(desk.get("/v1/backup")->status(), 503U);
+
+    EXPECT_EQ(desk.gateway.backups_open, 0);
+}
+
 TEST(BackupResource, NeedsNoLeaderWhenItMayBeStale) {
     Desk desk;
     EXPECT_EQ(desk.get("/v1/backup?consistency=stale")->status(), 200U);
