@@ -304,7 +304,7 @@ Error set_data_dir(Options& options, const std::string& text) {
 }
 
 Error set_hosts(Options& options, const std::string& text) {
-    const auto names = split(text);
+    const auto names = entries_of(text);
     for (const auto& name : names) {
         if (parse_address(name + ":1").has_error()) return "names of hosts, with commas between";
     }
@@ -313,7 +313,7 @@ Error set_hosts(Options& options, const std::string& text) {
 }
 
 Error set_origins(Options& options, const std::string& text) {
-    const auto origins = split(text);
+    const auto origins = entries_of(text);
     if (!std::ranges::all_of(origins, api::is_origin)) {
         return "origins such as https://ui.example or http://localhost:3000, with commas between";
     }

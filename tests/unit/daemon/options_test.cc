@@ -281,6 +281,7 @@ TEST(Options, NameTheLineOfTheFileThatIsWrong) {
     EXPECT_THAT(error_in("name = \n"), HasSubstr("toml:1: "));
     EXPECT_THAT(error_in("alpha = 0\n"), HasSubstr("toml:1: alpha: '0' is not right"));
     EXPECT_THAT(error_of({"--config", testing::TempDir()}), HasSubstr("is a directory"));
+    EXPECT_EQ(error_in("hosts = \"a, b\"\norigins = \"https://a, https://b\"\n"), "no error");
     EXPECT_EQ(error_in("insecure-listen = true\nhosts = [\"a\", \"b\"]\n"), "no error");
 }
 
