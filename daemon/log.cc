@@ -1,5 +1,6 @@
 #include "daemon/log.h"
 
+#include <poll.h>
 #include <sys/stat.h>
 #include <sys/uio.h>
 #define SD_JOURNAL_SUPPRESS_LOCATION  // Ours would always be this file.
@@ -45,6 +46,11 @@ bool write_to_stderr(std::string_view text) {
     while (!text.empty()) {
         const ssize_t written = ::write(STDERR_FILENO, text.data(), text.size());
         if (written < 0 && errno == EINTR) continue;
+        if (written < 0 && errno == EAGAIN) {  // Whoever shares the pipe may have made it so.
+            pollfd writable{.fd = STDERR_FILENO, .events = POLLOUT, .revents = 0};
+            ::poll(&writable, 1, -1);
+            continue;
+        }
         if (written <= 0) return false;
         text.remove_prefix(static_cast<std::size_t>(written));
     }
@@ -117,11 +123,15 @@ private:
         while (running_ || !queue_.empty()) {
             wake_.wait(lock, [this] { return !running_ || !queue_.empty(); });
             std::deque<Rendered> lines = std::exchange(queue_, {});
-            const std::uint64_t dropped = std::exchange(dropped_, 0);
+            std::uint64_t dropped = std::exchange(dropped_, 0);
             lock.unlock();
-            for (auto& line : lines) write_out(format_, line);
-            if (dropped > 0) say_dropped(dropped);
+            for (auto& line : lines) {
+                write_out(format_, line);
+                if (has_lost_last_line) ++dropped;
+            }
+            if (dropped > 0 && !has_lost_last_line) say_dropped(dropped);
             lock.lock();
+            if (has_lost_last_line) dropped_ += dropped;
         }
     }
 

@@ -320,6 +320,7 @@ int check_service(const Options& options) {
     if (!wires) return refuse(wires.error().what);
     const auto first_operator = first_operator_of(options);
     if (!first_operator) return refuse(first_operator.error().what);
+    if (const auto error = Audit::check(options.access.audit_file)) return refuse(error->what);
     const auto error = check_directory(options);
     return error ? refuse(options, *error) : 0;
 }

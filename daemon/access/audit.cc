@@ -3,7 +3,9 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
+#include <filesystem>
 #include <system_error>
 #include <utility>
 
@@ -17,10 +19,15 @@ namespace {
 constexpr std::size_t audit_queue_bytes = 8 << 20;
 constexpr std::size_t audit_text_bytes_max = 1'024;
 constexpr std::chrono::minutes loss_remembered{10};
+constexpr std::chrono::seconds reader_awaited{1};  // At a stop.
 
 // A pipe without a reader must not hold the thread for ever.
 int open_audit_file(const std::string& path) {
     return ::open(path.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC | O_NONBLOCK, 0600);
+}
+
+ConfigError unfit_audit_file(const std::string& path, int code) {
+    return {path + " (--audit-file) cannot be opened: " + std::generic_category().message(code)};
 }
 
 // Cut after the secrets have gone, or half of one could stay.
@@ -49,11 +56,18 @@ std::vector<log::Field> fields_of_audit(const api::AuditRecord& record) {
 
 Result<std::shared_ptr<Audit>, ConfigError> Audit::open(const std::string& path) {
     const int file = path.empty() ? -1 : open_audit_file(path);
-    if (!path.empty() && file < 0) {
-        return ConfigError{
-            path + " (--audit-file) cannot be opened: " + std::generic_category().message(errno)};
-    }
+    if (!path.empty() && file < 0) return unfit_audit_file(path, errno);
     return std::make_shared<Audit>(path, file);
+}
+
+std::optional<ConfigError> Audit::check(const std::string& path) {
+    std::error_code ignored;
+    if (std::filesystem::is_directory(path, ignored)) return unfit_audit_file(path, EISDIR);
+    if (path.empty() || ::access(path.c_str(), W_OK) == 0) return std::nullopt;
+    if (errno != ENOENT) return unfit_audit_file(path, errno);
+    const auto folder = std::filesystem::path(path).replace_filename(".");
+    if (::access(folder.c_str(), W_OK) != 0) return unfit_audit_file(path, errno);
+    return std::nullopt;
 }
 
 Audit::Audit(std::string path, int file) : path_(std::move(path)), file_(file) {
@@ -123,6 +137,21 @@ void Audit::run() {
         error_ = error;
         in_hand_ = lines.size();
     }
+    const int error = error_;
+    lock.unlock();
+    write_the_rest(std::move(lines), error);
+}
+
+// The reader of a pipe may lag, or be stuck.
+void Audit::write_the_rest(std::string lines, int error) {
+    const auto until = Clock::now() + reader_awaited;
+    while (error == EAGAIN && Clock::now() < until) {
+        std::this_thread::sleep_for(std::chrono::milliseconds(1));
+        error = write_out(lines, false);
+    }
+    if (!lines.empty())
+        log::warning("the audit loses its last lines",
+                     {{"lines", std::ranges::count(lines, '\n')}});
 }
 
 int Audit::write_out(std::string& lines, bool opens_anew) {

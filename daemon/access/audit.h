@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <thread>
 #include <vector>
@@ -22,6 +23,8 @@ class Audit {
 public:
     // An empty path: into the log.
     static Result<std::shared_ptr<Audit>, ConfigError> open(const std::string& path);
+    // Whether open() would fail for the place or its rights. It makes no file.
+    static std::optional<ConfigError> check(const std::string& path);
     Audit(std::string path, int file);
     ~Audit();
     Audit(const Audit&) = delete;
@@ -30,7 +33,7 @@ public:
     void write(const api::AuditRecord& record);
     // The file may have been rotated.
     void reopen();
-    // Writes what waits, as far as that is possible at once.
+    // Writes what waits, and logs how many lines it could not.
     void stop();
 
     // Nothing is being written now.
@@ -41,6 +44,7 @@ private:
     using Clock = std::chrono::steady_clock;
 
     void run();
+    void write_the_rest(std::string lines, int error);
     // Gives the error, and leaves in `lines` what was not written.
     int write_out(std::string& lines, bool opens_anew);
     bool is_broken_now() const;

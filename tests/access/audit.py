@@ -1,6 +1,8 @@
 """The audit has each refusal and each act of an operator, and neither a value nor a token."""
 import json
+import os
 import signal
+import subprocess
 from pathlib import Path
 from typing import Any
 
@@ -73,3 +75,32 @@ def test_a_log_that_takes_no_line_stops_a_required_audit(run: Run) -> None:
         member.log_file = kept
         cluster.start()
         assert cluster.root.ask('POST', 'access/enable').json()['code'] == 'audit-failed'
+
+
+def test_a_stop_waits_for_the_reader_of_a_pipe_or_counts_what_is_lost(run: Run) -> None:
+    for reads in True, False:
+        with Guarded(run, 1, ['--audit-writes=true']) as cluster:
+            member = cluster.members[0]
+            os.mkfifo(pipe := cluster.folder / 'pipe')
+            member.options.append(f'--audit-file={pipe}')
+            with open(os.open(pipe, os.O_RDONLY | os.O_NONBLOCK), 'rb') as reader:
+                os.set_blocking(reader.fileno(), True)
+                cluster.start()
+                for _ in range(600):  # More than twice what a pipe holds.
+                    assert member.ask('PUT', '/v1/config/a').ok
+
+                member.send(signal.SIGTERM)
+                await_that('it has stopped', lambda: 'stopped' in member.log())
+
+                assert not reads or reader.read().count(b'"event":"write"') == 600
+                assert member.wait() == 0
+            assert ('the audit loses its last lines' in member.log()) != reads
+
+
+def test_a_check_of_the_options_looks_at_the_place_of_the_audit(run: Run) -> None:
+    with Guarded(run, 1) as cluster:
+        for name, code in ('audit', 0), ('missing/audit', 1), ('.', 1):
+            checked = subprocess.run([run.programs / 'gaveld', '--check-config', '--data-dir=new',
+                                      f'--audit-file={name}'], cwd=cluster.folder, capture_output=True)
+            assert checked.returncode == code, checked
+        assert not (cluster.folder / 'audit').exists()

@@ -1,5 +1,6 @@
 #include "daemon/log.h"
 
+#include <fcntl.h>
 #include <gmock/gmock.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -134,6 +135,45 @@ TEST(Log, HoldsUpNobodyWhenItsReaderIsStuck) {
     reader.join();
     close(ends[0]);
     EXPECT_THAT(log, HasSubstr("log lines were dropped lines="));
+}
+
+TEST(Log, WaitsForAPipeThatDoesNotBlock) {
+    std::array<int, 2> ends{};
+    ASSERT_EQ(pipe(ends.data()), 0);
+    fcntl(ends[1], F_SETFL, O_NONBLOCK);
+    const int before = dup(STDERR_FILENO);
+    dup2(ends[1], STDERR_FILENO);
+    close(ends[1]);
+    start(Format::text, Level::info);
+    for (int i = 0; i < 1'000; ++i) info("line", {{"text", std::string(200, 'x')}});
+
+    int lines = 0;
+    std::thread slow_reader([&] {
+        for (char byte{}; read(ends[0], &byte, 1) == 1;) lines += byte == '\n' ? 1 : 0;
+    });
+    stop();
+    dup2(before, STDERR_FILENO);
+    slow_reader.join();
+
+    close(before);
+    close(ends[0]);
+    EXPECT_EQ(lines, 1'000);
+}
+
+TEST(Log, TellsOfTheLinesThatItCouldNotWrite) {
+    testing::internal::CaptureStderr();
+    const int captured = dup(STDERR_FILENO);
+    const int full = open("/dev/full", O_WRONLY);
+    for (const int file : {full, captured}) {
+        dup2(file, STDERR_FILENO);
+        close(file);
+        start(Format::text, Level::info);
+        info("one");
+        info("two");
+        stop();
+    }
+
+    EXPECT_THAT(testing::internal::GetCapturedStderr(), HasSubstr("were dropped lines=2"));
 }
 
 TEST(Log, DoesNotHoldUpAProcessThatMustEnd) {
