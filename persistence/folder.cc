@@ -15,6 +15,8 @@
 
 #include "persistence/journal.h"
 
+#include "persistence/row_file.h"
+
 namespace gavel::persistence {
 namespace {
 
@@ -104,6 +106,14 @@ std::optional<StorageError> remove_remains(const fs::path& folder) {
     return sync_folder(folder);
 }
 
+bool has_rows(const fs::path& place) {
+    std::error_code error;
+    for (fs::directory_iterator at(place, error), end; !error && at != end; at.increment(error)) {
+        if (Commits::in(at->path().filename().native())) return true;
+    }
+    return false;
+}
+
 }  // namespace
 
 Result<FolderLock, StorageError> FolderLock::take(const fs::path& folder) {
@@ -174,7 +184,7 @@ std::optional<StorageError> unfit_for_new_member(const fs::path& folder, bool ha
         if (error) return StorageError{folder.string() + ": " + error.message()};
         return std::nullopt;
     }
-    if (!has_state && has_environment(folder, "state")) {
+    if (!has_state && (has_environment(folder, "state") || has_rows(folder / "state"))) {
         return StorageError{folder.string() +
                             ": holds a member's state but not its log: a member without its "
                             "memory must not vote; use an empty directory"};

@@ -307,5 +307,14 @@ TEST_F(NewMemberTest, IsNobodyWhenItsMakingWasCutShort) {
     EXPECT_THAT(refusal(), HasSubstr("holds a member's state but not its log"));
 }
 
+TEST_F(NewMemberTest, IsNotMadeBesideFilesOfRows) {
+    fs::create_directories(data / "state");
+    write_file(data / "state/1-1.rows", "of another member");
+
+    EXPECT_THAT(refusal(), HasSubstr("holds a member's state but not its log"));
+    EXPECT_FALSE(LogStore::open({data, small_map}, sample_identity()));
+    EXPECT_FALSE(fs::exists(data / "log"));
+}
+
 }  // namespace
 }  // namespace gavel::persistence
