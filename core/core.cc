@@ -208,6 +208,14 @@ StateBatch Core::take_state_batch() {
     return batch;
 }
 
+StateBatch Core::take_whole_state() {
+    StateBatch batch = take_state_batch();
+    batch.is_whole = true;
+    batch.rows = {};
+    for (auto& row : machine_.unsorted_rows()) batch.rows.push_back(std::move(row));
+    return batch;
+}
+
 void Core::check_invariants() const {
     replica_.check_invariants();
     machine_.check_invariants();

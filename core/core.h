@@ -119,6 +119,7 @@ struct StateBatch {
     RowPile rows{};  // Each key once; not sorted.
     statemachine::Globals globals{};
     std::uint64_t bytes{};  // Of pages that it writes anew, about.
+    bool is_whole{};        // It has all rows, changed or not.
 };
 
 // A whole member without its threads, clocks, disks and sockets: the replica, the state machine and
@@ -211,6 +212,8 @@ public:
 
     // What the state's writer is to make durable next; only when every record of earlier turns is.
     StateBatch take_state_batch();
+    // Instead of that, where the stored state is damaged. It takes time for each row.
+    StateBatch take_whole_state();
     // Of all that was executed since: a start would have to do that again.
     std::uint64_t dirty_weight() const { return dirty_weight_; }
     std::size_t dirty_rows() const { return dirty_.size(); }
@@ -229,6 +232,8 @@ public:
     void spare_room(bool spared) { spares_room_ = spared; }
     // The others are told, and a leader without room lets a member lead that is better off.
     void on_volume(VolumeState state);
+    // A fetched state stays here meanwhile. To install one ends this core, which can still serve.
+    void put_snapshots_off(bool are_put_off) { are_snapshots_put_off_ = are_put_off; }
     // A quorum of the other voters has said lately that it has room: it can go on without this one.
     bool others_have_room() const;
 
@@ -574,6 +579,7 @@ private:
     paxos::Tick sought_at_ = started_at_;
     std::uint64_t comparisons_sought_ = 0;
     SnapshotSink sink_;
+    bool are_snapshots_put_off_ = false;
     std::optional<paxos::Tick> learns_later_until_;                  // A fetch makes headway.
     std::array<std::uint64_t, paxos::message_names.size()> sent_{};  // To others, by kind.
     std::uint64_t proposals_ = 0;

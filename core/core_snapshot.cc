@@ -69,6 +69,7 @@ void Core::go_on_fetching() {
 // Not before the turn ends: the sink would ask for a newer one meanwhile, and the source would then
 // keep its log for that one alone.
 void Core::hand_out_a_snapshot() {
+    if (are_snapshots_put_off_) return;
     auto whole = sink_.take();
     if (!whole || whole->applied() <= replica_.chosen_prefix().number) return;
     // The state of another founding may stand at a later slot, and holds nothing of this one.

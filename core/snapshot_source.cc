@@ -94,7 +94,15 @@ void SnapshotSource::serve_next() {
     const auto chunk = std::make_shared<std::optional<proto::SnapshotChunk>>();
     busy_ = true;
     callbacks_.run([reader = open->reader, after, chunk] { *chunk = reader->read(after); },
-                   [this, to = node.key(), chunk] { on_read(to, std::move(*chunk)); });
+                   [this, to = node.key(), chunk, reader = std::weak_ptr(open->reader)] {
+                       if (!*chunk) drop(reader.lock().get());
+                       on_read(to, std::move(*chunk));
+                   });
+}
+
+// It would fail again, though the same state may soon stand in sound files.
+void SnapshotSource::drop(const SnapshotReader* failed) {
+    std::erase_if(open_, [failed](const Open& each) { return each.reader.get() == failed; });
 }
 
 void SnapshotSource::on_read(MemberId to, std::optional<proto::SnapshotChunk> chunk) {

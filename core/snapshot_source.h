@@ -87,6 +87,7 @@ private:
     Open* reader_for(const proto::SnapshotAsk& ask);
     void serve_next();
     void send(paxos::MemberId to, proto::SnapshotChunk chunk);
+    void drop(const SnapshotReader* failed);
     void on_read(paxos::MemberId to, std::optional<proto::SnapshotChunk> chunk);
 
     Callbacks callbacks_;

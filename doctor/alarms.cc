@@ -53,6 +53,10 @@ std::string advice_on_alarm(const std::string& alarm) {
         return "Do not stop it yet: it may have the last copy. If no other member is whole, run "
                "gavel backup --stale at its endpoint. Then replace it.";
     }
+    if (alarm.starts_with("the state's file")) {
+        return "Do not stop it while this alarm stands. Its volume needs room for the state once "
+               "more. Look at its disk.";
+    }
     if (is_alarm_of_damaged_log(alarm)) {
         return "A log is damaged; look at its disk. Another member may have the entry. If nobody "
                "leads while all run and hear each other, see gaveld recover in docs/recovery.md.";

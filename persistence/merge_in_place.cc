@@ -4,7 +4,6 @@
 #include <memory>
 #include <utility>
 
-#include "persistence/failure.h"
 #include "persistence/merge_note.h"
 
 namespace gavel::persistence {
@@ -49,7 +48,7 @@ bool begin_in_place(RowFolder& folder, const Seal& seal, RowChain& chain, std::u
             folder.sync();  // No note may outlast the part's name.
             if (add_to_part(folder, seal, chain, *part, sources, bytes, between)) return true;
         }
-    } catch (const DiskError&) {
+    } catch (...) {
         folder.remove(part->name());
         throw;
     }

@@ -104,6 +104,32 @@ void RowChain::follow_note(Commits commits, const Seal& seal) {
     files_.clear();
 }
 
+statemachine::Revision RowChain::applied_beyond_damage(const Seal& seal) const {
+    statemachine::Revision applied = 0;
+    for (const Commits& commits : beyond_damage_) {
+        try {
+            const auto file = RowFile::open(folder_, seal, commits);
+            applied = std::max(applied, file->ending().globals.applied);
+        } catch (const DamagedFile&) {
+            continue;
+        }
+    }
+    return applied;
+}
+
+std::optional<DamagedFile> RowChain::unreadable_file() const {
+    const std::lock_guard guard(mutex_);
+    const auto file = std::ranges::find_if(files_, &RowFile::has_shown_damage);
+    return file == files_.end() ? std::nullopt : std::optional(DamagedFile{(*file)->name()});
+}
+
+std::size_t RowChain::files_through_unreadable() const {
+    const std::lock_guard guard(mutex_);
+    std::size_t count = files_.size();
+    while (count > 0 && !files_[count - 1]->has_shown_damage()) --count;
+    return count;
+}
+
 void RowChain::advance(const MergeNote& note) {
     const std::lock_guard guard(mutex_);
     take(note);
@@ -274,10 +300,11 @@ std::uint64_t RowChain::bytes_held() const {
     return bytes;
 }
 
-// A file that a merge removes has left the chain before.
+// A file that a merge removes has left the chain before. A part is renamed within the chain.
 bool RowChain::has_lost_a_file() const {
     return std::ranges::any_of(files(), [this](const auto& file) {
-        return file->is_removed() && std::ranges::count(files(), file) != 0;
+        const bool is_moved = !file->name().ends_with(part_ending) && folder_.lacks(file->name());
+        return (file->is_removed() || is_moved) && std::ranges::count(files(), file) != 0;
     });
 }
 

@@ -26,6 +26,11 @@ public:
     std::size_t files_in_place() const;
     // What is wrong with the file that would follow files().
     const std::optional<std::string>& damage() const { return damage_; }
+    // The furthest slot that a file at or behind that damage tells of.
+    statemachine::Revision applied_beyond_damage(const Seal& seal) const;
+    // One of files() whose rows somebody could not read.
+    std::optional<DamagedFile> unreadable_file() const;
+    std::size_t files_through_unreadable() const;  // The oldest, up to the newest of those.
 
     // It takes the place of the files whose commits it holds.
     void add(std::shared_ptr<const RowFile> file);

@@ -177,12 +177,15 @@ bool RowFile::take_index(std::string_view index, std::uint64_t end) {
     return fields.ok() && at == end;
 }
 
-std::string_view RowFile::read(const Block& block, std::vector<char>& room) const {
+std::string_view RowFile::read(const Block& block, std::vector<char>& room) const try {
     if (room.size() < block.bytes) room.resize(block.bytes);
     fill_from(*file_, name_, block.at, std::span(room).first(block.bytes));
     const std::string_view bytes(room.data(), block.bytes);
     if (hash64(bytes) != block.sum) throw DamagedFile{name_};
     return bytes;
+} catch (const DamagedFile&) {
+    *has_shown_damage_ = true;
+    throw;
 }
 
 // A volume that discards what is freed holds up each sync of the log meanwhile, for some 0.6 ms a

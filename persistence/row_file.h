@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -98,12 +99,14 @@ public:
     const std::vector<Block>& blocks() const { return blocks_; }
     // Verified. The bytes lie in `room`, which only grows.
     std::string_view read(const Block& block, std::vector<char>& room) const;
+    bool has_shown_damage() const { return *has_shown_damage_; }  // To read(), in any view.
 
 private:
     friend class RowDraft;
     bool take_index(std::string_view index, std::uint64_t end);
 
     std::shared_ptr<const Descriptor> file_;
+    std::shared_ptr<std::atomic<bool>> has_shown_damage_ = std::make_shared<std::atomic<bool>>();
     std::string name_;
     Commits commits_{};
     std::string above_;

@@ -65,6 +65,11 @@ Descriptor RowFolder::open_to_write(const std::string& name) const {
     return file;
 }
 
+bool RowFolder::lacks(const std::string& name) const {
+    struct stat facts {};
+    return ::fstatat(folder_.get(), name.c_str(), &facts, 0) != 0 && errno == ENOENT;
+}
+
 // XFS wants free blocks even for an empty file.
 Descriptor RowFolder::create(const std::string& name) {
     for (;;) {

@@ -39,6 +39,7 @@ public:
 
     Descriptor open(const std::string& name) const;
     Descriptor open_to_write(const std::string& name) const;  // None: somebody has removed it.
+    bool lacks(const std::string& name) const;
     // Where somebody has removed the folder, the file is in memory: a backup can still be taken.
     Descriptor create(const std::string& name);
     // False: somebody has removed the file.

@@ -99,7 +99,8 @@ bool StateFiles::go_back(statemachine::Revision log_oldest, statemachine::Revisi
         if (count < std::max<std::size_t>(1, chain_.files_in_place())) return false;
         if (count == files.size() && !chain_.damage()) return false;
         if (files[count - 1]->ending().globals.applied + 1 < log_oldest ||
-            files.back()->ending().globals.applied > log_last) {
+            files.back()->ending().globals.applied > log_last ||
+            chain_.applied_beyond_damage(seal_) > log_last) {
             return false;
         }
     }
@@ -113,8 +114,10 @@ void StateFiles::commit(std::span<const statemachine::Row> rows,
                         const statemachine::Globals& globals, const Between& between) try {
     chain_.sweep();
     count_rows();
-    keep_pace(between);
-    make_room_for(rows, between);
+    merge_unless_damaged([&] {
+        keep_pace(between);
+        make_room_for(rows, between);
+    });
     const RowFiles files = chain_.files();
     const std::uint64_t number = files.empty() ? 1 : files.back()->commits().last + 1;
     const FileEnding ending{globals, files.empty() ? 0 : files.back()->ending().replaced};
@@ -131,15 +134,35 @@ void StateFiles::replace(std::span<const statemachine::Row> rows,
                          const statemachine::Globals& globals) try {
     drop_merge();
     chain_.sweep();
-    make_room_in_place(plan_for(sizes()).is_worth_a_merge() ? bytes_to_write(rows) : 0, [] {});
-    census_.clear();
-    const std::uint64_t last = chain_.is_empty() ? 0 : chain_.files().back()->commits().last;
-    write({1, last + 1}, rows, {globals, globals.applied}, [] {});
-    bars_snapshots_ = false;
-    chain_.sweep();
+    merge_unless_damaged([&] {
+        make_room_in_place(plan_for(sizes()).is_worth_a_merge() ? bytes_to_write(rows) : 0, [] {});
+    });
+    write_whole(rows, {globals, globals.applied}, [] {});
 } catch (const DiskError&) {
     bars_snapshots_ = false;
     throw;
+}
+
+bool StateFiles::wants_all_rows() const {
+    return chain_.unreadable_file() && !folder_.is_removed() &&
+           folder_.room() + folder_.draft_bytes() >= plan_for({}).bytes_to_merge_all();
+}
+
+void StateFiles::write_anew(std::span<const statemachine::Row> rows,
+                            const statemachine::Globals& globals, const Between& between) {
+    drop_merge();
+    chain_.sweep();
+    const statemachine::Revision replaced = chain_.files().back()->ending().replaced;
+    write_whole(rows, {globals, replaced}, between);
+}
+
+void StateFiles::write_whole(std::span<const statemachine::Row> rows, FileEnding ending,
+                             const Between& between) {
+    census_.clear();
+    const std::uint64_t last = chain_.files().empty() ? 0 : chain_.files().back()->commits().last;
+    write({1, last + 1}, rows, std::move(ending), between);
+    bars_snapshots_ = false;
+    chain_.sweep();
 }
 
 void StateFiles::write(Commits commits, std::span<const statemachine::Row> rows, FileEnding ending,
@@ -199,7 +222,19 @@ MergePlan StateFiles::plan_for(std::span<const std::uint64_t> sizes) const {
             .has_snapshots = has_snapshots()};
 }
 
+// The member's memory may hold the last sound copy, so the process must live to write that. Until
+// there is room for it, only the files behind the damage are merged.
+void StateFiles::merge_unless_damaged(const std::function<void()>& merge) {
+    try {
+        if (!wants_all_rows()) merge();
+    } catch (const DamagedFile&) {
+        drop_merge();
+        if (!chain_.unreadable_file()) throw;
+    }
+}
+
 bool StateFiles::wants_tidying() const {
+    if (wants_all_rows()) return false;
     if (merge_ != nullptr || chain_.needs_sweeping()) return true;
     if (chain_.files_in_place() != 0 && may_merge_in_place() && Clock::now() >= no_step_before_)
         return true;
@@ -212,9 +247,11 @@ bool StateFiles::wants_tidying() const {
 void StateFiles::tidy(const Between& between) {
     chain_.sweep();
     count_rows();
-    if (merge_ == nullptr && is_due_in_place() && merge_in_place(between)) return;
-    plan_merge();
-    if (merge_ != nullptr) merge_up_to(merge_->rows.bytes_passed() + merge_step_bytes, between);
+    merge_unless_damaged([&] {
+        if (merge_ == nullptr && is_due_in_place() && merge_in_place(between)) return;
+        plan_merge();
+        if (merge_ != nullptr) merge_up_to(merge_->rows.bytes_passed() + merge_step_bytes, between);
+    });
 }
 
 // Where commits leave no time for tidy(), each does its share first.
@@ -261,10 +298,12 @@ void StateFiles::begin_merge(bool all_are_due, std::uint64_t input_bytes_max) {
     const auto all = sizes();
     const MergePlan plan = plan_for(all);
     const std::uint64_t room = folder_.room();
-    const bool all_fit =
-        room >= plan.bytes_to_merge_all() && bytes_of_all(files) <= input_bytes_max;
+    const std::size_t unreadable = chain_.files_through_unreadable();
+    const bool all_fit = unreadable == 0 && room >= plan.bytes_to_merge_all() &&
+                         bytes_of_all(files) <= input_bytes_max;
     const std::uint64_t fitting = std::min(room, input_bytes_max);
-    const MergePlan of_newer = plan_for(std::span(all).subspan(chain_.files_in_place()));
+    const MergePlan of_newer =
+        plan_for(std::span(all).subspan(std::max(unreadable, chain_.files_in_place())));
     std::size_t count = of_newer.newest_merged(fitting);
     if (all_are_due)
         count = all_fit ? all.size() : std::max(count, of_newer.newest_fitting(fitting));

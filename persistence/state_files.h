@@ -4,6 +4,7 @@
 #include <chrono>
 #include <cstdint>
 #include <filesystem>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <span>
@@ -36,6 +37,8 @@ public:
     void commit(std::span<const statemachine::Row> rows, const statemachine::Globals& globals,
                 const Between& between);
     void replace(std::span<const statemachine::Row> rows, const statemachine::Globals& globals);
+    void write_anew(std::span<const statemachine::Row> rows, const statemachine::Globals& globals,
+                    const Between& between);
     // The first file. It gives up at a stop.
     std::optional<StorageError> take_over(StateReader& state, statemachine::Revision replaced,
                                           const std::stop_token& stop, const Between& between);
@@ -50,6 +53,7 @@ public:
     // From any thread.
     const RowChain& chain() const { return chain_; }
     std::unique_ptr<StateReader> snapshot() const;  // Null: there is no file.
+    bool wants_all_rows() const;
     void stop_merging() { stops_merging_ = true; }
     bool bars_snapshots() const { return bars_snapshots_; }
     RowFolder& folder() { return folder_; }
@@ -73,6 +77,9 @@ private:
 
     void write(Commits commits, std::span<const statemachine::Row> rows, FileEnding ending,
                const Between& between);
+    void write_whole(std::span<const statemachine::Row> rows, FileEnding ending,
+                     const Between& between);
+    void merge_unless_damaged(const std::function<void()>& merge);
     void count_rows();
     void note_counted();
     std::vector<std::uint64_t> sizes() const;

@@ -23,7 +23,8 @@ bool StateFiles::is_due_in_place() const {
 
 // It does not look at snapshots, for the caller may have them cut.
 bool StateFiles::can_step() {
-    return !folder_.is_removed() && folder_.makes_holes() && chain_.frees_its_fronts();
+    return !folder_.is_removed() && folder_.makes_holes() && !chain_.unreadable_file() &&
+           chain_.frees_its_fronts();
 }
 
 bool StateFiles::merge_in_place(const Between& between) {

@@ -150,6 +150,20 @@ void StateStore::commit(std::span<const statemachine::Row> rows,
     write_or_end([&] { room_wait().run([&] { impl_->files->commit(rows, globals, between); }); });
 }
 
+std::optional<std::string> StateStore::damage() const {
+    const auto file = impl_->files->chain().unreadable_file();
+    return file ? std::optional(file->explained()) : std::nullopt;
+}
+
+bool StateStore::wants_all_rows() const { return impl_->files->wants_all_rows(); }
+
+void StateStore::write_anew(std::span<const statemachine::Row> rows,
+                            const statemachine::Globals& globals, const Between& between) {
+    mark(globals.level);
+    write_or_end(
+        [&] { room_wait().run([&] { impl_->files->write_anew(rows, globals, between); }); });
+}
+
 void StateStore::replace(std::span<const statemachine::Row> rows,
                          const statemachine::Globals& globals) {
     replace_within(Impl::Clock::duration::max(), rows, globals);

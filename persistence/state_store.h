@@ -49,6 +49,15 @@ public:
         std::span<const statemachine::Row> rows, const statemachine::Globals& globals,
         const Between& between = [] {});
 
+    // What a merge or a snapshot has found wrong with a file of rows. From any thread.
+    std::optional<std::string> damage() const;
+    // There is such damage, and room to mend it by write_anew(). From any thread.
+    bool wants_all_rows() const;
+    // A commit of all rows there are, which takes the place of all files.
+    void write_anew(
+        std::span<const statemachine::Row> rows, const statemachine::Globals& globals,
+        const Between& between = [] {});
+
     // The writer's work between commits: the move to files, and a step of a merge. Neither call
     // may run beside another one of the writer, and the first does not touch the disk. What finds
     // no room is put off. An error, told once: the rows cannot move, and stay where they are.

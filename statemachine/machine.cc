@@ -590,6 +590,12 @@ void Machine::check_invariants() const {
 }
 
 std::vector<Row> Machine::rows() const {
+    std::vector<Row> rows = unsorted_rows();
+    std::sort(rows.begin(), rows.end(), [](const Row& a, const Row& b) { return a.key < b.key; });
+    return rows;
+}
+
+std::vector<Row> Machine::unsorted_rows() const {
     std::vector<Row> rows;
     impl_->sessions_.append_rows(rows);
     impl_->locks_.append_rows(rows);
@@ -602,7 +608,6 @@ std::vector<Row> Machine::rows() const {
     impl_->schemas_.append_rows(rows);
     impl_->registry_.append_rows(rows);
     impl_->delays_.append_rows(rows);
-    std::sort(rows.begin(), rows.end(), [](const Row& a, const Row& b) { return a.key < b.key; });
     return rows;
 }
 

@@ -81,6 +81,7 @@ public:
     // Every row there is, ordered by key: what a snapshot of this state holds. For tests and for
     // comparing; a member's own snapshots are taken from its storage.
     std::vector<Row> rows() const;
+    std::vector<Row> unsorted_rows() const;
 
     // Never null. Another object after each change.
     const Ptr<AccessBook>& access() const;

@@ -162,6 +162,7 @@ void Disk::stop_keeping() {
 
 bool Disk::leave_state_behind(paxos::Slot chosen) {
     if (!state_.is_in_files() || waits_for_room() || volume_.has_lost_the_log()) return false;
+    if (state_.damage()) return false;  // The next start could not read it.
     is_state_left_behind_ = true;
     append({paxos::PrefixRecord{chosen}}, {});
     return true;
@@ -208,7 +209,14 @@ void Disk::start_state() {
         leisure_.begin();
         const std::function<void()> between = [this] { make_way(); };
         const auto rows = in_order(std::move(batch->rows), between);
-        state_.commit(rows, batch->globals, between);
+        if (batch->is_whole) {
+            const std::string damage = state_.damage().value_or("");
+            state_.write_anew(rows, batch->globals, between);
+            log::warning("the state was written anew from memory: look at the disk",
+                         {{"reason", damage}});
+        } else {
+            state_.commit(rows, batch->globals, between);
+        }
         post_([this, applied = batch->globals.applied] {
             state_busy_ = writes_rows_ = false;
             room_.state_bytes = state_.bytes_used();

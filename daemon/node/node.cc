@@ -265,24 +265,25 @@ void Node::Impl::release(std::vector<core::Outgoing> messages) {
 }
 
 void Node::Impl::hand_state_over(bool now) {
-    const bool nothing_new = core_->machine().applied() == disk_.durable_applied();
-    if (!disk_.state_is_idle() || nothing_new) return;
+    if (!disk_.state_is_idle()) return;
+    const bool is_whole = disk_.state().wants_all_rows();
+    if (core_->machine().applied() == disk_.durable_applied() && !is_whole) return;
     const StateRhythm::Unwritten unwritten{.from = disk_.durable_applied(),
                                            .to = globals().applied,
                                            .rows = core_->dirty_rows(),
                                            .weight = core_->dirty_weight(),
                                            .room_is_tight = room_is_tight()};
-    const bool is_wanted = now || state_wanted_ > unwritten.from;
+    const bool is_wanted = now || is_whole || state_wanted_ > unwritten.from;
     if (!rhythm_.is_due(unwritten, Clock::now()) && !is_wanted) return;
     rhythm_.on_written(Clock::now());
     bound_snapshots();
     growth_committing_ = growth_to_commit();
-    disk_.commit_state(core_->take_state_batch());
+    disk_.commit_state(is_whole ? core_->take_whole_state() : core_->take_state_batch());
 }
 
 // Not in LMDB: no commit can be made during the whole move to files.
 bool Node::Impl::writer_may_rest() {
-    if (!disk_.state().is_in_files()) return false;
+    if (!disk_.state().is_in_files() || disk_.state().damage()) return false;
     const bool is_awaited =
         state_wanted_ > disk_.durable_applied() || wanted_level() > disk_.marked() || leaving_;
     const bool needs_room = room_is_tight() || disk_.log().is_crowded() || lacks_room() ||

@@ -402,6 +402,9 @@ void Node::Impl::finish() {
 }
 
 void Node::Impl::end_loop() {
+    if (const auto damage = disk_.state().damage())
+        log::error("the stored state stays damaged: the next start may refuse it",
+                   {{"reason", *damage}});
     // A move may follow, and what was heard last is what it needs.
     if (!cannot_write() && book_.text() != kept_addresses_)
         disk_.log().try_to_keep_addresses(book_.text());

@@ -43,7 +43,9 @@ Node::Impl::VolumeIs Node::Impl::judge_volume() const {
     if (Clock::now() < full_until_) return VolumeIs::full;
     if (disk_.waits_for_room())
         return goes_on_in_its_log() ? VolumeIs::full_for_the_state : VolumeIs::full;
-    if (room.is_short() || misses_a_snapshot()) return VolumeIs::short_of_room;
+    // An installation that has stopped waiting may have given up.
+    const bool is_undecided = installing_ && volume_ >= VolumeIs::short_of_room;
+    if (room.is_short() || misses_a_snapshot() || is_undecided) return VolumeIs::short_of_room;
     return room.is_filling() || Clock::now() < filling_until_ ? VolumeIs::filling : VolumeIs::roomy;
 }
 
@@ -155,6 +157,7 @@ void Node::Impl::tell_room() {
     core_->spare_room(spares);
     const bool is_held_back = lacks_room();
     core_->hold_back(is_held_back);
+    core_->put_snapshots_off(disk_.waits_for_room());
     if (!is_held_back || cannot_write()) {
         lacks_room_since_.reset();
     } else if (!lacks_room_since_) {
@@ -168,6 +171,8 @@ void Node::Impl::add_room_to(api::Status& status) const {
     core::add_alarm_of_use(status.alarms, "the room of the state on this member's disk",
                            status.state_bytes, state_bytes_allowed());
     if (volume_ != VolumeIs::roomy) status.alarms.emplace_back(words_for(volume_));
+    if (const auto damage = disk_.state().damage())
+        status.alarms.push_back(*damage + ": it is written anew from memory where there is room");
     if (stalls() && !cannot_write())
         status.alarms.emplace_back("the disk has not finished a write for 10 s or longer");
     for (auto& view : status.members) {

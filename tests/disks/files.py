@@ -5,7 +5,6 @@ import subprocess
 
 from asking import await_that
 from calls import fail_each_call, outlive
-from damage import gives_a_backup
 from levels import NEWEST
 from parts import Run
 from rig import MIB, Cluster, Member
@@ -131,21 +130,6 @@ def test_a_start_refuses_a_damaged_file_that_the_log_cannot_make_up_for(run: Run
         cluster.expect_whole()
 
 
-def test_a_damaged_file_spoils_no_backup(run: Run) -> None:
-    with Cluster(run, 1) as cluster:
-        member, = cluster.members
-        cluster.start()
-        await_files(member)
-        cluster.write('k', 1_000)
-        assert gives_a_backup(run, member)
-        with open(member.row_files()[-1], 'r+b') as file:
-            file.write(b'\xff')
-
-        assert not gives_a_backup(run, member)
-
-        await_that('the cause is logged', lambda: '.rows is damaged' in member.log())
-
-
 def put_many(cluster: Cluster, through: Member) -> None:
     """More than a stop writes."""
     subprocess.run([cluster.run.programs / 'gavel-bench', 'fill', '--endpoint', f'127.0.0.1:{through.port}',
@@ -233,6 +217,33 @@ def test_an_installation_that_is_cut_short_is_begun_anew(run: Run) -> None:
 
         cluster.expect_whole()
         assert away.metric('gavel_snapshots_installed_total') >= 1
+
+
+def test_a_snapshot_ends_no_service_while_a_commit_waits_for_room(run: Run) -> None:
+    with Cluster(run, options=['--log-map-size=16MiB'], seam=True) as cluster:
+        cluster.start()
+        *others, away = cluster.members
+        await_files(away)
+        (away.seam.folder / 'rows-full').touch()
+        for key in 'unwritten', 'next', 'last':
+            cluster.write(key, through=away)
+        away.kill()
+        for number in range(24):  # More than the log holds.
+            cluster.write(f'k{number}', MIB)
+        cluster.stop()
+        away.start()
+        assert away.comes_to('/livez')
+        await_that('its commit waits', lambda: away.has_alarm('lacks blocks'))
+
+        for member in others:
+            member.start()
+        await_that('it has fetched', lambda: away.metric('gavel_snapshot_bytes_received_total') > 24 * MIB
+                   and not away.has_alarm('fetching'))
+
+        assert away.ask('GET', '/v1/config/unwritten?consistency=stale').ok
+        (away.seam.folder / 'rows-full').unlink()
+        await_that('it is installed', lambda: 'installed a snapshot' in away.log())
+        cluster.expect_whole()
 
 
 def test_members_go_on_in_their_logs_when_freed_blocks_go_to_root(run: Run) -> None:

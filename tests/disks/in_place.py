@@ -14,14 +14,6 @@ from parts import Run
 from rig import MIB, Cluster, Member
 
 
-def leave_room(member: Member, free_bytes: int) -> None:
-    """Another program takes the reserve of a stopped member, and all but so much of the volume."""
-    (member.directory / 'state/reserve').unlink(missing_ok=True)  # A short first run makes none.
-    member.fill_volume()
-    filler = member.volume / 'filler'
-    os.truncate(filler, filler.stat().st_size - free_bytes)
-
-
 def write_keys(cluster: Cluster, count: int, size: int, through: Member | None = None) -> None:
     for number in range(count):
         cluster.write(f'k{number}', size, through)
@@ -39,7 +31,7 @@ def start_beside_a_fraction(cluster: Cluster, keys: int) -> Member:
     write_keys(cluster, keys, MIB // 4)
     for _ in range(2):  # The first time, stale rows add their room.
         assert member.stop() == 0
-        leave_room(member, 20 * MIB)
+        member.leave_room(20 * MIB)
         cluster.start()
         await_that('it has merged', lambda: has_little_stale(member))
     return member
@@ -115,7 +107,7 @@ def test_stale_rows_make_room_for_the_state_of_another_member(run: Run) -> None:
         for _ in range(200):  # More than the log holds.
             cluster.write('hot', MIB // 8)
         commit(leader)
-        leave_room(away, leader.metric('gavel_state_bytes') - stale_bytes // 2)
+        away.leave_room(leader.metric('gavel_state_bytes') - stale_bytes // 2)
 
         cluster.start()
 
@@ -134,7 +126,7 @@ def test_a_member_gives_up_a_snapshot_without_room_for_a_newer_and_smaller_one(r
         for number in range(200):  # More than the log holds.
             assert leader.ask('PUT', f'/v1/config/bulk/{number}', b'v' * (MIB // 4)).ok
         commit(leader)
-        leave_room(away, 30 * MIB)
+        away.leave_room(30 * MIB)
         away.start()
         await_that('the snapshot does not fit', lambda: 'waits for room' in away.log())
 
@@ -151,6 +143,7 @@ def test_a_member_gives_up_a_snapshot_without_room_for_a_newer_and_smaller_one(r
 
         cluster.expect_whole()
         assert 'a snapshot found no room' in away.log()
+        assert 'has room again' not in away.log().partition('a snapshot found no room')[0]
         assert away.ask('GET', '/v1/config/bulk/7').status == 404
 
 
@@ -166,7 +159,7 @@ def test_each_call_of_the_steps_fails(run: Run) -> None:
                 write_keys(cluster, count, MIB // 4)
                 commit(member)
             assert member.stop() == 0
-            leave_room(member, 3 * MIB)
+            member.leave_room(3 * MIB)
             oldest = member.row_files()[0]
             member.seam.arm(call, how, ':root%data%state')
             member.start()

@@ -153,6 +153,13 @@ class Member:
         options = f'remount,size={shutil.disk_usage(self.volume).used}'
         return subprocess.run(['mount', '--options-mode=ignore', '-o', options, self.volume]).returncode == 0
 
+    def leave_room(self, free_bytes: int) -> None:
+        """Another program takes the reserve of a stopped member, and all but so much of the volume."""
+        (self.directory / 'state/reserve').unlink(missing_ok=True)  # A short first run makes none.
+        self.fill_volume()
+        filler = self.volume / 'filler'
+        os.truncate(filler, filler.stat().st_size - free_bytes)
+
     def free_volume(self) -> None:
         (self.volume / 'filler').unlink(missing_ok=True)
 

@@ -296,12 +296,54 @@ TEST_F(StateInFiles, DoesNotGoBackBeforeItsFirstFile) {
     EXPECT_FALSE(open().go_back(1, 1));
 }
 
-TEST_F(StateInFiles, EndsTheProcessWhenAMergeMeetsDamage) {
-    commit(many(20, 100'000));
+TEST_F(StateInFiles, DoesNotGoBackWhereAFileBehindTheDamageIsAheadOfTheLog) {
+    for (const char* key : {"a", "b", "c"}) commit({{key, 1}});
+    write_file(path_of("2-2.rows"), "no foot");
+
+    EXPECT_FALSE(open().go_back(1, 2));
+
+    EXPECT_EQ(names().size(), 3U);
+    EXPECT_TRUE(store().go_back(1, 3));
+}
+
+TEST_F(StateInFiles, AsksForAllRowsWhenAMergeMeetsDamage) {
+    replace(many(20, 100'000));
     commit(many(20, 1));
     ASSERT_GT(flip(path_of("1-1.rows"), "k19"), 0U);
+    EXPECT_FALSE(store().wants_all_rows());
 
-    EXPECT_EXIT(tidy(), testing::ExitedWithCode(70), "file 1-1.rows is damaged");
+    tidy();
+
+    EXPECT_EQ(store().damage(), "the state's file 1-1.rows is damaged");
+    commit({{"k0", 2}});  // One may be on its way.
+    ASSERT_TRUE(store().wants_all_rows());
+    const auto rows = rows_for(many(20, 3));
+    store().write_anew(rows, {.applied = slot});
+    EXPECT_FALSE(store().damage());
+    EXPECT_THAT(names(), ElementsAre("1-4.rows"));
+    expect_the_model(open());
+    EXPECT_EQ(store().replaced(), 1U) << "the log behind that slot is still of use";
+}
+
+TEST_F(StateInFiles, AsksForNoRowsOverDamageInAFileThatIsReplaced) {
+    commit({{"marked", 1}});
+    const auto snapshot = store().snapshot().value();
+    replace({{"other", 1}});
+    ASSERT_GT(flip(path_of("1-1.rows"), "marked"), 0U);
+
+    EXPECT_FALSE(snapshot->read({}, 1'000));
+
+    EXPECT_FALSE(store().wants_all_rows());
+}
+
+TEST_F(StateInFiles, MissesAFileWhileItIsMovedAway) {
+    commit({{"a", 1}});
+
+    std::filesystem::rename(path_of("1-1.rows"), folder.path() / "aside");
+    EXPECT_TRUE(store().look().lost_a_file);
+
+    std::filesystem::rename(folder.path() / "aside", path_of("1-1.rows"));
+    EXPECT_FALSE(store().look().lost_a_file);
 }
 
 TEST_F(StateInFiles, GivesABackupAfterItsFolderWasRemoved) {

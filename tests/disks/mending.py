@@ -1,0 +1,95 @@
+"""A running member finds a file of rows damaged, and writes its state anew from memory."""
+from pathlib import Path
+
+from asking import await_that
+from damage import gives_a_backup
+from files import await_files, commit
+from parts import Run
+from rig import MIB, Cluster, Member
+
+
+def damage_the_front(path: Path) -> None:
+    with open(path, 'r+b') as file:
+        file.write(b'\xff')
+
+
+def damage_the_largest_file(member: Member) -> None:
+    largest = max(member.row_files(), key=lambda each: each.stat().st_size)
+    with open(largest, 'r+b') as file:
+        file.seek(largest.stat().st_size // 2)
+        file.write(b'\xff' * 16)
+
+
+def merge_all(cluster: Cluster, member: Member) -> None:
+    """Leaves all rows in the first file."""
+    first = member.row_files()[0]
+    await_that('all files are merged', lambda: cluster.put('hot', MIB).ok
+               and member.ask('DELETE', '/v1/history?key=hot').ok and not first.exists())
+
+
+def test_a_damaged_file_spoils_no_backup_and_is_written_anew(run: Run) -> None:
+    for finder in 'a backup', 'a merge':
+        with Cluster(run, seam=True) as cluster:
+            member = cluster.members[0]
+            cluster.start()
+            await_files(member)
+            cluster.write('k', 1_000)
+            merge_all(cluster, member)
+            damage_the_front(member.row_files()[0])  # No start could go back before that one.
+
+            if finder == 'a backup':
+                assert member.ask('GET', '/v1/backup').status == 503
+            else:
+                merge_all(cluster, member)
+
+            await_that('it is mended', lambda: 'written anew from memory: look' in member.log())
+            assert '.rows is damaged' in member.log() and not member.has_alarm('is damaged')
+            assert gives_a_backup(run, member)
+            cluster.lose_power()
+            cluster.start()
+            cluster.expect_whole()
+
+
+def test_a_damaged_file_raises_an_alarm_until_there_is_room_to_write_it_anew(run: Run) -> None:
+    with Cluster(run, 1, volume_mib=160) as cluster:
+        member, = cluster.members
+        cluster.start()
+        await_files(member)
+        for number in range(4):
+            cluster.write(f'k{number}', MIB)
+        assert member.stop() == 0
+        member.leave_room(2 * MIB)
+        cluster.start()
+        for number in range(40):
+            assert member.ask('DELETE', '/v1/config/none').status == 404
+            commit(member)
+            if number == 1:  # A small file, whose merge would fit.
+                damage_the_front(member.row_files()[-1])
+
+        assert member.has_alarm('.rows is damaged') and len(member.row_files()) < 25
+        member.free_volume()
+        await_that('it is mended', lambda: not member.has_alarm('is damaged'))
+        member.kill()
+        cluster.start()
+        cluster.expect_whole()
+
+
+def test_a_member_gets_its_snapshot_from_one_whose_file_is_damaged(run: Run) -> None:
+    with Cluster(run, options=['--log-map-size=16MiB']) as cluster:
+        source, other, away = cluster.members
+        cluster.start()
+        await_files(away)
+        away.stop()
+        for number in range(24):  # More than the log holds.
+            cluster.write(f'k{number}', MIB)
+        commit(source)
+        other.stop()
+        await_that('no merge runs', lambda: not any(source.directory.glob('state/*.new')))
+        damage_the_largest_file(source)
+
+        away.start()
+
+        await_that('it is installed', lambda: 'installed a snapshot' in away.log())
+        assert 'written anew from memory: look' in source.log()
+        cluster.start()
+        cluster.expect_whole()
