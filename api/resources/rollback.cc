@@ -186,7 +186,9 @@ void roll_back(const CallPtr& call) {
     if (!dry_run) return respond(call, dry_run.error());
     // What it would bring back is read before any command is judged.
     statemachine::Needs needs = needs_of(*command);
-    for (auto& need : needs_of_condition(*command)) needs.push_back(std::move(need));
+    if (call->services.gateway.level() >= statemachine::files_level) {
+        for (auto& need : needs_of_condition(*command)) needs.push_back(std::move(need));
+    }
     require(call, std::move(needs),
             [command = *std::move(command), dry_run = *dry_run](const CallPtr& allowed) {
                 dry_run ? plan(allowed, command) : carry_out_roll_back(allowed, command);
