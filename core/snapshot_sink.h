@@ -53,6 +53,7 @@ public:
                                      paxos::Slot prefix, paxos::Tick now);
     // What is complete; null until then.
     std::unique_ptr<statemachine::Machine> take();
+    bool is_complete() const { return complete_ != nullptr; }
 
     // Whom it fetches from.
     std::optional<paxos::MemberId> source() const { return source_; }

@@ -180,8 +180,11 @@ bool StateStore::replace_within(std::chrono::steady_clock::duration patience,
     mark(globals.level);
     bool is_replaced = false;
     write_or_end([&] {
-        is_replaced =
-            room_wait().run_within(patience, [&] { impl_->files->replace(rows, globals); });
+        const auto replace = [&] { impl_->files->replace(rows, globals); };
+        is_replaced = room_wait().run_within(patience, replace);
+        // Nobody could load the old state again.
+        if (!is_replaced && damage())
+            is_replaced = room_wait().run_within(Impl::Clock::duration::max(), replace);
     });
     return is_replaced;
 }

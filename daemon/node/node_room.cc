@@ -54,8 +54,9 @@ Node::Impl::VolumeIs Node::Impl::judge_volume() const {
 bool Node::Impl::goes_on_in_its_log() const {
     if (!disk_.state().cannot_use_its_reserve() && volume_ != VolumeIs::full_for_the_state)
         return false;
-    return core_ && core_->dirty_weight() <= unwritten_weight_max &&
-           !disk_.log().room_wait().is_waiting() && !disk_.log_is_nearly_full();
+    if (!core_ || core_->snapshot_sink().is_complete()) return false;  // No log brings it further.
+    return core_->dirty_weight() <= unwritten_weight_max && !disk_.log().room_wait().is_waiting() &&
+           !disk_.log_is_nearly_full();
 }
 
 // It takes no values, and the others go on, or may without its knowing.

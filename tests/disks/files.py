@@ -219,7 +219,7 @@ def test_an_installation_that_is_cut_short_is_begun_anew(run: Run) -> None:
         assert away.metric('gavel_snapshots_installed_total') >= 1
 
 
-def test_a_snapshot_ends_no_service_while_a_commit_waits_for_room(run: Run) -> None:
+def test_a_snapshot_ends_no_stale_reads_while_a_commit_waits_for_room(run: Run) -> None:
     with Cluster(run, options=['--log-map-size=16MiB'], seam=True) as cluster:
         cluster.start()
         *others, away = cluster.members
@@ -240,6 +240,8 @@ def test_a_snapshot_ends_no_service_while_a_commit_waits_for_room(run: Run) -> N
         await_that('it has fetched', lambda: away.metric('gavel_snapshot_bytes_received_total') > 24 * MIB
                    and not away.has_alarm('fetching'))
 
+        await_that('it says that it waits', lambda: away.has_alarm('waits for room'))
+        assert away.ask('GET', '/readyz').status == 503
         assert away.ask('GET', '/v1/config/unwritten?consistency=stale').ok
         (away.seam.folder / 'rows-full').unlink()
         await_that('it is installed', lambda: 'installed a snapshot' in away.log())

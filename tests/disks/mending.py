@@ -1,4 +1,5 @@
 """A running member finds a file of rows damaged, and writes its state anew from memory."""
+import time
 from pathlib import Path
 
 from asking import await_that
@@ -92,4 +93,34 @@ def test_a_member_gets_its_snapshot_from_one_whose_file_is_damaged(run: Run) -> 
         await_that('it is installed', lambda: 'installed a snapshot' in away.log())
         assert 'written anew from memory: look' in source.log()
         cluster.start()
+        cluster.expect_whole()
+
+
+def test_a_member_with_a_damaged_file_gives_no_snapshot_up(run: Run) -> None:
+    with Cluster(run, options=['--log-map-size=16MiB'], volume_mib=400) as cluster:
+        *others, away = cluster.members
+        cluster.start()
+        await_files(away)
+        for number in range(4):
+            cluster.write(f'before{number}', MIB, away)
+        assert away.stop() == 0
+        for number in range(24):  # More than the log holds.
+            cluster.write(f'k{number}', MIB)
+        cluster.stop()
+        away.leave_room(3 * MIB)
+        away.start()
+        assert away.comes_to('/livez')
+        await_that('no merge runs', lambda: not any(away.directory.glob('state/*.rows.*')))
+        damage_the_largest_file(away)
+        away.ask('GET', '/v1/backup?consistency=stale')
+        assert away.has_alarm('.rows is damaged')
+
+        for member in others:
+            member.start()
+        await_that('it installs', lambda: 'installing a snapshot' in away.log())
+        beyond_its_patience = time.monotonic() + 14
+        await_that('its time is up', lambda: time.monotonic() > beyond_its_patience or not away.runs())
+
+        assert away.runs()
+        away.free_volume()
         cluster.expect_whole()
