@@ -239,7 +239,7 @@ def test_a_member_without_inodes_goes_on_in_its_log(run: Run) -> None:
     with Cluster(run, 1, volume_mib=512) as cluster:
         member, = cluster.members
         cluster.start()
-        await_that('it has a reserve', (member.directory / 'state/reserve').exists)
+        await_that('it is quiet', lambda: is_quiet(member))
         inodes = os.statvfs(member.volume)
         remount = ['mount', '--options-mode=ignore', str(member.volume), '-o']
         subprocess.run([*remount, f'remount,nr_inodes={inodes.f_files - inodes.f_ffree}'], check=True)

@@ -138,6 +138,12 @@ class Member:
             return not (self.directory / folder).exists()
         await_that('it is gone', is_gone)
 
+    def has_settled(self) -> bool:
+        """A founder begins in tables. Its move frees blocks and inodes, so no volume stays full before it."""
+        has_nothing_to_move = '--first-revision=1' in self.options
+        return ((has_nothing_to_move or 'the state has moved to files' in self.log())
+                and (self.directory / 'state/reserve').exists())
+
     def fill_volume(self) -> None:
         """As another program would, to the last block."""
         assert self.volume.is_mount()
@@ -215,11 +221,15 @@ class Cluster:
 
     def start(self) -> None:
         """Starts those that do not run, and waits until all serve."""
+        is_new = not any(member.process for member in self.made)
         for member in self.members:
             if not member.runs():
                 member.start()
         for member in self.members:
             assert member.serves(), f'{member.name} ended with {member.wait()}'
+        for member in self.members:
+            if is_new and self.volume_mib and member.gaveld == self.run.programs / 'gaveld':
+                await_that('it has settled on its volume', member.has_settled)
 
     def start_in_tables(self) -> None:
         """An older program founds the cluster, so this one keeps the state in LMDB until a rise."""
