@@ -3,6 +3,7 @@ import re
 import signal
 from concurrent.futures import ThreadPoolExecutor
 
+from asking import await_that
 from guarded import ALL_KEYS, ALL_LOCKS, Caller, Guarded
 from operations import expect_all_refused, guarded_operations
 from parts import Run
@@ -127,3 +128,23 @@ def test_the_past_needs_history_beyond_where_watches_resume(run: Run) -> None:
         for target in 'rollback', 'rollback?dry_run':
             assert reader.ask('POST', target, looking_back).ok
             assert reader.ask('POST', target, {**looking_back, 'if_as_at': old}).status == 403
+
+
+def test_the_condition_of_a_rollback_needs_history_from_level_7_on(run: Run) -> None:
+    with Guarded(run) as cluster:
+        cluster.start_in_tables()
+        cluster.root.call('POST', 'access/enable')
+        cluster.narrow()
+        reader = cluster.enrol('reader', ALL_KEYS)
+        old = reader.call('PUT', 'config/a', 'old')['revision']
+        for _ in range(2):
+            reader.call('PUT', 'config/secret', 'new')
+        cluster.root.call('DELETE', 'history?key=secret')
+        back = {'key': 'a', 'to_revision': reader.call('PUT', 'config/b', 1)['revision'], 'if_as_at': old}
+
+        def statuses() -> set[int]:
+            return {reader.ask('POST', target, back).status for target in ('rollback?dry_run', 'rollback')}
+
+        assert statuses() == {200}
+        await_that('it rises', lambda: cluster.root.ask('POST', 'upgrade').ok)
+        assert statuses() == {403}
