@@ -14,7 +14,6 @@
 #include <utility>
 
 #include "persistence/journal.h"
-
 #include "persistence/row_file.h"
 
 namespace gavel::persistence {

@@ -143,17 +143,21 @@ void StateFiles::replace(std::span<const statemachine::Row> rows,
     throw;
 }
 
-bool StateFiles::wants_all_rows() const {
+bool StateFiles::wants_all_rows(std::uint64_t unwritten_bytes) const {
     return chain_.unreadable_file() && !folder_.is_removed() &&
-           folder_.room() + folder_.draft_bytes() >= plan_for({}).bytes_to_merge_all();
+           folder_.room() + folder_.draft_bytes() >=
+               plan_for({}).bytes_to_merge_all() + unwritten_bytes;
 }
 
 void StateFiles::write_anew(std::span<const statemachine::Row> rows,
-                            const statemachine::Globals& globals, const Between& between) {
+                            const statemachine::Globals& globals, const Between& between) try {
     drop_merge();
     chain_.sweep();
     const statemachine::Revision replaced = chain_.files().back()->ending().replaced;
     write_whole(rows, {globals, replaced}, between);
+} catch (const DiskError&) {
+    bars_snapshots_ = false;
+    throw;
 }
 
 void StateFiles::write_whole(std::span<const statemachine::Row> rows, FileEnding ending,

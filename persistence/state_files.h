@@ -53,7 +53,7 @@ public:
     // From any thread.
     const RowChain& chain() const { return chain_; }
     std::unique_ptr<StateReader> snapshot() const;  // Null: there is no file.
-    bool wants_all_rows() const;
+    bool wants_all_rows(std::uint64_t unwritten_bytes = 0) const;
     void stop_merging() { stops_merging_ = true; }
     bool bars_snapshots() const { return bars_snapshots_; }
     RowFolder& folder() { return folder_; }

@@ -155,7 +155,9 @@ std::optional<std::string> StateStore::damage() const {
     return file ? std::optional(file->explained()) : std::nullopt;
 }
 
-bool StateStore::wants_all_rows() const { return impl_->files->wants_all_rows(); }
+bool StateStore::wants_all_rows(std::uint64_t unwritten_bytes) const {
+    return impl_->files->wants_all_rows(unwritten_bytes);
+}
 
 void StateStore::write_anew(std::span<const statemachine::Row> rows,
                             const statemachine::Globals& globals, const Between& between) {

@@ -51,8 +51,9 @@ public:
 
     // What a merge or a snapshot has found wrong with a file of rows. From any thread.
     std::optional<std::string> damage() const;
-    // There is such damage, and room to mend it by write_anew(). From any thread.
-    bool wants_all_rows() const;
+    // There is such damage, and room to mend it by write_anew(), which also writes the
+    // `unwritten_bytes`. From any thread.
+    bool wants_all_rows(std::uint64_t unwritten_bytes = 0) const;
     // A commit of all rows there are, which takes the place of all files.
     void write_anew(
         std::span<const statemachine::Row> rows, const statemachine::Globals& globals,
@@ -96,7 +97,8 @@ public:
     // on, for nobody compared them with what was chosen: LogStore::recover() is to be told the
     // slot.
     void replace(std::span<const statemachine::Row> rows, const statemachine::Globals& globals);
-    // The same, but a state in files waits for room only so long. False: the old state stays.
+    // The same, but a state in files waits for room only so long, unless a file is damaged.
+    // False: the old state stays.
     bool replace_within(std::chrono::steady_clock::duration patience,
                         std::span<const statemachine::Row> rows,
                         const statemachine::Globals& globals);

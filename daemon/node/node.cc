@@ -266,7 +266,7 @@ void Node::Impl::release(std::vector<core::Outgoing> messages) {
 
 void Node::Impl::hand_state_over(bool now) {
     if (!disk_.state_is_idle()) return;
-    const bool is_whole = disk_.state().wants_all_rows();
+    const bool is_whole = disk_.state().wants_all_rows(growth_to_commit());
     if (core_->machine().applied() == disk_.durable_applied() && !is_whole) return;
     const StateRhythm::Unwritten unwritten{.from = disk_.durable_applied(),
                                            .to = globals().applied,

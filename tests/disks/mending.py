@@ -3,6 +3,7 @@ import time
 from pathlib import Path
 
 from asking import await_that
+from calls import fail_each_call, outlive
 from damage import gives_a_backup
 from files import await_files, commit
 from parts import Run
@@ -28,6 +29,16 @@ def merge_all(cluster: Cluster, member: Member) -> None:
                and member.ask('DELETE', '/v1/history?key=hot').ok and not first.exists())
 
 
+def start_without_room_for_a_mend(cluster: Cluster) -> None:
+    member, = cluster.members
+    cluster.start()
+    for number in range(4):
+        cluster.write(f'k{number}', MIB)
+    assert member.stop() == 0
+    member.leave_room(2 * MIB)
+    cluster.start()
+
+
 def test_a_damaged_file_spoils_no_backup_and_is_written_anew(run: Run) -> None:
     for finder in 'a backup', 'a merge':
         with Cluster(run, seam=True) as cluster:
@@ -51,16 +62,43 @@ def test_a_damaged_file_spoils_no_backup_and_is_written_anew(run: Run) -> None:
             cluster.expect_whole()
 
 
+def test_each_call_of_the_mend_fails(run: Run) -> None:
+    def life(_: Run, call: int, how: str) -> bool:
+        with Cluster(run, 1, seam=True) as cluster:
+            member, = cluster.members
+            cluster.start()
+            await_files(member)
+            for number in range(4):
+                cluster.write(f'k{number}', MIB)
+            commit(member)
+            newest = member.row_files()[-1]  # A start can go back before that one.
+            damage_the_front(newest)
+            damage_the_front(member.seam.kept(newest, '.synced'))
+            member.seam.arm(call, how, ':root%data%state')
+
+            assert not member.ask('GET', '/v1/backup').ok
+
+            await_that('it is mended or has ended',
+                       lambda: 'written anew from memory: look' in member.log() or not member.runs())
+            return outlive(cluster, member, how)
+
+    fail_each_call(run, life, 4)
+
+
+def test_a_stop_without_room_for_the_mend_tells_of_the_damage(run: Run) -> None:
+    with Cluster(run, 1, volume_mib=160) as cluster:
+        member, = cluster.members
+        start_without_room_for_a_mend(cluster)
+        damage_the_front(member.row_files()[-1])
+        assert not member.ask('GET', '/v1/backup').ok
+
+        assert member.stop() == 0 and 'the stored state stays damaged' in member.log()
+
+
 def test_a_damaged_file_raises_an_alarm_until_there_is_room_to_write_it_anew(run: Run) -> None:
     with Cluster(run, 1, volume_mib=160) as cluster:
         member, = cluster.members
-        cluster.start()
-        await_files(member)
-        for number in range(4):
-            cluster.write(f'k{number}', MIB)
-        assert member.stop() == 0
-        member.leave_room(2 * MIB)
-        cluster.start()
+        start_without_room_for_a_mend(cluster)
         for number in range(40):
             assert member.ask('DELETE', '/v1/config/none').status == 404
             commit(member)

@@ -316,7 +316,8 @@ TEST_F(StateInFiles, AsksForAllRowsWhenAMergeMeetsDamage) {
 
     EXPECT_EQ(store().damage(), "the state's file 1-1.rows is damaged");
     commit({{"k0", 2}});  // One may be on its way.
-    ASSERT_TRUE(store().wants_all_rows());
+    ASSERT_TRUE(store().wants_all_rows(1'000));
+    EXPECT_FALSE(store().wants_all_rows(1ULL << 60U)) << "no volume has room for these rows";
     const auto rows = rows_for(many(20, 3));
     store().write_anew(rows, {.applied = slot});
     EXPECT_FALSE(store().damage());
