@@ -40,6 +40,7 @@ SnapshotSink::Question SnapshotSink::ask(Tick now) {
 
 std::optional<SnapshotSink::Question> SnapshotSink::tick(const std::vector<MemberId>& others,
                                                          Slot prefix, Tick now) {
+    if (complete_ && complete_->applied() <= prefix.number) complete_.reset();
     if (!source_) return std::nullopt;
     const bool overtaken = applied_ == 0 ? prefix > wanted_at_ : prefix.number >= applied_;
     if (overtaken) {

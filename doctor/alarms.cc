@@ -30,7 +30,8 @@ bool is_alarm_of_disk(const std::string& alarm, std::uint64_t of_member) {
 bool is_alarm_of_installing(const std::string& alarm) { return alarm == "installing a snapshot"; }
 
 bool is_alarm_of_catching_up(const std::string& alarm) {
-    return alarm.starts_with("fetching a snapshot") || is_alarm_of_installing(alarm);
+    return alarm.starts_with("fetching a snapshot") || alarm.starts_with("a fetched snapshot") ||
+           is_alarm_of_installing(alarm);
 }
 
 bool is_alarm_of_damaged_log(const std::string& alarm) {

@@ -147,6 +147,7 @@ private:
     bool stands_still() const { return cannot_write() || stalls(); }
     bool stalls() const;
     bool is_left_behind() const;
+    bool holds_a_snapshot() const;
     // Neither a newer snapshot nor the log has made up for one that was given up.
     bool misses_a_snapshot() const;
     bool lacks_room() const;

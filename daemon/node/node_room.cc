@@ -14,6 +14,7 @@ constexpr std::chrono::milliseconds volume_interval{100};
 constexpr std::uint64_t unwritten_weight_max = 8 * StateRhythm::weight_max;
 constexpr std::uint64_t few_key_bytes = 2ULL << 20;
 constexpr std::uint64_t history_bytes_on_disk = 3 * statemachine::Limits{}.history_bytes;
+constexpr const char* snapshot_waits = "a fetched snapshot waits for this member's disk";
 
 }  // namespace
 
@@ -54,15 +55,22 @@ Node::Impl::VolumeIs Node::Impl::judge_volume() const {
 bool Node::Impl::goes_on_in_its_log() const {
     if (!disk_.state().cannot_use_its_reserve() && volume_ != VolumeIs::full_for_the_state)
         return false;
-    if (!core_ || core_->snapshot_sink().is_complete()) return false;  // No log brings it further.
-    return core_->dirty_weight() <= unwritten_weight_max && !disk_.log().room_wait().is_waiting() &&
-           !disk_.log_is_nearly_full();
+    return core_ && core_->dirty_weight() <= unwritten_weight_max &&
+           !disk_.log().room_wait().is_waiting() && !disk_.log_is_nearly_full();
 }
 
-// It takes no values, and the others go on, or may without its knowing.
+// It executes nothing, and the others go on, or may without its knowing.
 bool Node::Impl::is_left_behind() const {
+    if (holds_a_snapshot()) return true;
     if (!cannot_write() || !core_) return false;
     return !core_->serves() || core_->replica().known_chosen() > core_->replica().chosen_prefix();
+}
+
+// An installation ends the core, which gives stale reads and backups. So it begins behind no write
+// that may come to wait for room, and only with sound files to go back to.
+bool Node::Impl::holds_a_snapshot() const {
+    return core_ && core_->snapshot_sink().is_complete() &&
+           (!disk_.state_is_idle() || disk_.waits_for_room() || disk_.state().damage());
 }
 
 bool Node::Impl::misses_a_snapshot() const {
@@ -158,7 +166,7 @@ void Node::Impl::tell_room() {
     core_->spare_room(spares);
     const bool is_held_back = lacks_room();
     core_->hold_back(is_held_back);
-    core_->put_snapshots_off(disk_.waits_for_room());
+    core_->put_snapshots_off(holds_a_snapshot());
     if (!is_held_back || cannot_write()) {
         lacks_room_since_.reset();
     } else if (!lacks_room_since_) {
@@ -179,9 +187,14 @@ void Node::Impl::add_room_to(api::Status& status) const {
     for (auto& view : status.members) {
         if (view.member.id == identity_.member) view.stands_still = stands_still();
     }
-    if ((cannot_write() || misses_a_snapshot()) && !leaving_) {
+    if (holds_a_snapshot()) status.alarms.emplace_back(snapshot_waits);
+    if (leaving_) return;
+    if (cannot_write() || misses_a_snapshot()) {
         status.ready = false;
         status.not_ready_reason = words_for(std::max(volume_, VolumeIs::short_of_room));
+    } else if (holds_a_snapshot()) {
+        status.ready = false;
+        status.not_ready_reason = snapshot_waits;
     }
 }
 

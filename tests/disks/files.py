@@ -1,6 +1,5 @@
 """The state in files of rows: its merges, its damage, and the way there from LMDB's tables."""
 import shutil
-import signal
 import subprocess
 
 from asking import await_that
@@ -175,77 +174,6 @@ def test_a_stop_writes_the_state_after_few_commands_or_without_a_log(run: Run) -
         member.lose('log')
 
         assert member.stop() == 0 and has_in_its_files(member, cluster.written['last'])
-
-
-def stall_an_installation(cluster: Cluster) -> Member:
-    cluster.start()
-    away = cluster.members[2]
-    cluster.write('before', through=away)
-    await_files(away)
-    assert away.stop() == 0
-    for number in range(24):  # More than the log holds.
-        cluster.write(f'k{number}', MIB)
-    away.seam.arm(1, 'stall-alone', 'sync:root%data%state%1-')
-    away.start()
-    await_that('the installation stalls', away.seam.fired)
-    assert 'installing a snapshot' in away.log() and 'installed a snapshot' not in away.log()
-    return away
-
-
-def test_an_installation_is_finished_before_a_stop(run: Run) -> None:
-    with Cluster(run, options=['--log-map-size=16MiB'], seam=True) as cluster:
-        away = stall_an_installation(cluster)
-
-        away.send(signal.SIGTERM)
-        await_that('it stops', lambda: 'stopping' in away.log().partition('installing a snapshot')[2])
-        away.seam.disarm()
-
-        assert away.wait() == 0
-        installed, = away.row_files()
-        assert away.seam.fired().endswith(f'%{installed.name}.new')
-        cluster.start()
-        cluster.expect_whole()
-
-
-def test_an_installation_that_is_cut_short_is_begun_anew(run: Run) -> None:
-    with Cluster(run, options=['--log-map-size=16MiB'], seam=True) as cluster:
-        away = stall_an_installation(cluster)
-
-        away.kill()
-        away.seam.disarm()
-        cluster.start()
-
-        cluster.expect_whole()
-        assert away.metric('gavel_snapshots_installed_total') >= 1
-
-
-def test_a_snapshot_ends_no_stale_reads_while_a_commit_waits_for_room(run: Run) -> None:
-    with Cluster(run, options=['--log-map-size=16MiB'], seam=True) as cluster:
-        cluster.start()
-        *others, away = cluster.members
-        await_files(away)
-        (away.seam.folder / 'rows-full').touch()
-        for key in 'unwritten', 'next', 'last':
-            cluster.write(key, through=away)
-        away.kill()
-        for number in range(24):  # More than the log holds.
-            cluster.write(f'k{number}', MIB)
-        cluster.stop()
-        away.start()
-        assert away.comes_to('/livez')
-        await_that('its commit waits', lambda: away.has_alarm('lacks blocks'))
-
-        for member in others:
-            member.start()
-        await_that('it has fetched', lambda: away.metric('gavel_snapshot_bytes_received_total') > 24 * MIB
-                   and not away.has_alarm('fetching'))
-
-        await_that('it says that it waits', lambda: away.has_alarm('waits for room'))
-        assert away.ask('GET', '/readyz').status == 503
-        assert away.ask('GET', '/v1/config/unwritten?consistency=stale').ok
-        (away.seam.folder / 'rows-full').unlink()
-        await_that('it is installed', lambda: 'installed a snapshot' in away.log())
-        cluster.expect_whole()
 
 
 def test_members_go_on_in_their_logs_when_freed_blocks_go_to_root(run: Run) -> None:

@@ -1,5 +1,4 @@
 """A running member finds a file of rows damaged, and writes its state anew from memory."""
-import time
 from pathlib import Path
 
 from asking import await_that
@@ -134,7 +133,7 @@ def test_a_member_gets_its_snapshot_from_one_whose_file_is_damaged(run: Run) -> 
         cluster.expect_whole()
 
 
-def test_a_member_with_a_damaged_file_gives_no_snapshot_up(run: Run) -> None:
+def test_a_member_with_a_damaged_file_mends_it_before_it_installs_a_snapshot(run: Run) -> None:
     with Cluster(run, options=['--log-map-size=16MiB'], volume_mib=400) as cluster:
         *others, away = cluster.members
         cluster.start()
@@ -155,10 +154,9 @@ def test_a_member_with_a_damaged_file_gives_no_snapshot_up(run: Run) -> None:
 
         for member in others:
             member.start()
-        await_that('it installs', lambda: 'installing a snapshot' in away.log())
-        beyond_its_patience = time.monotonic() + 14
-        await_that('its time is up', lambda: time.monotonic() > beyond_its_patience or not away.runs())
+        await_that('it has fetched', lambda: away.has_alarm('snapshot waits'))
 
-        assert away.runs()
+        assert away.ask('GET', '/v1/config/before0?consistency=stale').ok
         away.free_volume()
         cluster.expect_whole()
+        assert 'installing a snapshot' in away.log().partition('written anew from memory: look')[2]

@@ -262,6 +262,7 @@ void Disk::start_state() {
 }
 
 void Disk::write(const core::StateBatch& batch) {
+    if (batch.is_whole) kept_.rows.clear();
     for (const auto& row : batch.rows) {
         if (std::holds_alternative<std::monostate>(row.value)) {
             kept_.rows.erase(row.key);

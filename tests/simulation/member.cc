@@ -583,7 +583,9 @@ void Member::tick() {
         now - state_handed_at_ >= around_.settings.state_commit_every) {
         state_handed_at_ = now;
         weight_paid_ = 0;
-        disk_.commit_state(core_->take_state_batch());
+        const bool mends = core_->machine().applied() % 16 == 0;  // As after damage to a file.
+        if (mends) around_.reached.count("state written anew");
+        disk_.commit_state(mends ? core_->take_whole_state() : core_->take_state_batch());
     }
     around_.observer.on_state_durable(id_, disk_.durable_applied());
     core_->on_state_durable(disk_.durable_applied());
@@ -619,6 +621,9 @@ void Member::turn() {
                .at_once = std::move(early->at_once)});
         if (run != run_) return;
     }
+    const bool holds_a_snapshot = core_->snapshot_sink().is_complete() && !disk_.state_is_idle();
+    if (holds_a_snapshot) around_.reached.count("snapshot waited for a commit");
+    core_->put_snapshots_off(holds_a_snapshot);
     core::Turn turn = core_->end_turn();
     invariant(!turn.diverged, "no member finds its state different from the others'");
     // It joined while a rise was under way, or was removed before: the observer demands the marks

@@ -1,0 +1,113 @@
+"""A member installs another member's state on a disk that stalls or has no room."""
+import signal
+
+from asking import await_that
+from files import await_files
+from parts import Run
+from rig import MIB, Cluster, Member
+
+SMALL_LOG = '--log-map-size=16MiB'
+
+
+def stall_an_installation(cluster: Cluster) -> Member:
+    cluster.start()
+    away = cluster.members[2]
+    cluster.write('before', through=away)
+    await_files(away)
+    assert away.stop() == 0
+    for number in range(24):  # More than the log holds.
+        cluster.write(f'k{number}', MIB)
+    away.seam.arm(1, 'stall-alone', 'sync:root%data%state%1-')
+    away.start()
+    await_that('the installation stalls', away.seam.fired)
+    assert 'installing a snapshot' in away.log() and 'installed a snapshot' not in away.log()
+    return away
+
+
+def test_an_installation_is_finished_before_a_stop(run: Run) -> None:
+    with Cluster(run, options=[SMALL_LOG], seam=True) as cluster:
+        away = stall_an_installation(cluster)
+
+        away.send(signal.SIGTERM)
+        await_that('it stops', lambda: 'stopping' in away.log().partition('installing a snapshot')[2])
+        away.seam.disarm()
+
+        assert away.wait() == 0
+        installed, = away.row_files()
+        assert away.seam.fired().endswith(f'%{installed.name}.new')
+        cluster.start()
+        cluster.expect_whole()
+
+
+def test_an_installation_that_is_cut_short_is_begun_anew(run: Run) -> None:
+    with Cluster(run, options=[SMALL_LOG], seam=True) as cluster:
+        away = stall_an_installation(cluster)
+
+        away.kill()
+        away.seam.disarm()
+        cluster.start()
+
+        cluster.expect_whole()
+        assert away.metric('gavel_snapshots_installed_total') >= 1
+
+
+def leave_behind_with_unwritten_rows(cluster: Cluster, away: Member) -> None:
+    """All are stopped then, and its files of rows find no room."""
+    cluster.start()
+    await_files(away)
+    (away.seam.folder / 'rows-full').touch()
+    cluster.write('unwritten', MIB, away)  # Its commit takes several writes.
+    for key in 'next', 'last':
+        cluster.write(key, through=away)
+    away.kill()
+    for number in range(24):  # More than a small log holds.
+        cluster.write(f'k{number}', MIB)
+    cluster.stop()
+
+
+def test_a_snapshot_ends_no_stale_reads_beside_a_commit_that_finds_no_room(run: Run) -> None:
+    with Cluster(run, options=[SMALL_LOG], seam=True) as cluster:
+        *others, away = cluster.members
+        leave_behind_with_unwritten_rows(cluster, away)
+        (away.seam.folder / 'rows-full').unlink()
+        away.seam.arm(1, 'stall-alone', '.rows.new')
+        away.start()
+        await_that('its commit stalls', away.seam.fired)
+        for member in others:
+            member.start()
+        await_that('it has fetched', lambda: away.has_alarm('snapshot waits'))
+
+        (away.seam.folder / 'rows-full').touch()
+        away.seam.disarm()
+
+        await_that('its commit waits', lambda: away.has_alarm('lacks blocks'))
+        assert away.ask('GET', '/readyz').status == 503
+        assert away.ask('GET', '/v1/watch?key=w&wait=5s').status == 503
+        assert away.ask('GET', '/v1/config/unwritten?consistency=stale').ok
+        assert away.ask('GET', '/v1/backup?consistency=stale').ok
+        (away.seam.folder / 'rows-full').unlink()
+        await_that('it is installed', lambda: 'installed a snapshot' in away.log())
+        cluster.expect_whole()
+
+
+def test_a_member_whose_snapshot_waits_votes_and_learns_from_a_longer_log(run: Run) -> None:
+    with Cluster(run, seam=True) as cluster:
+        source, other, away = cluster.members
+        source.options.append(SMALL_LOG)
+        leave_behind_with_unwritten_rows(cluster, away)
+        away.start()
+        assert away.comes_to('/livez')
+        await_that('its commit waits', lambda: away.has_alarm('lacks blocks'))
+        source.start()
+        await_that('it has fetched', lambda: away.has_alarm('snapshot waits'))
+
+        other.start()
+        cluster.write('with-all', through=other)
+        source.stop()
+
+        cluster.write('with-two', through=other)
+        assert away.serves() and 'installing' not in away.log()
+        assert 'waits for room' not in away.log(), 'that would cut open backups'
+        (away.seam.folder / 'rows-full').unlink()
+        cluster.start()
+        cluster.expect_whole()
