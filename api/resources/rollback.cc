@@ -106,6 +106,7 @@ struct Planned {
     RollBackPlan plan{};
     Revision to{};
     Revision applied{};
+    statemachine::FormatLevel level{};
 };
 
 Response foreseen(const Planned& planned) {
@@ -127,7 +128,15 @@ Response foreseen(const Planned& planned) {
     return response;
 }
 
-void plan(const CallPtr& call, const RollBack& command) {
+statemachine::Needs needs_at(statemachine::FormatLevel level, const RollBack& command) {
+    statemachine::Needs needs = needs_of(command);
+    if (level >= statemachine::files_level) {
+        for (auto& need : needs_of_condition(command)) needs.push_back(std::move(need));
+    }
+    return needs;
+}
+
+void plan(const CallPtr& call, const RollBack& command, statemachine::FormatLevel judged_at) {
     if (command.if_as_at && call->services.gateway.level() < statemachine::signature_level)
         return respond(call, to_problem(Failure{Failure::Kind::needs_level}, false));
     auto options = read_options(*call);
@@ -138,13 +147,19 @@ void plan(const CallPtr& call, const RollBack& command) {
         call, *options,
         [command](const Machine& state) {
             return std::make_shared<const Planned>(
-                Planned{state.plan(command), command.to, state.applied()});
+                Planned{state.plan(command), command.to, state.applied(), state.globals().level});
         },
-        [deadline, latest = latest_named_by(command)](
+        [deadline, command, judged_at](
             const CallPtr& back, const std::shared_ptr<const Planned>& planned, std::uint64_t) {
-            const auto& refused = planned->plan.refused;
-            if (refused)
-                return respond(back, roll_back_problem(*refused, latest, planned->applied));
+            // The member has caught up across a rise, and the state that answers sets the rights.
+            if (const auto level = planned->level; level > judged_at) {
+                return require(back, needs_at(level, command),
+                               [command, level](const CallPtr& to) { plan(to, command, level); });
+            }
+            if (const auto& refused = planned->plan.refused) {
+                return respond(
+                    back, roll_back_problem(*refused, latest_named_by(command), planned->applied));
+            }
             judge(back, planned->plan, deadline,
                   [planned](const CallPtr& after, const RestoredVerdict& verdict) {
                       if (verdict.problem) return respond(after, *verdict.problem);
@@ -185,13 +200,11 @@ void roll_back(const CallPtr& call) {
     const auto dry_run = call->parameters.flag("dry_run");
     if (!dry_run) return respond(call, dry_run.error());
     // What it would bring back is read before any command is judged.
-    statemachine::Needs needs = needs_of(*command);
-    if (call->services.gateway.level() >= statemachine::files_level) {
-        for (auto& need : needs_of_condition(*command)) needs.push_back(std::move(need));
-    }
+    const auto level = call->services.gateway.level();
+    auto needs = needs_at(level, *command);
     require(call, std::move(needs),
-            [command = *std::move(command), dry_run = *dry_run](const CallPtr& allowed) {
-                dry_run ? plan(allowed, command) : carry_out_roll_back(allowed, command);
+            [command = *std::move(command), dry_run = *dry_run, level](const CallPtr& allowed) {
+                dry_run ? plan(allowed, command, level) : carry_out_roll_back(allowed, command);
             });
 }
 

@@ -62,6 +62,8 @@ public:
     void skip();
     statemachine::SessionId open_session(const std::string& name = "");
     void raise_level();
+    // Reads still find the state as it is.
+    void lag_at_level(statemachine::FormatLevel level) { level_ = level; }
     // Answers what was held.
     void answer_held(const SubmitResult& result);
     // The waits of everybody here end without the lock.

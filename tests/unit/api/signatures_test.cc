@@ -114,6 +114,22 @@ TEST(RollBackIfAsAt, TakesNothingForGrantedThatIsForgotten) {
     EXPECT_EQ(desk.post("/v1/rollback", body.dump())->code(), "compacted");
 }
 
+TEST(RollBackIfAsAt, NeedsHistoryByTheLevelOfTheStateThatAnswersADryRun) {
+    namespace verb = statemachine::verb;
+    Desk desk({}, {.history_changes = 2});
+    desk.change_access(statemachine::EnableAccess{});
+    const auto app =
+        desk.enrol("app", {.rules = {{statemachine::Realm::config, "", verb::read | verb::write}}});
+    const auto old = desk.gateway.put("k", "1");
+    for (int i = 0; i < 5; ++i) desk.gateway.put("k", "2");
+    json body{{"key", "k"}, {"to_revision", desk.gateway.put("k", "3")}};
+    desk.gateway.lag_at_level(statemachine::files_level - 1);
+
+    EXPECT_EQ(desk.post("/v1/rollback?dry_run", body.dump(), {app})->status(), 200U);
+    body["if_as_at"] = old;
+    EXPECT_EQ(desk.post("/v1/rollback?dry_run", body.dump(), {app})->status(), 403U);
+}
+
 TEST(RollBackIfAsAt, KeepsItsRefusalUnderAnIdempotencyKeyAndNeedsItsLevel) {
     Desk desk;
     const auto first = desk.gateway.put("a/x", "1");
