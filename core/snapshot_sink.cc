@@ -107,6 +107,7 @@ void SnapshotSink::begin(std::uint64_t applied) {
     applied_ = applied;
     last_ = {};
     had_ = {};
+    size_ = {};
     loading_ = std::make_unique<Machine>(limits_, alpha_, std::vector<statemachine::Member>());
 }
 
@@ -114,7 +115,9 @@ bool SnapshotSink::load(proto::SnapshotChunk& chunk) {
     for (auto& row : chunk.rows) {
         auto value = proto::decode_row(row.key.table, row.value);
         if (!value) return false;
-        bytes_ += row.key.key.size() + row.value.size();
+        const std::uint64_t bytes = row.key.key.size() + row.value.size();
+        bytes_ += bytes;
+        size_ = {size_.rows + 1, size_.bytes + bytes};
         last_ = row.key;
         if (had_.adds(row.key)) loading_->load({std::move(row.key), std::move(*value)});
     }

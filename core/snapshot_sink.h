@@ -33,6 +33,10 @@ public:
         paxos::MemberId to{};
         proto::SnapshotAsk ask{};
     };
+    struct Size {
+        std::uint64_t rows{};
+        std::uint64_t bytes{};  // Of their keys and values.
+    };
     struct Reached {
         std::uint64_t resumed{};     // An answer came only after a question was asked again.
         std::uint64_t begun_anew{};  // The snapshot, or the member that had it, was gone.
@@ -54,6 +58,7 @@ public:
     // What is complete; null until then.
     std::unique_ptr<statemachine::Machine> take();
     bool is_complete() const { return complete_ != nullptr; }
+    Size size() const { return size_; }  // Of the latest fetch.
 
     // Whom it fetches from.
     std::optional<paxos::MemberId> source() const { return source_; }
@@ -91,6 +96,7 @@ private:
     std::unique_ptr<statemachine::Machine> loading_;
     std::unique_ptr<statemachine::Machine> complete_;
     std::uint64_t bytes_ = 0;
+    Size size_;
     Reached reached_;
 };
 

@@ -159,6 +159,11 @@ bool StateStore::wants_all_rows(std::uint64_t unwritten_bytes) const {
     return impl_->files->wants_all_rows(unwritten_bytes);
 }
 
+bool StateStore::has_room_for(std::uint64_t rows, std::uint64_t bytes) const {
+    const MergePlan plan{.live_bytes = bytes + rows * number_bytes + RowCensus::unit_bytes};
+    return impl_->files->folder().room() >= plan.bytes_to_merge_all();
+}
+
 void StateStore::write_anew(std::span<const statemachine::Row> rows,
                             const statemachine::Globals& globals, const Between& between) {
     mark(globals.level);

@@ -11,7 +11,8 @@ using api::Failure;
 using statemachine::Machine;
 using Waiting = Clients::Waiting;
 
-constexpr std::chrono::milliseconds rest_max{100};  // The process may have been stopped meanwhile.
+constexpr std::chrono::milliseconds rest_max{100};   // The process may have been stopped meanwhile.
+constexpr std::uint64_t of_any_state = 1ULL << 63U;  // In a ticket.
 
 api::Query& query_of(Waiting& waiting) {
     if (auto* read = std::get_if<Clients::KeyRead>(&waiting)) return read->query;
@@ -79,16 +80,20 @@ void Clients::call_all() {
     callbacks_.on_entered();
 }
 
-std::uint64_t Clients::await(Waiting waiting) {
-    waiting_.emplace(++last_ticket_, std::move(waiting));
-    return last_ticket_;
+std::uint64_t Clients::await(Waiting waiting, bool takes_any_state) {
+    const std::uint64_t ticket = ++last_ticket_ | (takes_any_state ? of_any_state : 0);
+    waiting_.emplace(ticket, std::move(waiting));
+    return ticket;
 }
 
-std::uint64_t Clients::await_read(const api::ReadOptions& options, api::Query query) {
-    if (options.large)
-        return await(LargeRead{std::move(query), callbacks_.now() + options.timeout});
-    if (options.key.empty()) return await(std::move(query));
-    return await(KeyRead{std::move(query), options.key});
+std::uint64_t Clients::await_read(const api::ReadOptions& options, api::Query query,
+                                  bool takes_any_state) {
+    if (options.large) {
+        return await(LargeRead{std::move(query), callbacks_.now() + options.timeout},
+                     takes_any_state);
+    }
+    if (options.key.empty()) return await(std::move(query), takes_any_state);
+    return await(KeyRead{std::move(query), options.key}, takes_any_state);
 }
 
 void Clients::deliver(core::Turn::Answer&& answer, const Machine& machine) {
@@ -161,6 +166,16 @@ void Clients::fail(Failure::Kind why) {
     large_reads_.clear();
     for (auto& [ticket, waiting] : std::exchange(waiting_, {})) {
         std::visit([why](auto& each) { give_up(each, why); }, waiting);
+    }
+}
+
+void Clients::fail_but_stale_reads(Failure::Kind why) {
+    for (auto& [ticket, waiting] : std::exchange(waiting_, {})) {
+        if ((ticket & of_any_state) != 0) {
+            waiting_.emplace(ticket, std::move(waiting));
+        } else {
+            std::visit([why](auto& each) { give_up(each, why); }, waiting);
+        }
     }
 }
 

@@ -55,8 +55,9 @@ public:
     void enter(Call call);
 
     // The ticket under which the core is to answer.
-    std::uint64_t await(Waiting waiting);
-    std::uint64_t await_read(const api::ReadOptions& options, api::Query query);
+    std::uint64_t await(Waiting waiting, bool takes_any_state = false);
+    std::uint64_t await_read(const api::ReadOptions& options, api::Query query,
+                             bool takes_any_state = false);
     // To whom it belongs, if he still waits; what was read is as `machine` is now.
     void deliver(core::Turn::Answer&& answer, const statemachine::Machine& machine);
     // All of a turn. Some reads take long, and meanwhile nobody hears of this member: one is
@@ -68,6 +69,8 @@ public:
     // No answer comes any more: everyone is told why, and of a command that what becomes of it is
     // not known.
     void fail(api::Failure::Kind why);
+    // The same where the state stands still: a read that takes any state goes on.
+    void fail_but_stale_reads(api::Failure::Kind why);
 
     // For as long as the sink lives.
     void subscribe(std::weak_ptr<Sink> sink) { sinks_.push_back(std::move(sink)); }

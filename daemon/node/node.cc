@@ -308,7 +308,7 @@ void Node::Impl::submit(api::Submission&& submission, std::function<void(api::Su
             submit(std::move(submission), std::move(done));
         });
     }
-    if (!core_ || cannot_write()) return done(api::Failure{unavailable()});
+    if (!core_ || cannot_write() || holds_a_snapshot()) return done(api::Failure{unavailable()});
     const std::uint64_t ticket = clients_.await(std::move(done));
     core_->submit(ticket, std::move(submission));
 }
@@ -328,7 +328,7 @@ void Node::Impl::read(const api::ReadOptions& options, api::Query query) {
     }
     if (!core_ || (options.stale && lacks_state()) || (is_left_behind() && !takes_any))
         return query(nullptr, api::Failure{unavailable()});
-    core_->read(clients_.await_read(options, std::move(query)), options);
+    core_->read(clients_.await_read(options, std::move(query), takes_any), options);
 }
 
 void Node::Impl::keep_alive(statemachine::SessionId session, statemachine::Caller caller,
@@ -360,7 +360,8 @@ void Node::Impl::begin_rise() {
 
 api::Failure::Kind Node::Impl::unavailable() const {
     if (leaving_) return api::Failure::Kind::shutting_down;
-    return cannot_write() ? api::Failure::Kind::overloaded : api::Failure::Kind::no_leader;
+    return cannot_write() || holds_a_snapshot() ? api::Failure::Kind::overloaded
+                                                : api::Failure::Kind::no_leader;
 }
 
 // A founding or an installation that takes longer than a moment sends clients on at once.

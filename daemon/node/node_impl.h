@@ -143,11 +143,13 @@ private:
     void watch_volume();
     std::uint64_t growth_to_commit() const;  // Of the state's file, in bytes, about.
     bool cannot_write() const { return volume_ >= VolumeIs::full; }
-    // It votes for nothing. With a disk that only stalls it still serves what the others choose.
-    bool stands_still() const { return cannot_write() || stalls(); }
+    // Nobody should count on its vote. With a disk that only stalls it still serves what the others
+    // choose, and beside a snapshot it votes until its log is full.
+    bool stands_still() const { return cannot_write() || stalls() || snapshot_lacks_room(); }
     bool stalls() const;
     bool is_left_behind() const;
     bool holds_a_snapshot() const;
+    bool snapshot_lacks_room() const;
     // Neither a newer snapshot nor the log has made up for one that was given up.
     bool misses_a_snapshot() const;
     bool lacks_room() const;

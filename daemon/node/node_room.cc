@@ -67,10 +67,18 @@ bool Node::Impl::is_left_behind() const {
 }
 
 // An installation ends the core, which gives stale reads and backups. So it begins behind no write
-// that may come to wait for room, and only with sound files to go back to.
+// that may come to wait for room.
 bool Node::Impl::holds_a_snapshot() const {
-    return core_ && core_->snapshot_sink().is_complete() &&
-           (!disk_.state_is_idle() || disk_.waits_for_room() || disk_.state().damage());
+    return snapshot_lacks_room() ||
+           (core_ && core_->snapshot_sink().is_complete() && !disk_.state_is_idle());
+}
+
+// Beside damaged files it has to fit, for no state could be loaded again.
+bool Node::Impl::snapshot_lacks_room() const {
+    if (!core_ || !core_->snapshot_sink().is_complete()) return false;
+    const auto [rows, bytes] = core_->snapshot_sink().size();
+    return disk_.waits_for_room() ||
+           (disk_.state().damage() && !disk_.state().has_room_for(rows, bytes));
 }
 
 bool Node::Impl::misses_a_snapshot() const {
@@ -91,7 +99,7 @@ void Node::Impl::watch_volume() {
     const VolumeIs before = std::exchange(volume_, judge_volume());
     if (!std::exchange(was_left_behind_, is_left_behind()) && was_left_behind_) {
         // Whoever waits here for a lock or a change would wait in vain. Another member can tell.
-        clients_.fail(api::Failure::Kind::overloaded);
+        clients_.fail_but_stale_reads(api::Failure::Kind::overloaded);
         clients_.cut_watchers();
     }
     // The pages that they hold may be all the room there is. Later ones hold none meanwhile, but
@@ -167,7 +175,8 @@ void Node::Impl::tell_room() {
     const bool is_held_back = lacks_room();
     core_->hold_back(is_held_back);
     core_->put_snapshots_off(holds_a_snapshot());
-    if (!is_held_back || cannot_write()) {
+    const bool waits_for_a_write = is_held_back || (holds_a_snapshot() && !snapshot_lacks_room());
+    if (!waits_for_a_write || cannot_write()) {
         lacks_room_since_.reset();
     } else if (!lacks_room_since_) {
         lacks_room_since_ = Clock::now();

@@ -82,6 +82,11 @@ def test_a_snapshot_ends_no_stale_reads_beside_a_commit_that_finds_no_room(run: 
 
         await_that('its commit waits', lambda: away.has_alarm('lacks blocks'))
         assert away.ask('GET', '/readyz').status == 503
+        assert cluster.put('refused', through=away).status == 503
+        await_that('nobody counts on it', lambda: all(each.has_alarm('cannot write') for each in others))
+        removal = f'/v1/members/{others[0].status()["member_id"]}'
+        cluster.write('led')
+        assert others[0].ask('DELETE', removal).status == 409
         assert away.ask('GET', '/v1/watch?key=w&wait=5s').status == 503
         assert away.ask('GET', '/v1/config/unwritten?consistency=stale').ok
         assert away.ask('GET', '/v1/backup?consistency=stale').ok

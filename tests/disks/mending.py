@@ -1,4 +1,6 @@
 """A running member finds a file of rows damaged, and writes its state anew from memory."""
+import contextlib
+import os
 from pathlib import Path
 
 from asking import await_that
@@ -7,6 +9,7 @@ from damage import gives_a_backup
 from files import await_files, commit
 from parts import Run
 from rig import MIB, Cluster, Member
+from volumes import delete_what_has_grown
 
 
 def damage_the_front(path: Path) -> None:
@@ -133,7 +136,21 @@ def test_a_member_gets_its_snapshot_from_one_whose_file_is_damaged(run: Run) -> 
         cluster.expect_whole()
 
 
-def test_a_member_with_a_damaged_file_mends_it_before_it_installs_a_snapshot(run: Run) -> None:
+def start_with_known_damage(member: Member, free_bytes: int) -> None:
+    member.leave_room(free_bytes)
+    member.start()
+    assert member.comes_to('/livez')
+
+    def has_found_damage() -> bool:
+        with contextlib.suppress(FileNotFoundError):  # A merge may replace the file meanwhile.
+            damage_the_largest_file(member)
+        member.ask('GET', '/v1/backup?consistency=stale')
+        return member.has_alarm('.rows is damaged')
+    await_that('no merge runs', lambda: not any(member.directory.glob('state/*.rows.*')))
+    await_that('it finds the damage', has_found_damage)
+
+
+def test_a_member_with_a_damaged_file_mends_it_before_it_tries_a_snapshot_that_does_not_fit(run: Run) -> None:
     with Cluster(run, options=['--log-map-size=16MiB'], volume_mib=400) as cluster:
         *others, away = cluster.members
         cluster.start()
@@ -144,19 +161,40 @@ def test_a_member_with_a_damaged_file_mends_it_before_it_installs_a_snapshot(run
         for number in range(24):  # More than the log holds.
             cluster.write(f'k{number}', MIB)
         cluster.stop()
-        away.leave_room(3 * MIB)
-        away.start()
-        assert away.comes_to('/livez')
-        await_that('no merge runs', lambda: not any(away.directory.glob('state/*.rows.*')))
-        damage_the_largest_file(away)
-        away.ask('GET', '/v1/backup?consistency=stale')
-        assert away.has_alarm('.rows is damaged')
+        start_with_known_damage(away, 3 * MIB)
 
         for member in others:
             member.start()
         await_that('it has fetched', lambda: away.has_alarm('snapshot waits'))
 
         assert away.ask('GET', '/v1/config/before0?consistency=stale').ok
+        filler = away.volume / 'filler'
+        os.truncate(filler, filler.stat().st_size - 16 * MIB)  # Enough only for its own state.
+        await_that('it tries', lambda: 'installing a snapshot' in away.log())
         away.free_volume()
         cluster.expect_whole()
         assert 'installing a snapshot' in away.log().partition('written anew from memory: look')[2]
+
+
+def test_a_snapshot_that_fits_takes_the_place_of_damaged_files_whose_mend_does_not(run: Run) -> None:
+    with Cluster(run, options=['--log-map-size=16MiB'], volume_mib=400) as cluster:
+        first, second, away = cluster.members
+        cluster.start()
+        for number in range(24):
+            cluster.write(f'grown/{number}', MIB, away)
+        assert away.stop() == 0
+        delete_what_has_grown(cluster)
+        for number in range(24):  # More than the log holds.
+            cluster.write('hot', MIB)
+            for key in 'hot', f'grown/{number}':
+                await_that('its past is gone', lambda: first.ask('DELETE', f'/v1/history?key={key}').ok)
+        cluster.stop()
+        start_with_known_damage(away, 16 * MIB)
+
+        first.start()
+        second.start()
+
+        await_that('it is installed', lambda: 'installed a snapshot' in away.log())
+        assert not away.has_alarm('is damaged') and 'written anew from memory: look' not in away.log()
+        away.free_volume()
+        cluster.expect_whole()

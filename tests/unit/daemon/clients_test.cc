@@ -250,6 +250,19 @@ TEST_F(ClientsTest, AreNotLeftWaitingForACoreThatEnds) {
                                                     "operator shutting down"));
 }
 
+TEST_F(ClientsTest, WhoTakeAnyStateAreServedByOneThatStandsStill) {
+    submit("writer");
+    const auto fresh = clients.await_read({}, query("fresh"));
+    const auto stale = clients.await_read({.stale = true}, query("stale"), true);
+
+    clients.fail_but_stale_reads(Failure::Kind::shutting_down);
+    for (const auto ticket : {fresh, stale})
+        clients.deliver(core::Turn::ReadReady{ticket, {}}, machine);
+
+    EXPECT_THAT(
+        told, testing::UnorderedElementsAre("writer unknown", "fresh shutting down", "stale at 0"));
+}
+
 TEST_F(ClientsTest, WhoWatchAreToldForAsLongAsTheyLive) {
     std::vector<std::size_t> seen;
     auto sink = std::make_shared<Clients::Sink>([&](const Clients::Changes& changes) {
