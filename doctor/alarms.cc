@@ -20,7 +20,8 @@ bool is_alarm_of_silence(const std::string& alarm, std::uint64_t of_member) {
 
 bool is_alarm_of_own_disk(const std::string& alarm) {
     return is_of_full_volume(alarm) || is_of_removed_file(alarm) ||
-           alarm.starts_with("the disk has not finished a write");
+           alarm.starts_with("the disk has not finished a write") ||
+           alarm.starts_with("a fetched snapshot waits");
 }
 
 bool is_alarm_of_disk(const std::string& alarm, std::uint64_t of_member) {
@@ -30,8 +31,7 @@ bool is_alarm_of_disk(const std::string& alarm, std::uint64_t of_member) {
 bool is_alarm_of_installing(const std::string& alarm) { return alarm == "installing a snapshot"; }
 
 bool is_alarm_of_catching_up(const std::string& alarm) {
-    return alarm.starts_with("fetching a snapshot") || alarm.starts_with("a fetched snapshot") ||
-           is_alarm_of_installing(alarm);
+    return alarm.starts_with("fetching a snapshot") || is_alarm_of_installing(alarm);
 }
 
 bool is_alarm_of_damaged_log(const std::string& alarm) {

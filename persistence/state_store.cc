@@ -161,7 +161,8 @@ bool StateStore::wants_all_rows(std::uint64_t unwritten_bytes) const {
 
 bool StateStore::has_room_for(std::uint64_t rows, std::uint64_t bytes) const {
     const MergePlan plan{.live_bytes = bytes + rows * number_bytes + RowCensus::unit_bytes};
-    return impl_->files->folder().room() >= plan.bytes_to_merge_all();
+    const RowFolder& folder = impl_->files->folder();
+    return folder.room() + folder.draft_bytes() >= plan.bytes_to_merge_all();
 }
 
 void StateStore::write_anew(std::span<const statemachine::Row> rows,

@@ -292,7 +292,7 @@ bool Node::Impl::writer_may_rest() {
                                  .weight = core_->dirty_weight(),
                                  .is_a_commit = disk_.state_bytes_coming() > 0,
                                  .is_owed = core_->owes_a_commit(),
-                                 .is_urgent = is_awaited || needs_room},
+                                 .is_urgent = is_awaited || needs_room || holds_a_snapshot()},
                                 Clock::now());
 }
 

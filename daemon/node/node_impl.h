@@ -145,7 +145,9 @@ private:
     bool cannot_write() const { return volume_ >= VolumeIs::full; }
     // Nobody should count on its vote. With a disk that only stalls it still serves what the others
     // choose, and beside a snapshot it votes until its log is full.
-    bool stands_still() const { return cannot_write() || stalls() || snapshot_lacks_room(); }
+    bool stands_still() const {
+        return cannot_write() || stalls() || snapshot_lacks_room() || misses_a_snapshot();
+    }
     bool stalls() const;
     bool is_left_behind() const;
     bool holds_a_snapshot() const;

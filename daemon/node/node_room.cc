@@ -155,8 +155,7 @@ void Node::Impl::tell_room() {
     // What is on its way comes and goes with each commit; the alarm should not.
     if (to_be.is_filling()) filling_until_ = Clock::now() + std::chrono::seconds(3);
     using enum core::VolumeState;
-    const bool is_short =
-        to_be.is_short() || misses_a_snapshot() || volume_ == VolumeIs::full_for_the_state;
+    const bool is_short = to_be.is_short() || volume_ == VolumeIs::full_for_the_state;
     core_->on_volume(stands_still() ? unwritable : is_short ? short_of_room : roomy);
     // The rest of the map is for pages that a commit writes anew before those they replace are
     // free, and for a snapshot beside the state that it takes the place of.

@@ -98,9 +98,9 @@ def test_each_table(run: Run) -> None:
         print(f'  {len(places)} records, {refused} starts refused')
 
 
-def gives_a_backup(run: Run, member: Member) -> bool:
+def gives_a_backup(run: Run, member: Member, *options: str) -> bool:
     gavel = [str(run.programs / 'gavel'), f'--endpoint=http://127.0.0.1:{member.port}']
-    return subprocess.run([*gavel, 'backup', '-'], capture_output=True, timeout=60).returncode == 0
+    return subprocess.run([*gavel, 'backup', *options, '-'], capture_output=True, timeout=60).returncode == 0
 
 
 def test_a_row_that_the_disk_has_set_back_spoils_no_backup(run: Run) -> None:

@@ -136,6 +136,7 @@ def test_a_member_gives_up_a_snapshot_without_room_for_a_newer_and_smaller_one(r
 
         installs = away.log().count('installing a snapshot slot')
         await_that('it has fetched anew', has_fetched_anew)
+        await_that('nobody counts on it', lambda: leader.has_alarm('cannot write'))
         assert leader.ask('DELETE', '/v1/config/bulk?recursive=true').ok
         for number in range(200):
             assert leader.ask('DELETE', f'/v1/history?key=bulk/{number}').ok

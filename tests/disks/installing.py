@@ -2,6 +2,7 @@
 import signal
 
 from asking import await_that
+from damage import gives_a_backup
 from files import await_files
 from parts import Run
 from rig import MIB, Cluster, Member
@@ -89,7 +90,7 @@ def test_a_snapshot_ends_no_stale_reads_beside_a_commit_that_finds_no_room(run: 
         assert others[0].ask('DELETE', removal).status == 409
         assert away.ask('GET', '/v1/watch?key=w&wait=5s').status == 503
         assert away.ask('GET', '/v1/config/unwritten?consistency=stale').ok
-        assert away.ask('GET', '/v1/backup?consistency=stale').ok
+        assert gives_a_backup(run, away, '--stale')
         (away.seam.folder / 'rows-full').unlink()
         await_that('it is installed', lambda: 'installed a snapshot' in away.log())
         cluster.expect_whole()

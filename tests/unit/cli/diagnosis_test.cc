@@ -225,6 +225,7 @@ TEST(Diagnosis, CountsNoVoterThatCannotWrite) {
     for (const char* alarm :
          {"the volume of the data directory is full: this member waits for room",
           "the disk has not finished a write for 10 s or longer",
+          "a fetched snapshot waits for this member's disk",
           "a file of the data directory was removed: this member takes no more writes"}) {
         auto survey = healthy();
         survey.asked[2].status.alarms = {alarm};
