@@ -141,12 +141,18 @@ def start_with_known_damage(member: Member, free_bytes: int) -> None:
     member.start()
     assert member.comes_to('/livez')
 
+    def merges() -> bool:
+        return any(member.directory.glob('state/*.rows.*'))
+
     def has_found_damage() -> bool:
-        with contextlib.suppress(FileNotFoundError):  # A merge may replace the file meanwhile.
+        await_that('no merge runs', lambda: not merges())
+        files = set(member.row_files())
+        with contextlib.suppress(FileNotFoundError):
             damage_the_largest_file(member)
         member.ask('GET', '/v1/backup?consistency=stale')
-        return member.has_alarm('.rows is damaged')
-    await_that('no merge runs', lambda: not any(member.directory.glob('state/*.rows.*')))
+        is_found = member.has_alarm('.rows is damaged')
+        assert is_found or merges() or files - set(member.row_files()), 'only a merge takes damage away'
+        return is_found
     await_that('it finds the damage', has_found_damage)
 
 
