@@ -120,6 +120,7 @@ struct MemberView {
     std::optional<std::chrono::milliseconds> last_contact{};  // Since; none: never heard from.
     std::string version{};
     bool stands_still{};      // It cannot write to its disk: it answers, but votes for nothing.
+    bool needs_snapshot{};    // It fetches, holds or installs one.
     std::uint64_t durable{};  // The slot of the state on its disk, as it last said.
     statemachine::FormatLevel newest_level{};  // That its program knows; 0: not heard yet.
     statemachine::FormatLevel marked{};        // Its directory, as far as it has told.

@@ -150,13 +150,15 @@ PlannedMember planned(const Status& status, const Member& member) {
         planned.last_contact = view->last_contact;
         planned.lag = view->lag;
         planned.stands_still = view->stands_still;
+        planned.needs_snapshot = view->needs_snapshot;
     }
     if (member.id == status.member_id) {
         planned.last_contact = std::chrono::milliseconds(0);
         planned.lag = 0;
     }
     planned.reachable = planned.last_contact && *planned.last_contact <= reachable_within;
-    planned.caught_up = planned.lag && *planned.lag <= caught_up_lag_max && !planned.stands_still;
+    planned.caught_up = planned.lag && *planned.lag <= caught_up_lag_max && !planned.stands_still &&
+                        !planned.needs_snapshot;
     return planned;
 }
 
@@ -183,6 +185,7 @@ std::string reason_not_live(const PlannedMember& each) {
                " ago";
     }
     if (each.stands_still) return called(each.member) + " cannot write to its disk";
+    if (each.needs_snapshot) return called(each.member) + " has yet to install a snapshot";
     if (!each.lag) return called(each.member) + " has not said how far it is";
     return called(each.member) + " is " + count(static_cast<std::size_t>(*each.lag), "slot") +
            " behind; " + std::to_string(caught_up_lag_max) + " are allowed";

@@ -44,6 +44,7 @@ struct PlannedMember {
     std::optional<std::uint64_t> lag{};                       // Slots behind this member.
     std::optional<std::chrono::milliseconds> last_contact{};  // None: never heard from.
     bool stands_still{};
+    bool needs_snapshot{};
 };
 
 struct PlanReason {

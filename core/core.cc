@@ -190,6 +190,7 @@ Turn Core::end_turn() {
     dirty_.merge_latest();
     serve_ready_reads();
     answer_hand_overs();
+    tell_need_of_snapshot();
     hand_out_a_snapshot();
     turn_.retired = is_dismissed(config_.self.number);
     turn_.undecodable = undecodable_;

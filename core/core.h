@@ -22,10 +22,10 @@
 #include "core/hash_book.h"
 #include "core/lease_book.h"
 #include "core/lock_line.h"
+#include "core/plight.h"
 #include "core/rise.h"
 #include "core/sluice.h"
 #include "core/snapshot_sink.h"
-#include "core/volume_state.h"
 #include "paxos/options.h"
 #include "paxos/replica.h"
 #include "proto/peer_message.h"
@@ -368,7 +368,7 @@ private:
         paxos::Tick at{};
         // Behind this member when it said so: by now both are further.
         std::uint64_t lag{};
-        VolumeState volume{};
+        Plight plight{};
     };
     // What is common to the commands that may wait for locks.
     struct Acquire {
@@ -483,6 +483,8 @@ private:
     void fetch_rather_than_learn();
     bool learns_later() const;
     void go_on_fetching();
+    bool needs_snapshot(paxos::MemberId member) const;  // As it last said.
+    void tell_need_of_snapshot();
     void hand_out_a_snapshot();
     statemachine::Revision durable_at(paxos::MemberId member) const;
     void check_for_divergence();
@@ -580,6 +582,7 @@ private:
     std::uint64_t comparisons_sought_ = 0;
     SnapshotSink sink_;
     bool are_snapshots_put_off_ = false;
+    bool needs_snapshot_ = false;
     std::optional<paxos::Tick> learns_later_until_;                  // A fetch makes headway.
     std::array<std::uint64_t, paxos::message_names.size()> sent_{};  // To others, by kind.
     std::uint64_t proposals_ = 0;

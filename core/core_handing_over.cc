@@ -100,6 +100,7 @@ void Core::on_readiness(paxos::MemberId peer, bool is_ready) {
 
 // One that is not would depose this leader, and only then learn. It may be the one that asks.
 bool Core::is_near(paxos::MemberId member) const {
+    if (needs_snapshot(member)) return false;
     const auto executed = replica_.executed_by(member);
     return executed && replica_.chosen_prefix() <= *executed + config_.limits.successor_lag;
 }
@@ -114,7 +115,8 @@ std::optional<paxos::MemberId> Core::successor(Fitness fitness) const {
     for (const auto voter : epoch.voters) {
         if (voter == config_.self || !replica_.executed_by(voter) || !in_touch(voter)) continue;
         const auto report = reports_.find(voter);
-        if (report != reports_.end() && report->second.volume == VolumeState::unwritable) continue;
+        if (report != reports_.end() && report->second.plight.volume == VolumeState::unwritable)
+            continue;
         const bool full = report != reports_.end() && report->second.report.lacks_room;
         if (fitness == Fitness::near_with_room && full) continue;
         if (fitness != Fitness::any && !is_near(voter)) continue;

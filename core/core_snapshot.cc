@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <string>
+#include <utility>
 
 #include "core/core.h"
 #include "core/roster.h"
@@ -64,6 +65,20 @@ void Core::go_on_fetching() {
     std::vector<MemberId> others = replica_.membership().everyone();
     std::erase(others, config_.self);
     ask_for_snapshot(sink_.tick(others, replica_.chosen_prefix(), now_));
+}
+
+bool Core::needs_snapshot(MemberId member) const {
+    if (member == config_.self) return needs_snapshot_;
+    const auto report = reports_.find(member);
+    return report != reports_.end() && report->second.plight.needs_snapshot;
+}
+
+// At once: a fetch may end within a tick, and the member is silent while it installs.
+void Core::tell_need_of_snapshot() {
+    const bool needs = sink_.source() || sink_.is_complete();
+    if (std::exchange(needs_snapshot_, needs) == needs) return;
+    report_soon();
+    report_to_others();
 }
 
 // Not before the turn ends: the sink would ask for a newer one meanwhile, and the source would then

@@ -1,6 +1,7 @@
 // Core: what it tells other members and operators of itself.
 
 #include <algorithm>
+#include <utility>
 
 #include "core/alarms.h"
 #include "core/core.h"
@@ -71,12 +72,12 @@ proto::MemberReport Core::own_report() const {
         .durable = durable_applied_,
         .lacks_room = held_back_since_.has_value() || overloaded_ || volume_ != VolumeState::roomy,
         .spares_room = spares_room_};
-    add_to(report, volume_);
+    add_to(report, {volume_, needs_snapshot_});
     return report;
 }
 
 void Core::on(MemberId from, proto::MemberReport report) {
-    const VolumeState volume = take_volume_state(report);
+    const Plight plight = take_plight(report);
     const auto& first = machine_.globals().epochs.front();
     const statemachine::FormatLevel knows = proto::newest_level_in(report.version);
     if (knows < rise_.newest_of(from)) {
@@ -90,7 +91,7 @@ void Core::on(MemberId from, proto::MemberReport report) {
     const bool lately = before != reports_.end() && now_ - before->second.at < report_every_ms / 2;
     const std::uint64_t lag =
         machine_.applied() - std::min<Revision>(machine_.applied(), report.applied);
-    reports_[from] = {std::move(report), now_, lag, volume};
+    reports_[from] = {std::move(report), now_, lag, plight};
     // One that was removed waits to hear that it is needed no more; nobody tells it by himself. Now
     // and then, for two that both were removed would answer each other without end.
     const auto everyone = replica_.membership().everyone();
@@ -104,7 +105,8 @@ bool Core::others_have_room() const {
     for (const MemberId voter : epoch.voters) {
         const auto report = reports_.find(voter);
         const bool was_heard = report != reports_.end();
-        if (voter == config_.self || (was_heard && report->second.volume != VolumeState::roomy))
+        if (voter == config_.self ||
+            (was_heard && report->second.plight.volume != VolumeState::roomy))
             continue;
         const Tick since = was_heard ? report->second.at : started_at_;
         if (now_ - since <= 3 * report_every_ms) with_room.add(voter);
@@ -153,7 +155,7 @@ std::vector<std::string> Core::alarms() const {
     std::vector<std::string> alarms = alarms_of_silence();
     for (auto& alarm : alarms_of_bounds()) alarms.push_back(std::move(alarm));
     for (const auto& [member, report] : reports_) {
-        if (report.volume == VolumeState::unwritable && now_ - report.at < silence_ms) {
+        if (report.plight.volume == VolumeState::unwritable && now_ - report.at < silence_ms) {
             alarms.push_back("member " + std::to_string(member.number) +
                              " cannot write to its disk");
         }
@@ -242,6 +244,8 @@ api::Status Core::status() const {
     status.lacks_majority = lacks_majority();
     if (status.lacks_majority && !shutting_down_)
         status.not_ready_reason += ": no majority of the voters is heard";
+    if (needs_snapshot_ && std::exchange(status.ready, false))
+        status.not_ready_reason = "fetching a snapshot";
     // Beyond what is executed here, other voters may govern.
     status.settled = std::min(settled(), globals.applied);
     if (has_left()) {
@@ -254,6 +258,7 @@ api::Status Core::status() const {
     }
     for (const auto& member : members_of_window(globals)) {
         api::MemberView view{.member = member,
+                             .needs_snapshot = needs_snapshot({member.id}),
                              .newest_level = rise_.newest_of({member.id}),
                              .marked = rise_.marked_by({member.id})};
         if (member.id == config_.self.number) {
@@ -278,7 +283,7 @@ api::Status Core::status() const {
                                ? report->second.lag
                                : globals.applied - std::min(globals.applied, *view.applied);
                 view.durable = report->second.report.durable;
-                view.stands_still = report->second.volume == VolumeState::unwritable;
+                view.stands_still = report->second.plight.volume == VolumeState::unwritable;
                 view.version = proto::without_levels(report->second.report.version);
             }
             if (const auto contact = contact_.find({member.id}); contact != contact_.end()) {

@@ -58,6 +58,10 @@ void give_up(std::function<void(api::HandOverResult)>& done, Failure::Kind why) 
     done(Failure{why});
 }
 
+void fail_one(Waiting& waiting, Failure::Kind why) {
+    std::visit([why](auto& each) { give_up(each, why); }, waiting);
+}
+
 }  // namespace
 
 void Clients::enter(Call call) {
@@ -164,9 +168,7 @@ void Clients::serve(Reads& reads, const Machine& machine,
 void Clients::fail(Failure::Kind why) {
     reads_.clear();
     large_reads_.clear();
-    for (auto& [ticket, waiting] : std::exchange(waiting_, {})) {
-        std::visit([why](auto& each) { give_up(each, why); }, waiting);
-    }
+    for (auto& [ticket, waiting] : std::exchange(waiting_, {})) fail_one(waiting, why);
 }
 
 void Clients::fail_but_stale_reads(Failure::Kind why) {
@@ -174,7 +176,7 @@ void Clients::fail_but_stale_reads(Failure::Kind why) {
         if ((ticket & of_any_state) != 0) {
             waiting_.emplace(ticket, std::move(waiting));
         } else {
-            std::visit([why](auto& each) { give_up(each, why); }, waiting);
+            fail_one(waiting, why);
         }
     }
 }

@@ -400,7 +400,8 @@ api::Status Node::Impl::status() const {
         status.epochs = machine_->globals().epochs;
         status.format_level = globals().level;
         for (const auto& member : status.epochs.back().members) {
-            status.members.push_back({.member = member});
+            status.members.push_back(
+                {.member = member, .needs_snapshot = installing_ && member.id == identity_.member});
         }
     }
     status.name = identity_.name;

@@ -60,6 +60,19 @@ void Node::Impl::follow_moves() {
     }
 }
 
+// Only a handshake tells a member that cannot execute its removal. One that is merely slow has
+// until the next call, for its clients may wait for what it executes.
+void Node::Impl::call_on_the_removed() {
+    call_at_ = Clock::now() + call_interval;
+    const auto unaware_before = std::exchange(unaware_, {});
+    for (const auto& [member, address] : book_.to_call_on(globals())) {
+        peers_->call_on({member}, address);
+        if (!core_->is_dismissed(member)) continue;
+        unaware_.insert(member);
+        if (unaware_before.contains(member)) peers_->hang_up_on({member});
+    }
+}
+
 void Node::Impl::tend_addresses() {
     if (Clock::now() < tend_at_) return;
     tend_at_ = Clock::now() + tend_interval;
@@ -70,11 +83,7 @@ void Node::Impl::tend_addresses() {
     for (const auto& [member, hello] : std::exchange(unproved_, {})) note_address(hello);
     book_.follow(globals(), core_->time());
     follow_moves();
-    if (Clock::now() >= call_at_ && !lacks_state() && !has_left_) {
-        call_at_ = Clock::now() + call_interval;
-        for (const auto& [member, address] : book_.to_call_on(globals()))
-            peers_->call_on({member}, address);
-    }
+    if (Clock::now() >= call_at_ && !lacks_state() && !has_left_) call_on_the_removed();
     const auto text = std::make_shared<std::string>(book_.text());
     if (*text == kept_addresses_ || cannot_write() || std::exchange(keeps_addresses_, true)) return;
     disk_.run_aside(

@@ -181,6 +181,7 @@ private:
     bool has_proved(const proto::Hello& hello) const;
     void note_address(const proto::Hello& hello);
     void follow_moves();
+    void call_on_the_removed();
     void tend_addresses();
     void add_addresses_to(api::Status& status) const;
 
@@ -248,6 +249,7 @@ private:
     // Of members that the state does not know yet, to be noted once it does.
     std::map<std::uint16_t, proto::Hello> unproved_{};
     std::set<std::uint16_t> disbelieved_{};  // Whose farewell was logged.
+    std::set<std::uint16_t> unaware_{};      // Of their dismissal, at the last call.
     std::set<paxos::Slot> undecodable_{};    // In the log, when the core began.
     std::pair<std::uint64_t, std::uint64_t> followed_epochs_{1, 1};
     VolumeIs volume_ = VolumeIs::roomy;

@@ -45,6 +45,9 @@ public:
     void on_leader(paxos::Ballot ballot) { leading_ = ballot; }
     bool connected(paxos::MemberId member) const;
     void call_on(paxos::MemberId member, const Address& address);
+    void hang_up_on(paxos::MemberId member) {
+        if (const auto peer = accepted_.extract(member)) peer.mapped()->close();
+    }
     Address reached_at(paxos::MemberId member) const { return dialled_.at(member)->reached_at(); }
     void complain_of_one_way_links();
     void review_wires();
@@ -375,6 +378,7 @@ bool Peers::connected(paxos::MemberId member) const { return impl_->connected(me
 void Peers::call_on(paxos::MemberId member, const Address& address) {
     impl_->call_on(member, address);
 }
+void Peers::hang_up_on(paxos::MemberId member) { impl_->hang_up_on(member); }
 Address Peers::reached_at(paxos::MemberId member) const { return impl_->reached_at(member); }
 void Peers::complain_of_one_way_links() { impl_->complain_of_one_way_links(); }
 void Peers::review_wires() { impl_->review_wires(); }

@@ -111,6 +111,8 @@ public:
 
     // One attempt at a member that was removed: if it is there, it dials back and is told.
     void call_on(paxos::MemberId member, const Address& address);
+    // Closes the connection that it dialled. It dials again, and `admit` judges it anew.
+    void hang_up_on(paxos::MemberId member);
 
     // Queued until flush(). False: it was dropped, for want of a connection or of room, as a
     // copy of what is still under way, or because the member's program does not know it.

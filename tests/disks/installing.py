@@ -52,6 +52,20 @@ def test_an_installation_that_is_cut_short_is_begun_anew(run: Run) -> None:
         assert away.metric('gavel_snapshots_installed_total') >= 1
 
 
+def test_no_removal_relies_on_a_member_that_installs(run: Run) -> None:
+    with Cluster(run, options=[SMALL_LOG], seam=True) as cluster:
+        away = stall_an_installation(cluster)
+        leader = cluster.leader()
+        removal = f'/v1/members/{leader.status()["member_id"]}'
+
+        refused = leader.ask('DELETE', removal)
+
+        assert refused.status == 409 and b'no-live-majority' in refused.body, refused.body
+        away.seam.disarm()
+        cluster.expect_whole()
+        await_that('it is counted on', lambda: leader.ask('DELETE', removal).ok)
+
+
 def leave_behind_with_unwritten_rows(cluster: Cluster, away: Member) -> None:
     """All are stopped then, and its files of rows find no room."""
     cluster.start()
@@ -66,17 +80,35 @@ def leave_behind_with_unwritten_rows(cluster: Cluster, away: Member) -> None:
     cluster.stop()
 
 
+def hold_a_snapshot_behind_a_commit(cluster: Cluster) -> None:
+    *others, away = cluster.members
+    leave_behind_with_unwritten_rows(cluster, away)
+    (away.seam.folder / 'rows-full').unlink()
+    away.seam.arm(1, 'stall-alone', '.rows.new')
+    away.start()
+    await_that('its commit stalls', away.seam.fired)
+    for member in others:
+        member.start()
+    await_that('it has fetched', lambda: away.has_alarm('snapshot waits'))
+
+
+def test_a_member_that_holds_a_snapshot_tells_of_its_stall_and_learns_of_its_removal(run: Run) -> None:
+    with Cluster(run, options=[SMALL_LOG], seam=True) as cluster:
+        other, _, away = cluster.members
+        hold_a_snapshot_behind_a_commit(cluster)
+        await_that('the others know of the stall', lambda: other.has_alarm('cannot write'))
+
+        assert other.ask('DELETE', f'/v1/members/{away.status()["member_id"]}').ok
+
+        await_that('it is told', lambda: 'this member was removed' in away.log())
+        away.seam.disarm()
+        assert away.wait() == 0
+
+
 def test_a_snapshot_ends_no_stale_reads_beside_a_commit_that_finds_no_room(run: Run) -> None:
     with Cluster(run, options=[SMALL_LOG], seam=True) as cluster:
         *others, away = cluster.members
-        leave_behind_with_unwritten_rows(cluster, away)
-        (away.seam.folder / 'rows-full').unlink()
-        away.seam.arm(1, 'stall-alone', '.rows.new')
-        away.start()
-        await_that('its commit stalls', away.seam.fired)
-        for member in others:
-            member.start()
-        await_that('it has fetched', lambda: away.has_alarm('snapshot waits'))
+        hold_a_snapshot_behind_a_commit(cluster)
 
         (away.seam.folder / 'rows-full').touch()
         away.seam.disarm()

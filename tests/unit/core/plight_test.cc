@@ -1,0 +1,67 @@
+#include "core/plight.h"
+
+#include <gmock/gmock.h>
+
+#include "tests/unit/core/core_cluster.h"
+
+namespace gavel::core {
+namespace {
+
+TEST(Plight, FitsIntoAFullReportAndLeavesItsNewestHashes) {
+    using enum VolumeState;
+    for (const Plight plight : {Plight{roomy, false}, Plight{roomy, true},
+                                Plight{short_of_room, false}, Plight{unwritable, true}}) {
+        proto::MemberReport report;
+        for (std::uint64_t at = proto::state_hashes_max; at > 0; --at)
+            report.hashes.push_back({at * HashBook::every_slots, at});
+
+        add_to(report, plight);
+
+        EXPECT_EQ(report.hashes.size(), proto::state_hashes_max);
+        EXPECT_EQ(report.hashes.back().slot == volume_state_slot, plight.volume != roomy);
+        EXPECT_EQ(take_plight(report), plight);
+        EXPECT_EQ(report.hashes.front().hash, proto::state_hashes_max);
+        EXPECT_GE(report.hashes.back().slot, HashBook::every_slots);
+    }
+}
+
+// Nobody answers its questions for a snapshot, so it fetches until the log brings it further.
+class FetchingMember : public testing::Test {
+protected:
+    void SetUp() override {
+        cluster.run_for(2'000);
+        const paxos::Slot next = cluster.core(fetcher).replica().chosen_prefix().next();
+        cluster.core(fetcher).receive(
+            {leader}, paxos::Message(paxos::LearnAnswer{.from = next, .oldest = next.next()}));
+        cluster.settle();
+    }
+    bool knows_of_the_fetch(std::uint16_t asked) {
+        return cluster.core(asked).status().members.at(fetcher - 1U).needs_snapshot;
+    }
+
+    CoreCluster cluster{3};
+    std::uint16_t leader = cluster.leader();
+    std::uint16_t fetcher = leader == 1 ? 2 : 1;
+    std::uint16_t third = leader == 3 ? 2 : 3;
+};
+
+TEST_F(FetchingMember, TellsEverybodyAtOnceAndIsNotReadyUntilItHasCaughtUp) {
+    EXPECT_EQ(cluster.core(fetcher).status().not_ready_reason, "fetching a snapshot");
+    for (const auto asked : {leader, fetcher, third}) EXPECT_TRUE(knows_of_the_fetch(asked));
+
+    cluster.submit(leader, put("k", "v"));
+    cluster.run_for(200);
+
+    EXPECT_TRUE(cluster.core(fetcher).status().ready);
+    for (const auto asked : {leader, fetcher, third}) EXPECT_FALSE(knows_of_the_fetch(asked));
+}
+
+TEST_F(FetchingMember, DoesNotSucceedALeader) {
+    cluster.core(leader).begin_shutdown();
+    cluster.run_for(100);
+
+    EXPECT_EQ(cluster.leader(), third);
+}
+
+}  // namespace
+}  // namespace gavel::core
