@@ -56,7 +56,7 @@ bool is_of_the_stream(const proto::PeerMessage& message) {
 }  // namespace
 
 Core::Core(Config config, statemachine::Machine machine, const paxos::Durable& durable, Tick now,
-           statemachine::TimeMs wall)
+           statemachine::TimeMs wall, Replayed replayed)
     : config_(std::move(config)),
       machine_(std::move(machine)),
       replica_(replica_config(config_), restored_for(machine_, durable), now),
@@ -71,13 +71,16 @@ Core::Core(Config config, statemachine::Machine machine, const paxos::Durable& d
                          durable.log.empty()},
             now),
       last_question_(config_.boot << 40),
-      durable_applied_(machine_.applied()),
+      durable_applied_(machine_.applied() - replayed.slots),
+      dirty_(std::move(replayed.dirty)),
+      dirty_weight_(replayed.weight),
       hashes_(config_.self),
       sink_(machine_.limits(), machine_.globals().alpha) {
     // Outstanding numbers stay less than a request window apart, or a repeat could not be told.
     config_.limits.submissions =
         std::min(config_.limits.submissions, machine_.limits().request_window - 1);
     for (const auto& waiter : machine_.waiters()) absences_.note(waiter);
+    for (const auto& [slot, hash] : replayed.hashes) hashes_.note_own({slot}, hash);
     note_named_slots();
     step(paxos::Start{});
     // Nobody waits for a turn yet.
@@ -85,7 +88,7 @@ Core::Core(Config config, statemachine::Machine machine, const paxos::Durable& d
         begin_executing_anew();
         execute_some();
     }
-    dirty_.merge_latest();
+    dirty_->merge_latest();
 }
 
 void Core::step(const paxos::Input& input) {
@@ -187,7 +190,7 @@ Turn Core::end_turn() {
         step(paxos::Flush{});
     }
     execute_some();  // Votes that came early may have been counted just now.
-    dirty_.merge_latest();
+    dirty_->merge_latest();
     serve_ready_reads();
     answer_hand_overs();
     tell_need_of_snapshot();
@@ -202,9 +205,9 @@ Turn Core::end_turn() {
 // ---- State on its way to the disk ---------------------------------------------------------------
 
 StateBatch Core::take_state_batch() {
-    dirty_.merge_latest();
-    StateBatch batch{.globals = machine_.globals(), .bytes = dirty_.bytes()};
-    batch.rows = dirty_.take();
+    dirty_->merge_latest();
+    StateBatch batch{.globals = machine_.globals(), .bytes = dirty_->bytes()};
+    batch.rows = dirty_->take();
     dirty_weight_ = 0;
     return batch;
 }

@@ -23,6 +23,7 @@
 #include "core/lease_book.h"
 #include "core/lock_line.h"
 #include "core/plight.h"
+#include "core/replay.h"
 #include "core/rise.h"
 #include "core/sluice.h"
 #include "core/snapshot_sink.h"
@@ -177,7 +178,7 @@ public:
     };
 
     Core(Config config, statemachine::Machine machine, const paxos::Durable& durable,
-         paxos::Tick now, statemachine::TimeMs wall);
+         paxos::Tick now, statemachine::TimeMs wall, Replayed replayed = {});
 
     // `now` never goes back; `wall` may jump. At least a few times per heartbeat.
     void tick(paxos::Tick now, statemachine::TimeMs wall);
@@ -216,8 +217,8 @@ public:
     StateBatch take_whole_state();
     // Of all that was executed since: a start would have to do that again.
     std::uint64_t dirty_weight() const { return dirty_weight_; }
-    std::size_t dirty_rows() const { return dirty_.size(); }
-    std::uint64_t dirty_bytes() const { return dirty_.bytes(); }  // As StateBatch::bytes.
+    std::size_t dirty_rows() const { return dirty_->size(); }
+    std::uint64_t dirty_bytes() const { return dirty_->bytes(); }  // As StateBatch::bytes.
 
     // What clients want is not proposed while the log has no room for it. When that goes on for too
     // long another member leads, if there is one that could.
@@ -566,7 +567,7 @@ private:
 
     // State on its way to the disk.
     statemachine::Revision durable_applied_;
-    DirtyRows dirty_;
+    std::unique_ptr<DirtyRows> dirty_;
     std::uint64_t dirty_weight_ = 0;
 
     // Others.

@@ -79,8 +79,7 @@ bool Core::execute(const paxos::Chosen& chosen, bool may_wait) {
         if (entry->request.member != 0 && !sluice_.is_heavy(weight)) sluice_.on_light(now_);
         taken_.erase(entry->request);
         auto applied = machine_.apply(slot, *entry);
-        constexpr std::uint64_t row_weight = 256;
-        const std::uint64_t with_rows = weight + row_weight * applied.changed.size();
+        const std::uint64_t with_rows = weight + changed_row_weight * applied.changed.size();
         turn_weight_ += with_rows;
         dirty_weight_ += with_rows;
         settle(*entry, applied);  // First: the rows move on below.
@@ -88,7 +87,7 @@ bool Core::execute(const paxos::Chosen& chosen, bool may_wait) {
             const auto* change = std::get_if<statemachine::Ptr<statemachine::Change>>(&row.value);
             if (change != nullptr) turn_.changes.push_back(*change);
             if (row.key.table == statemachine::Table::schemas) turn_.schemas_changed = true;
-            dirty_.mark(std::move(row));
+            dirty_->mark(std::move(row));
         }
     }
     if (slot % HashBook::every_slots == 0) {

@@ -13,6 +13,8 @@ namespace gavel::core {
 std::uint64_t weight_of(const statemachine::Command& command, const statemachine::Machine& state,
                         const statemachine::Caller& caller = {});
 
+inline constexpr std::uint64_t changed_row_weight = 256;  // Added once a command is executed.
+
 // So many hold or want that lock that their waits may come together. `coming` are on their way.
 bool is_crowded(const std::string& lock, const statemachine::Machine& state,
                 std::size_t coming = 0);

@@ -433,6 +433,12 @@ void LogStore::note(std::uint16_t member, const proto::Acquaintance& acquaintanc
     impl_->tables.note(member, acquaintance);
 }
 
+void LogStore::keep_notes() {
+    const auto one_at_a_time = impl_->settling_in_turn();
+    LogTables& tables = impl_->tables;
+    if (tables.has_notes()) or_end_process([&] { tables.write({}, {}, tables.marks().settled); });
+}
+
 const std::string& LogStore::addresses() const { return impl_->tables.marks().addresses; }
 
 bool LogStore::try_to_keep_addresses(std::string_view text) {
@@ -512,6 +518,18 @@ std::vector<paxos::Value> LogStore::read_chosen(Slot from, std::size_t max_bytes
     // Asked before the transaction begins: what that shows is at least as new.
     const Slot prefix{impl_->chosen_prefix};
     return or_end_process([&] { return impl_->tables.read_chosen(from, max_bytes, prefix); });
+}
+
+std::vector<paxos::Value> LogStore::read_to_replay(Slot from, std::size_t max_bytes) const {
+    const Slot prefix{impl_->chosen_prefix};
+    if (from > prefix) return {};
+    try {
+        auto values = impl_->tables.read_chosen(from, max_bytes, prefix);
+        values.resize(std::min<std::uint64_t>(values.size(), prefix.next() - from));
+        return values;
+    } catch (const DiskError&) {
+        return {};
+    }
 }
 
 bool LogStore::is_damaged(Slot slot) const {

@@ -77,6 +77,9 @@ public:
     // Chosen values from `from` on: consecutive, at most `max_bytes` (one value at least). None of
     // what has not settled, or is not known to be chosen yet: settle() changes that.
     std::vector<paxos::Value> read_chosen(paxos::Slot from, std::size_t max_bytes) const;
+    // The same before recover(), and only up to the recorded prefix. It gives nothing where the
+    // tables fail, for recover() tells of that.
+    std::vector<paxos::Value> read_to_replay(paxos::Slot from, std::size_t max_bytes) const;
     // The entry of that slot cannot be read, or cannot be found though it has settled. No settle()
     // changes that.
     bool is_damaged(paxos::Slot slot) const;
@@ -102,6 +105,8 @@ public:
     bool try_to_remember(std::uint16_t member, const proto::Acquaintance& acquaintance);
     // The same, durable with the next settle() or remember() of that member.
     void note(std::uint16_t member, const proto::Acquaintance& acquaintance);
+    // Makes all notes durable, in one transaction.
+    void keep_notes();
     std::map<std::uint16_t, proto::Acquaintance> acquaintances() const;
     // Where members are, as it stood there when the store was opened. Before any write.
     const std::string& addresses() const;

@@ -289,7 +289,7 @@ bool Node::Impl::writer_may_rest() {
     const bool needs_room = room_is_tight() || disk_.log().is_crowded() || lacks_room() ||
                             core_->dirty_bytes() >= disk_.room().for_a_commit() / 4;
     return rhythm_.allows_rests({.applied = globals().applied,
-                                 .weight = core_->dirty_weight(),
+                                 .weight = unwritten_weight(),
                                  .is_a_commit = disk_.state_bytes_coming() > 0,
                                  .is_owed = core_->owes_a_commit(),
                                  .is_urgent = is_awaited || needs_room || holds_a_snapshot()},

@@ -42,7 +42,7 @@ namespace gavel::daemon {
 class Node::Impl {
 public:
     Impl(Options options, persistence::LogStore log, persistence::StateStore state,
-         statemachine::Machine machine, paxos::Durable durable, std::set<paxos::Slot> undecodable);
+         statemachine::Machine machine, paxos::Durable durable, core::Replayed replayed);
 
     Result<std::uint16_t, ConfigError> listen() { return peers_->listen(options_.peer_listen); }
     void note_first_state() { note_access(*machine_); }
@@ -154,6 +154,7 @@ private:
     bool snapshot_lacks_room() const;
     // Neither a newer snapshot nor the log has made up for one that was given up.
     bool misses_a_snapshot() const;
+    std::uint64_t unwritten_weight() const;
     bool lacks_room() const;
     bool room_is_tight() const;
     void tell_room();
@@ -227,6 +228,7 @@ private:
     AddressBook book_;
     std::optional<statemachine::Machine> machine_;  // Until the core has it.
     paxos::Durable durable_;
+    core::Replayed replayed_;
     boost::asio::io_context io_{1};
     boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_{
         io_.get_executor()};
@@ -239,6 +241,11 @@ private:
     Disk disk_;
     StateRhythm rhythm_{identity_.member, Clock::now()};
     statemachine::Revision state_wanted_ = 0;  // Somebody waits for that slot to be on the disk.
+    // What the core found executed beyond the state on the disk when it began.
+    struct {
+        statemachine::Revision through{};
+        std::uint64_t weight{};
+    } inherited_;
     core::SnapshotSource source_;
     std::vector<WaitingBackup> waiting_backups_{};
     std::vector<std::weak_ptr<BackupWriter>> open_backups_{};

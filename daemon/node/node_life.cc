@@ -11,6 +11,7 @@
 #include "daemon/bootstrap.h"
 #include "daemon/log.h"
 #include "daemon/node/clock.h"
+#include "daemon/node/log_replay.h"
 #include "daemon/node/machine_loading.h"
 #include "daemon/node/node_impl.h"
 #include "daemon/undecodable.h"
@@ -29,28 +30,6 @@ statemachine::Machine blank_machine(const Node::Options& options,
     return {options.state_limits, identity.alpha, options.initial_members};
 }
 
-// What the log holds beyond the state.
-struct Tail {
-    Result<paxos::Durable, persistence::StorageError> durable;
-    Slots undecodable{};
-};
-
-Tail read_tail(persistence::LogStore& log, std::uint64_t applied, std::uint64_t replaced) {
-    Tail tail{log.recover({applied}, {replaced})};
-    if (tail.durable) tail.undecodable = undecodable_in(*tail.durable);
-    return tail;
-}
-
-// While the state is loaded. Not where that would cut the log: the state may yet be refused.
-std::future<Tail> read_log_ahead(persistence::LogStore& log, const persistence::StateStore& state) {
-    const auto stored = state.snapshot();
-    if (!stored || *stored == nullptr || state.replaced() >= log.oldest().number) return {};
-    return std::async(std::launch::async, [&log, applied = (*stored)->globals().applied] {
-        name_thread("gaveld-load");
-        return read_tail(log, applied, 0);
-    });
-}
-
 }  // namespace
 
 // ---- Beginning ----------------------------------------------------------------------------------
@@ -62,9 +41,7 @@ Result<std::unique_ptr<Node>, persistence::StorageError> Node::open(Options opti
     // sanitizer, which does not see into that library.
     std::ignore = proto::decode_globals({});
     statemachine::Machine machine = blank_machine(options, log.identity());
-    auto ahead = read_log_ahead(log, state);
     auto error = load_machine(state, machine);
-    if (error) ahead = {};  // It waits for the reading.
     if (error && !error->is_final && state.go_back(log.oldest().number, log.last().number)) {
         // Without the remedy, which is not needed.
         log::warning("the state goes back to older files, and the log gives the rest",
@@ -73,7 +50,6 @@ Result<std::unique_ptr<Node>, persistence::StorageError> Node::open(Options opti
         error = load_machine(state, machine);
     }
     if (error) return *error;
-    if (ahead.valid()) ahead.wait();
     // A state is written only behind the entries that led to it.
     if (machine.applied() > std::max(log.last().number, state.replaced())) {
         return persistence::StorageError{
@@ -83,14 +59,14 @@ Result<std::unique_ptr<Node>, persistence::StorageError> Node::open(Options opti
             .is_final = true};
     }
     state.release_pages();
-    auto [durable, undecodable] =
-        ahead.valid() ? ahead.get() : read_tail(log, machine.applied(), state.replaced());
+    core::Replayed replayed = replay_log(log, machine, options.skipped_slots);
+    auto durable = log.recover({machine.applied()}, {state.replaced()});
     if (!durable) return durable.error();
     if (const auto tell = std::exchange(options.on_recovered, {})) tell();
 
     auto impl =
         std::make_unique<Impl>(std::move(options), std::move(log), std::move(state),
-                               std::move(machine), std::move(*durable), std::move(undecodable));
+                               std::move(machine), std::move(*durable), std::move(replayed));
     impl->note_first_state();
     auto port = impl->listen();
     if (!port) return persistence::StorageError{port.error().what};
@@ -99,7 +75,7 @@ Result<std::unique_ptr<Node>, persistence::StorageError> Node::open(Options opti
 }
 
 Node::Impl::Impl(Options options, persistence::LogStore log, persistence::StateStore state,
-                 statemachine::Machine machine, paxos::Durable durable, Slots undecodable)
+                 statemachine::Machine machine, paxos::Durable durable, core::Replayed replayed)
     : options_(std::move(options)),
       boot_(log.boot()),
       identity_(log.identity()),
@@ -107,6 +83,7 @@ Node::Impl::Impl(Options options, persistence::LogStore log, persistence::StateS
       book_(identity_, options_.given, kept_addresses_),
       machine_(std::move(machine)),
       durable_(std::move(durable)),
+      replayed_(std::move(replayed)),
       clients_({.post =
                     [this](Clients::Call call) {
                         boost::asio::post(io_, [this, call = std::move(call)] {
@@ -115,7 +92,7 @@ Node::Impl::Impl(Options options, persistence::LogStore log, persistence::StateS
                         });
                     },
                 .on_entered = [this] { schedule_turn(); }}),
-      disk_(std::move(log), std::move(state), machine_->applied(),
+      disk_(std::move(log), std::move(state), machine_->applied() - replayed_.slots,
             [this](std::function<void()> job) { boost::asio::post(io_, std::move(job)); }),
       source_({.open = [this] { return disk_.snapshot(); },
                .run =
@@ -135,13 +112,14 @@ Node::Impl::Impl(Options options, persistence::LogStore log, persistence::StateS
                   full_until_ = Clock::now() + std::chrono::seconds(could_remember_ ? 0 : 5);
               }),
       timer_(io_) {
-    undecodable_ = std::move(undecodable);
+    undecodable_ = undecodable_in(durable_);
     disk_.released = [this](std::vector<core::Outgoing> messages) { release(std::move(messages)); };
     options_.client_address =
         without_wildcard(options_.client_address, book_.own(), options_.host_name);
     applied_ = machine_->applied();
     level_ = globals().level;
     note_history();
+    state_wanted_ = 0;  // The state on the disk names its founding already.
     make_peers();
 }
 
@@ -239,7 +217,9 @@ void Node::Impl::make_core() {
     disk_.allow_waiting(true);  // Not before: a founder writes on this thread.
     note_schemas(*machine_);
     note_access(*machine_);
-    core_.emplace(std::move(config), std::move(*machine_), durable_, monotonic_now(), wall_now());
+    core_.emplace(std::move(config), std::move(*machine_), durable_, monotonic_now(), wall_now(),
+                  std::exchange(replayed_, {}));
+    inherited_ = {globals().applied, core_->dirty_weight()};
     machine_.reset();
     durable_ = {};
     for (const auto& [member, known] : others_.known()) {
@@ -409,7 +389,8 @@ void Node::Impl::end_loop() {
     if (!cannot_write() && book_.text() != kept_addresses_)
         disk_.log().try_to_keep_addresses(book_.text());
     others_.note_writes(
-        [this](std::uint16_t member, const auto& known) { disk_.log().remember(member, known); });
+        [this](std::uint16_t member, const auto& known) { disk_.log().note(member, known); });
+    disk_.log().keep_notes();
     close_backups();
     lobby_.call_up(true);
     clients_.fail(api::Failure::Kind::shutting_down);

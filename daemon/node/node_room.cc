@@ -55,7 +55,7 @@ Node::Impl::VolumeIs Node::Impl::judge_volume() const {
 bool Node::Impl::goes_on_in_its_log() const {
     if (!disk_.state().cannot_use_its_reserve() && volume_ != VolumeIs::full_for_the_state)
         return false;
-    return core_ && core_->dirty_weight() <= unwritten_weight_max &&
+    return core_ && unwritten_weight() <= unwritten_weight_max &&
            !disk_.log().room_wait().is_waiting() && !disk_.log_is_nearly_full();
 }
 
@@ -122,13 +122,21 @@ void Node::Impl::watch_volume() {
     }
 }
 
+// Of the commands since the latest commit began. Those of earlier runs count until their commit has
+// ended, or each short run would leave more to the next start.
+std::uint64_t Node::Impl::unwritten_weight() const {
+    const bool commits_inherited =
+        disk_.state_bytes_coming() > 0 && disk_.durable_applied() < inherited_.through;
+    return core_->dirty_weight() + (commits_inherited ? inherited_.weight : 0);
+}
+
 // Only while some of the log can go soon: what it must hold it is given, come what may, or the
 // member might wait for what it does not take.
 bool Node::Impl::lacks_room() const {
     if (cannot_write()) return true;
     if (!core_) return false;
     // Behind a slow disk neither the next commit nor the next start may grow without end.
-    const bool is_much = core_->dirty_weight() > unwritten_weight_max ||
+    const bool is_much = unwritten_weight() > unwritten_weight_max ||
                          (core_->dirty_bytes() > disk_.room().for_a_commit() &&
                           volume_ != VolumeIs::full_for_the_state);
     if (is_much && !disk_.state_is_idle()) return true;

@@ -117,6 +117,7 @@ constexpr std::array must_be_reached{
     "member watched",
     "member paused",
     "member restarted",
+    "log replayed ahead of the core",
     "member went back to the old program",
     "members changed",
     "members moved together",

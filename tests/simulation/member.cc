@@ -29,6 +29,21 @@ std::map<std::uint16_t, proto::Acquaintance> met_before(const Settings& settings
     return known;
 }
 
+// As daemon/node/log_replay.cc, in one slice and on one thread.
+core::Replayed replay_log(const paxos::Durable& log, statemachine::Machine& machine,
+                          statemachine::FormatLevel program) {
+    if (!core::Replay::suits(machine)) return {};
+    std::vector<paxos::Value> values;
+    for (paxos::Slot slot{machine.applied() + 1};
+         slot <= log.chosen_prefix && log.log.contains(slot); slot = slot.next()) {
+        values.push_back(log.log.at(slot).proposal.value);
+    }
+    core::Replay replay;
+    replay.execute(core::Replay::decode(values, program), machine,
+                   [&replay](core::Replay::Rows rows) { replay.note(std::move(rows)); });
+    return std::move(replay).finish();
+}
+
 }  // namespace
 
 Member::Member(Surroundings around, paxos::MemberId id, std::uint64_t incarnation,
@@ -91,6 +106,8 @@ void Member::start() {
 
 void Member::make_core(statemachine::Machine machine) {
     const Settings& settings = around_.settings;
+    core::Replayed replayed = replay_log(disk_.recover({machine.applied()}), machine, program_);
+    if (replayed.slots > 0) around_.reached.count("log replayed ahead of the core");
     const paxos::Slot applied{machine.applied()};
     const std::uint64_t boot = disk_.directory().boot;
     // Beside old programs a member believes what its clock shows at its start.
@@ -112,7 +129,7 @@ void Member::make_core(statemachine::Machine machine) {
                            .marked = disk_.directory().marked,
                            .limits = settings.core_limits,
                            .paxos_limits = settings.paxos_limits},
-        std::move(machine), disk_.recover(applied), monotonic(), wall());
+        std::move(machine), disk_.recover(applied), monotonic(), wall(), std::move(replayed));
     for (const auto& [member, known] : others_->known()) core_->met({member}, known.incarnation);
     weight_paid_ = 0;
     fetched_ = {};

@@ -506,6 +506,21 @@ TEST_F(Log, KeepsWhatWasNotedOfTheOthersOnceItSettles) {
     EXPECT_EQ(store().acquaintances().at(1), met);
 }
 
+TEST_F(Log, KeepsAllNotesAtOnceWithoutLosingItsJournal) {
+    const paxos::Value value{Bytes(std::string("in the journal"))};
+    {
+        LogStore log = store();
+        log.commit(std::vector<paxos::Record>{paxos::ChosenRecord{{1}, value}});
+        log.note(1, {.incarnation = 11});
+        log.note(3, {.incarnation = 13});
+        log.keep_notes();
+    }
+
+    const LogStore log = store();
+    EXPECT_EQ(log.acquaintances().size(), 2U);
+    EXPECT_EQ(log.read_chosen({1}, 0), std::vector{value});
+}
+
 TEST_F(Log, CountsWhatItMadeDurableOverAllRuns) {
     std::uint64_t before = 0;
     {

@@ -1,0 +1,59 @@
+#include "daemon/node/log_replay.h"
+
+#include <future>
+#include <memory>
+#include <utility>
+
+#include "daemon/node/writer.h"
+
+namespace gavel::daemon {
+namespace {
+
+using core::Replay;
+
+constexpr std::size_t slice_bytes = 256U << 10U;
+
+template <class Job>
+auto run_on(Writer& thread, Job job) {
+    auto task = std::make_shared<std::packaged_task<decltype(job())()>>(std::move(job));
+    auto result = task->get_future();
+    thread.start([task] { (*task)(); });
+    return result;
+}
+
+Replay::Entries read_slice(const persistence::LogStore& log, paxos::Slot from,
+                           const std::set<paxos::Slot>& named) {
+    auto values = log.read_to_replay(from, slice_bytes);
+    const auto end = named.lower_bound(from);
+    if (end != named.end() && *end - from < values.size()) values.resize(*end - from);
+    return Replay::decode(values, statemachine::newest_level);
+}
+
+}  // namespace
+
+core::Replayed replay_log(const persistence::LogStore& log, statemachine::Machine& machine,
+                          const std::set<paxos::Slot>& named) {
+    if (!Replay::suits(machine)) return {};
+    Replay::Entries entries = read_slice(log, {machine.applied() + 1}, named);
+    if (entries.empty()) return {};
+
+    Replay replay;
+    Writer reader("gaveld-load");
+    Writer noter("gaveld-load");
+    std::future<void> noted;
+    const auto note_aside = [&](Replay::Rows rows) {
+        if (noted.valid()) noted.get();
+        noted = run_on(
+            noter, [&replay, rows = std::move(rows)]() mutable { replay.note(std::move(rows)); });
+    };
+    while (!entries.empty()) {
+        const paxos::Slot from{machine.applied() + entries.size() + 1};
+        auto next = run_on(reader, [&log, &named, from] { return read_slice(log, from, named); });
+        replay.execute(entries, machine, note_aside);
+        entries = next.get();
+    }
+    noted.get();
+    return std::move(replay).finish();
+}
+
+}  // namespace gavel::daemon
