@@ -257,6 +257,7 @@ public:
 
     // The state as of that slot is on the disk now.
     void on_state_durable(statemachine::Revision applied);
+    void on_log_cut(paxos::Slot oldest) { log_oldest_ = oldest; }
     // The members have changed, and those who left wait until this state is on the disk.
     bool owes_a_commit() const {
         return durable_applied_ + 1 < machine_.globals().epochs.front().first_slot;
@@ -484,7 +485,8 @@ private:
     void fetch_rather_than_learn();
     bool learns_later() const;
     void go_on_fetching();
-    bool needs_snapshot(paxos::MemberId member) const;  // As it last said.
+    bool needs_snapshot(paxos::MemberId member) const;
+    bool is_behind_the_log(const proto::MemberReport& report) const;
     void tell_need_of_snapshot();
     void hand_out_a_snapshot();
     statemachine::Revision durable_at(paxos::MemberId member) const;
@@ -584,6 +586,7 @@ private:
     SnapshotSink sink_;
     bool are_snapshots_put_off_ = false;
     bool needs_snapshot_ = false;
+    paxos::Slot log_oldest_{};
     std::optional<paxos::Tick> learns_later_until_;                  // A fetch makes headway.
     std::array<std::uint64_t, paxos::message_names.size()> sent_{};  // To others, by kind.
     std::uint64_t proposals_ = 0;

@@ -65,7 +65,7 @@ void Core::promote_who_caught_up() {
     if (room_for_own() == 0) return;
     for (const Member& member : newest(machine_).members) {
         if (member.role != Role::learner || !member.wants_vote) continue;
-        if (needs_snapshot({member.id})) continue;
+        if (!reports_.contains({member.id}) || needs_snapshot({member.id})) continue;
         const auto executed = replica_.executed_by({member.id});
         if (!in_touch({member.id}) || !executed ||
             replica_.chosen_prefix() - *executed > promote_within_slots) {

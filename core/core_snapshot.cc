@@ -70,7 +70,16 @@ void Core::go_on_fetching() {
 bool Core::needs_snapshot(MemberId member) const {
     if (member == config_.self) return needs_snapshot_;
     const auto report = reports_.find(member);
-    return report != reports_.end() && report->second.plight.needs_snapshot;
+    if (report == reports_.end()) return false;
+    // A fresh report was compared with the log of its own moment.
+    const auto& last = report->second;
+    return last.plight.needs_snapshot ||
+           (now_ - last.at > overdue_ms && is_behind_the_log(last.report));
+}
+
+// Its sender may not know yet, or have a program that does not tell.
+bool Core::is_behind_the_log(const proto::MemberReport& report) const {
+    return Slot{report.applied}.next() < log_oldest_;
 }
 
 // At once: a fetch may end within a tick, and the member is silent while it installs.

@@ -77,7 +77,8 @@ proto::MemberReport Core::own_report() const {
 }
 
 void Core::on(MemberId from, proto::MemberReport report) {
-    const Plight plight = take_plight(report);
+    Plight plight = take_plight(report);
+    if (is_behind_the_log(report)) plight.needs_snapshot = true;
     const auto& first = machine_.globals().epochs.front();
     const statemachine::FormatLevel knows = proto::newest_level_in(report.version);
     if (knows < rise_.newest_of(from)) {

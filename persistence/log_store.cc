@@ -433,10 +433,11 @@ void LogStore::note(std::uint16_t member, const proto::Acquaintance& acquaintanc
     impl_->tables.note(member, acquaintance);
 }
 
-void LogStore::keep_notes() {
+bool LogStore::try_to_keep_notes() {
     const auto one_at_a_time = impl_->settling_in_turn();
     LogTables& tables = impl_->tables;
-    if (tables.has_notes()) or_end_process([&] { tables.write({}, {}, tables.marks().settled); });
+    const auto keep = [&] { tables.write({}, {}, tables.marks().settled); };
+    return !tables.has_notes() || or_end_process([&] { return impl_->room_wait.found_room(keep); });
 }
 
 const std::string& LogStore::addresses() const { return impl_->tables.marks().addresses; }
@@ -470,13 +471,11 @@ void LogStore::condemn(Slot slot) {
     });
 }
 
-void LogStore::retire(Slot slot) {
-    const std::lock_guard next(impl_->changing);
-    or_end_process([&] {
-        impl_->tables.change([&](Transaction& transaction, const MarkTable& marks) {
-            marks.put_retired(transaction, slot);
-        });
-    });
+bool LogStore::try_to_retire(Slot slot) {
+    const auto put = [&](Transaction& transaction, const MarkTable& marks) {
+        marks.put_retired(transaction, slot);
+    };
+    return or_end_process([&] { return impl_->try_to_change([&] { impl_->tables.change(put); }); });
 }
 
 void LogStore::quarantine() {
@@ -531,6 +530,8 @@ std::vector<paxos::Value> LogStore::read_to_replay(Slot from, std::size_t max_by
         return {};
     }
 }
+
+void LogStore::release_pages() const { impl_->tables.release_pages(); }
 
 bool LogStore::is_damaged(Slot slot) const {
     if (slot.number <= impl_->settled_through && read_chosen(slot, 0).empty()) return true;

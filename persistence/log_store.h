@@ -80,6 +80,8 @@ public:
     // The same before recover(), and only up to the recorded prefix. It gives nothing where the
     // tables fail, for recover() tells of that.
     std::vector<paxos::Value> read_to_replay(paxos::Slot from, std::size_t max_bytes) const;
+    // What was read no longer counts as memory of the process.
+    void release_pages() const;
     // The entry of that slot cannot be read, or cannot be found though it has settled. No settle()
     // changes that.
     bool is_damaged(paxos::Slot slot) const;
@@ -105,8 +107,8 @@ public:
     bool try_to_remember(std::uint16_t member, const proto::Acquaintance& acquaintance);
     // The same, durable with the next settle() or remember() of that member.
     void note(std::uint16_t member, const proto::Acquaintance& acquaintance);
-    // Makes all notes durable, in one transaction.
-    void keep_notes();
+    // Makes all notes durable, in one transaction; false as try_to_remember().
+    bool try_to_keep_notes();
     std::map<std::uint16_t, proto::Acquaintance> acquaintances() const;
     // Where members are, as it stood there when the store was opened. Before any write.
     const std::string& addresses() const;
@@ -124,8 +126,8 @@ public:
     void condemn(paxos::Slot slot);
 
     // This member was removed from the cluster, by what stands in `slot`: no later start opens this
-    // directory. Durable when it returns.
-    void retire(paxos::Slot slot);
+    // directory. Durable when it returns; false as try_to_remember().
+    bool try_to_retire(paxos::Slot slot);
 
     // The others have seen more of this member than stands in this directory: no later start opens
     // it. Durable when it returns.

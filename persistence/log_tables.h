@@ -70,6 +70,8 @@ public:
     void note(std::uint16_t member, const proto::Acquaintance& acquaintance);
     bool has_notes() const;
 
+    void release_pages() const { mapped_.release(); }
+
     // The memory above `applied`; faulty is what is damaged there, and the last hole below it.
     Result<paxos::Durable, StorageError> read_above(paxos::Slot applied) const;
     // Consecutive values from `from` on that are marked chosen or stand at or below `prefix`, at

@@ -12,6 +12,7 @@ namespace {
 using core::Replay;
 
 constexpr std::size_t slice_bytes = 256U << 10U;
+constexpr std::size_t slices_mapped_max = 64;
 
 template <class Job>
 auto run_on(Writer& thread, Job job) {
@@ -46,7 +47,8 @@ core::Replayed replay_log(const persistence::LogStore& log, statemachine::Machin
         noted = run_on(
             noter, [&replay, rows = std::move(rows)]() mutable { replay.note(std::move(rows)); });
     };
-    while (!entries.empty()) {
+    for (std::size_t slice = 1; !entries.empty(); ++slice) {
+        if (slice % slices_mapped_max == 0) log.release_pages();
         const paxos::Slot from{machine.applied() + entries.size() + 1};
         auto next = run_on(reader, [&log, &named, from] { return read_slice(log, from, named); });
         replay.execute(entries, machine, note_aside);

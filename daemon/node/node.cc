@@ -71,6 +71,7 @@ void Node::Impl::tick() {
         hand_state_over(disk_.log().is_crowded() || core_->owes_a_commit());
         disk_.tidy_state();  // Last: marks and commits have the writer first.
         core_->on_state_durable(disk_.durable_applied());
+        core_->on_log_cut(disk_.log().oldest());
         disk_.cut(core_->cut_point(options_.log_retain, source_.fetched()));
     }
     disk_.leisure().grant(core_ && writer_may_rest());

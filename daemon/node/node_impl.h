@@ -218,6 +218,7 @@ private:
     void wait_until_followed(const std::shared_ptr<std::promise<void>>& done,
                              Clock::time_point deadline);
     void finish();
+    void keep_last_notes();
     void end_loop();
     void once_disk_is_idle(std::function<void()> then);
 
@@ -268,7 +269,7 @@ private:
     bool enables_access_ = false;
     bool is_known_unused_ = false;  // By a confirmed read.
     bool has_left_ = false;
-    bool retired_ = false;
+    std::atomic<bool> retired_ = false;
     std::uint64_t messages_refused_ = 0;  // While the disk could not keep up.
     bool turn_scheduled_ = false;
     Diary diary_{};

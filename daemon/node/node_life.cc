@@ -219,6 +219,7 @@ void Node::Impl::make_core() {
     note_access(*machine_);
     core_.emplace(std::move(config), std::move(*machine_), durable_, monotonic_now(), wall_now(),
                   std::exchange(replayed_, {}));
+    core_->on_log_cut(disk_.log().oldest());
     inherited_ = {globals().applied, core_->dirty_weight()};
     machine_.reset();
     durable_ = {};
@@ -309,6 +310,7 @@ void Node::Impl::begin_anew(Disk::Fresh fresh) {
 
 void Node::Impl::once_disk_is_idle(std::function<void()> then) {
     if (disk_.idle() && !keeps_addresses_) return then();
+    if (stopping_ && retired_ && disk_.waits_for_room()) return then();
     auto timer = std::make_shared<boost::asio::steady_timer>(io_, std::chrono::milliseconds(1));
     timer->async_wait(
         [this, timer, then = std::move(then)](const boost::system::error_code&) mutable {
@@ -356,8 +358,10 @@ void Node::Impl::wait_until_followed(const std::shared_ptr<std::promise<void>>& 
 }
 
 void Node::Impl::stop() {
+    // What a removed member cannot write is no failure. Its writers wait until the process ends,
+    // or until the destructor calls once more.
+    if (!retired_ || !thread_.joinable()) disk_.allow_waiting(false);
     if (!thread_.joinable()) return;
-    disk_.allow_waiting(false);
     boost::asio::post(io_, [this] { finish(); });
     thread_.join();
 }
@@ -381,16 +385,22 @@ void Node::Impl::finish() {
     });
 }
 
-void Node::Impl::end_loop() {
-    if (const auto damage = disk_.state().damage())
-        log::error("the stored state stays damaged: the next start may refuse it",
-                   {{"reason", *damage}});
+// A crash would lose them, too. So they may find no room.
+void Node::Impl::keep_last_notes() {
+    disk_.allow_waiting(true);  // Else even a try ends the process.
     // A move may follow, and what was heard last is what it needs.
     if (!cannot_write() && book_.text() != kept_addresses_)
         disk_.log().try_to_keep_addresses(book_.text());
     others_.note_writes(
         [this](std::uint16_t member, const auto& known) { disk_.log().note(member, known); });
-    disk_.log().keep_notes();
+    disk_.log().try_to_keep_notes();
+}
+
+void Node::Impl::end_loop() {
+    if (const auto damage = disk_.state().damage())
+        log::error("the stored state stays damaged: the next start may refuse it",
+                   {{"reason", *damage}});
+    if (disk_.idle()) keep_last_notes();
     close_backups();
     lobby_.call_up(true);
     clients_.fail(api::Failure::Kind::shutting_down);
@@ -399,10 +409,12 @@ void Node::Impl::end_loop() {
 
 // Nobody needs it any more. It ends for good, and a later start says why it does not serve.
 void Node::Impl::retire(const std::string& reason) {
-    if (leaving_ || std::exchange(retired_, true)) return;
-    disk_.log().retire({globals().applied});
+    if (leaving_ || retired_.exchange(true)) return;
     log::info("this member was removed from the cluster: it ends and does not come back",
               {{"member", identity_.member}, {"reason", reason}});
+    // Without the mark, the others tell its next start.
+    if (!disk_.log().try_to_retire({globals().applied}))
+        log::warning("the volume has no room to note the removal");
     if (options_.on_removed) options_.on_removed();
 }
 

@@ -5,7 +5,7 @@ from asking import await_that
 from damage import gives_a_backup
 from files import await_files
 from parts import Run
-from rig import MIB, Cluster, Member
+from rig import MIB, SANITIZED, Cluster, Member
 
 SMALL_LOG = '--log-map-size=16MiB'
 
@@ -103,6 +103,25 @@ def test_a_member_that_holds_a_snapshot_tells_of_its_stall_and_learns_of_its_rem
         await_that('it is told', lambda: 'this member was removed' in away.log())
         away.seam.disarm()
         assert away.wait() == 0
+
+
+def test_a_member_that_can_write_nothing_learns_of_its_removal_and_ends_well(run: Run) -> None:
+    with Cluster(run, seam=True) as cluster:
+        cluster.start()
+        other, _, full = cluster.members
+        await_files(full)
+        full.seam.set_full(True)
+        cluster.write('large', MIB, other)
+        await_that('it waits for room', lambda: full.has_alarm('is full'))
+
+        assert other.ask('DELETE', f'/v1/members/{full.status()["member_id"]}').ok
+
+        # To look for leaks, a program has to end its writers.
+        assert full.wait() in ((0, 70) if SANITIZED else (0,))
+        assert 'this member was removed' in full.log()
+        full.seam.set_full(False)
+        full.start()
+        assert full.wait() == 0 and full.log().count('this member was removed') == 2
 
 
 def test_a_snapshot_ends_no_stale_reads_beside_a_commit_that_finds_no_room(run: Run) -> None:

@@ -4,13 +4,13 @@ from pathlib import Path
 from asking import await_that
 from files import await_files
 from parts import Run
-from rig import MIB, SLOW, Cluster, Member
+from rig import MIB, SANITIZED, Cluster, Member
 
 
-def own_mib(member: Member) -> int:
+def peak_mib(member: Member) -> int:
     assert member.process
     status = Path(f'/proc/{member.process.pid}/status').read_text()
-    return int(status.partition('RssAnon:')[2].split()[0]) // 1024
+    return int(status.partition('VmHWM:')[2].split()[0]) // 1024
 
 
 def test_a_long_log_needs_no_memory_and_does_not_grow_with_each_start(run: Run) -> None:
@@ -32,7 +32,7 @@ def test_a_long_log_needs_no_memory_and_does_not_grow_with_each_start(run: Run) 
 
         cluster.start()
 
-        assert SLOW or own_mib(member) < 600, own_mib(member)  # The past of the key has 256 MiB.
+        assert SANITIZED or peak_mib(member) < 700, peak_mib(member)  # The past of the key has 256 MiB.
         await_that('its commit stalls again', member.seam.fired)
         taken = next((count for count in range(300) if not takes_a_mib()), None)
         assert taken is not None and taken > 200, taken

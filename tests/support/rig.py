@@ -20,6 +20,7 @@ from ports import free_ports, give_back
 from seam import Seam
 
 MIB = 1 << 20
+SANITIZED = 'GAVEL_SANITIZED' in os.environ
 # Under the thread sanitizer one megabyte holds a member up for most of an election timeout.
 SLOW = os.environ.get('GAVEL_SANITIZED') == 'thread'
 FOR_LARGE_VALUES = ['--election-timeout=8s'] if SLOW else []

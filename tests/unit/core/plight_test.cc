@@ -25,6 +25,34 @@ TEST(Plight, FitsIntoAFullReportAndLeavesItsNewestHashes) {
     }
 }
 
+TEST(Plight, IsAssumedOfAMemberThatLacksWhatWasCut) {
+    CoreCluster cluster(3);
+    Core& leader = cluster.core(cluster.leader());
+    const auto other = cluster.follower();
+    leader.on_log_cut({10});
+
+    for (const statemachine::Revision applied : {8U, 9U}) {
+        leader.receive({other}, proto::MemberReport{.applied = applied});
+        EXPECT_EQ(leader.status().members.at(other - 1U).needs_snapshot, applied == 8);
+    }
+}
+
+TEST(Plight, KeepsANewcomerFromItsVote) {
+    CoreCluster cluster(3);
+    const auto leader = cluster.leader();
+    cluster.change(leader, {statemachine::AddMember{
+                               .name = "n4", .peer_address = "n4:1", .wants_vote = true}});
+    cluster.core(leader).on_log_cut({1'000});
+    cluster.start(4);
+    cluster.run_for(2'000);
+    EXPECT_FALSE(cluster.is_voter(leader, 4));
+
+    cluster.core(leader).on_log_cut({1});
+    cluster.run_for(2'000);
+
+    EXPECT_TRUE(cluster.is_voter(leader, 4));
+}
+
 // Nobody answers its questions for a snapshot, so it fetches until the log brings it further.
 class FetchingMember : public testing::Test {
 protected:

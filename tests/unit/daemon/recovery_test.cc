@@ -252,7 +252,7 @@ TEST_F(RecoveryTest, IsNotNeededWhereAnotherKnowsWhatOneCannotRead) {
 TEST_F(RecoveryTest, DoesNotCountAMemberThatCannotStart) {
     const auto whole = leave({.member = 1});
     const auto retired = leave({.member = 2});
-    log_of({.member = 2}).retire({6});
+    EXPECT_TRUE(log_of({.member = 2}).try_to_retire({6}));
 
     EXPECT_FALSE(recover_from(look({whole, retired}), false)->could_go_on);
 }

@@ -502,7 +502,7 @@ TEST_F(DataDirectory, TakesAnEntryInAnothersPlaceForDamaged) {
 }
 
 TEST_F(DataDirectory, ThatWasRetiredStaysRefusedWhenTheNameOfThatMarkIsDamaged) {
-    open().value().retire({7});
+    EXPECT_TRUE(open().value().try_to_retire({7}));
     ASSERT_GT(flip(log_file, "retired"), 0U);
 
     EXPECT_THAT(refusal(), HasSubstr("name of a mark"));

@@ -513,7 +513,7 @@ TEST_F(Log, KeepsAllNotesAtOnceWithoutLosingItsJournal) {
         log.commit(std::vector<paxos::Record>{paxos::ChosenRecord{{1}, value}});
         log.note(1, {.incarnation = 11});
         log.note(3, {.incarnation = 13});
-        log.keep_notes();
+        EXPECT_TRUE(log.try_to_keep_notes());
     }
 
     const LogStore log = store();

@@ -223,7 +223,7 @@ TEST_F(SurvivorTest, TellsWhyNoStartServesIt) {
     {
         LogStore store = log();
         store.condemn({3});
-        store.retire({4});
+        EXPECT_TRUE(store.try_to_retire({4}));
     }
 
     const auto found = Survivor::open(data).value().read_log(Survivor::State{}).value();
