@@ -176,6 +176,20 @@ def test_a_stop_writes_the_state_after_few_commands_or_without_a_log(run: Run) -
         assert member.stop() == 0 and has_in_its_files(member, cluster.written['last'])
 
 
+def test_a_stop_needs_no_room_for_what_it_has_heard_of_the_others(run: Run) -> None:
+    with Cluster(run, options=['--election-timeout=3s'], seam=True) as cluster:
+        cluster.start()
+        member = next(each for each in cluster.members if each is not cluster.leader())
+        assert member.stop() == 0
+        cluster.start()  # A member writes such notes every 5 s, counted from its start.
+        await_files(member)
+        cluster.write('heard', through=member)
+        commit(member)
+        member.seam.set_full(True)
+
+        assert member.stop() == 0
+
+
 def test_members_go_on_in_their_logs_when_freed_blocks_go_to_root(run: Run) -> None:
     with Cluster(run, options=['--log-map-size=16MiB'], seam=True) as cluster:
         cluster.start()
