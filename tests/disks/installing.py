@@ -117,7 +117,7 @@ def test_a_member_that_can_write_nothing_learns_of_its_removal_and_ends_well(run
         assert other.ask('DELETE', f'/v1/members/{full.status()["member_id"]}').ok
 
         # To look for leaks, a program has to end its writers.
-        assert full.wait() in ((0, 70) if SANITIZED else (0,))
+        assert full.wait() in ((0, 70) if SANITIZED == 'address' else (0,))
         assert 'this member was removed' in full.log()
         full.seam.set_full(False)
         full.start()

@@ -20,9 +20,9 @@ from ports import free_ports, give_back
 from seam import Seam
 
 MIB = 1 << 20
-SANITIZED = 'GAVEL_SANITIZED' in os.environ
+SANITIZED = os.environ.get('GAVEL_SANITIZED', '')
 # Under the thread sanitizer one megabyte holds a member up for most of an election timeout.
-SLOW = os.environ.get('GAVEL_SANITIZED') == 'thread'
+SLOW = SANITIZED == 'thread'
 FOR_LARGE_VALUES = ['--election-timeout=8s'] if SLOW else []
 # A large write is refused after half of this timeout in line, and 30 of them may stand there.
 FOR_MANY_LARGE_VALUES = [*FOR_LARGE_VALUES, '--request-timeout=5m'] if SLOW else []
