@@ -63,7 +63,7 @@ def test_no_removal_relies_on_a_member_that_installs(run: Run) -> None:
         assert refused.status == 409 and b'no-live-majority' in refused.body, refused.body
         away.seam.disarm()
         cluster.expect_whole()
-        await_that('it is counted on', lambda: leader.ask('DELETE', removal).ok)
+        leader.delete(removal)
 
 
 def leave_behind_with_unwritten_rows(cluster: Cluster, away: Member) -> None:

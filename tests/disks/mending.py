@@ -193,7 +193,7 @@ def test_a_snapshot_that_fits_takes_the_place_of_damaged_files_whose_mend_does_n
         for number in range(24):  # More than the log holds.
             cluster.write('hot', MIB)
             for key in 'hot', f'grown/{number}':
-                await_that('its past is gone', lambda: first.ask('DELETE', f'/v1/history?key={key}').ok)
+                first.delete(f'/v1/history?key={key}')
         cluster.stop()
         start_with_known_damage(away, 16 * MIB)
 

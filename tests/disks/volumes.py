@@ -22,8 +22,7 @@ def grow_until_refused(cluster: Cluster) -> None:
 
 
 def delete_what_has_grown(cluster: Cluster, folder: str = 'grown') -> None:
-    await_that('it is deleted',
-               lambda: cluster.members[0].ask('DELETE', f'/v1/config/{folder}?recursive=true').ok)
+    cluster.members[0].delete(f'/v1/config/{folder}?recursive=true')
     cluster.written = {key: value for key, value in cluster.written.items()
                        if not key.startswith(f'{folder}/')}
 

@@ -84,8 +84,7 @@ def test_a_member_joins_and_leaves_a_cluster_of_the_other_program(run: Run) -> N
             for member, teller in (leaving, newcomer), (newcomer, first):
                 use_everything(cluster, member)
                 expect_one_state(cluster)
-                target = f'/v1/members/{member.status()["member_id"]}?force=true'
-                await_that(f'{member.name} is removed', lambda: teller.ask('DELETE', target).ok)
+                teller.delete(f'/v1/members/{member.status()["member_id"]}?force=true')
                 assert member.wait() == 0
                 cluster.members.remove(member)
             expect_one_state(cluster)

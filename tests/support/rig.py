@@ -98,6 +98,17 @@ class Member:
         connection.close()
         return answer
 
+    def delete(self, target: str) -> None:
+        """Asks until it is gone. A try whose outcome is not known may have deleted it."""
+        statuses: set[int] = set()
+
+        def is_gone() -> bool:
+            answer = self.ask('DELETE', target)
+            assert answer.status != 404 or statuses & {0, 504}, f'{target} was not there'
+            statuses.add(answer.status)
+            return answer.ok or answer.status == 404
+        await_that(f'{target} is deleted', is_gone)
+
     def comes_to(self, target: str) -> bool:
         """Waits until it answers that well. False: it has ended instead."""
         await_that(f'{self.name} answers {target}', lambda: not self.runs() or self.ask('GET', target).ok)
