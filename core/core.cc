@@ -68,7 +68,7 @@ Core::Core(Config config, statemachine::Machine machine, const paxos::Durable& d
              .newest = config_.newest_level,
              .marked = config_.marked,
              .is_fresh = config_.rises_if_new && machine_.globals().leader_start == 0 &&
-                         durable.log.empty()},
+                         replayed.slots == 0 && durable.log.empty()},
             now),
       last_question_(config_.boot << 40),
       durable_applied_(machine_.applied() - replayed.slots),
@@ -153,7 +153,10 @@ void Core::receive(MemberId from, proto::PeerMessage&& message) {
 }
 
 void Core::on(MemberId from, paxos::Message&& message) {
-    if (learns_later() && std::holds_alternative<paxos::LearnAnswer>(message)) return;
+    if (std::holds_alternative<paxos::LearnAnswer>(message)) {
+        if (learns_later()) return;
+        catches_up_ = true;
+    }
     step(paxos::Received{{from, std::move(message)}});
     fetch_rather_than_learn();
 }
@@ -194,6 +197,7 @@ Turn Core::end_turn() {
     serve_ready_reads();
     answer_hand_overs();
     tell_need_of_snapshot();
+    tell_once_caught_up();
     hand_out_a_snapshot();
     turn_.retired = is_dismissed(config_.self.number);
     turn_.undecodable = undecodable_;

@@ -488,6 +488,7 @@ private:
     bool needs_snapshot(paxos::MemberId member) const;
     bool is_behind_the_log(const proto::MemberReport& report) const;
     void tell_need_of_snapshot();
+    void tell_once_caught_up();
     void hand_out_a_snapshot();
     statemachine::Revision durable_at(paxos::MemberId member) const;
     void check_for_divergence();
@@ -586,6 +587,7 @@ private:
     SnapshotSink sink_;
     bool are_snapshots_put_off_ = false;
     bool needs_snapshot_ = false;
+    bool catches_up_ = false;
     paxos::Slot log_oldest_{};
     std::optional<paxos::Tick> learns_later_until_;                  // A fetch makes headway.
     std::array<std::uint64_t, paxos::message_names.size()> sent_{};  // To others, by kind.

@@ -90,6 +90,12 @@ void Core::tell_need_of_snapshot() {
     report_to_others();
 }
 
+// By its last report, a member with a shorter log may take it for one that needs a snapshot.
+void Core::tell_once_caught_up() {
+    if (machine_.applied() >= replica_.known_chosen().number && std::exchange(catches_up_, false))
+        report_soon();
+}
+
 // Not before the turn ends: the sink would ask for a newer one meanwhile, and the source would then
 // keep its log for that one alone.
 void Core::hand_out_a_snapshot() {

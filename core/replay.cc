@@ -46,6 +46,7 @@ Replay::Entries Replay::decode(std::span<const paxos::Value> values,
 
 void Replay::execute(const Entries& entries, Machine& machine,
                      const std::function<void(Rows)>& changed) {
+    if (machine.globals().founded_at == 0) replayed_.disk_lacks_founding = true;
     Rows rows;
     for (std::size_t at = 0; at < entries.size(); ++at) {
         if (at % Machine::expected_max == 0) expect_puts(std::span(entries).subspan(at), machine);

@@ -18,6 +18,7 @@ namespace gavel::core {
 struct Replayed {
     std::uint64_t slots{};
     std::uint64_t weight{};
+    bool disk_lacks_founding{};
     std::vector<proto::StateHash> hashes{};
     std::unique_ptr<DirtyRows> dirty = std::make_unique<DirtyRows>();
 };
@@ -28,11 +29,6 @@ class Replay {
 public:
     using Entries = std::vector<std::optional<statemachine::Entry>>;  // None: a no-op.
     using Rows = std::vector<statemachine::Row>;
-
-    // A core has to see the first slots of a cluster itself.
-    static bool suits(const statemachine::Machine& machine) {
-        return machine.globals().leader_start != 0;
-    }
 
     // Ends before a command that a program of that level cannot decode.
     static Entries decode(std::span<const paxos::Value> values, statemachine::FormatLevel level);

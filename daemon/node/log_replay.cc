@@ -34,7 +34,6 @@ Replay::Entries read_slice(const persistence::LogStore& log, paxos::Slot from,
 
 core::Replayed replay_log(const persistence::LogStore& log, statemachine::Machine& machine,
                           const std::set<paxos::Slot>& named) {
-    if (!Replay::suits(machine)) return {};
     Replay::Entries entries = read_slice(log, {machine.applied() + 1}, named);
     if (entries.empty()) return {};
 

@@ -119,7 +119,7 @@ Node::Impl::Impl(Options options, persistence::LogStore log, persistence::StateS
     applied_ = machine_->applied();
     level_ = globals().level;
     note_history();
-    state_wanted_ = 0;  // The state on the disk names its founding already.
+    if (!replayed_.disk_lacks_founding) state_wanted_ = 0;
     make_peers();
 }
 

@@ -32,7 +32,6 @@ std::map<std::uint16_t, proto::Acquaintance> met_before(const Settings& settings
 // As daemon/node/log_replay.cc, in one slice and on one thread.
 core::Replayed replay_log(const paxos::Durable& log, statemachine::Machine& machine,
                           statemachine::FormatLevel program) {
-    if (!core::Replay::suits(machine)) return {};
     std::vector<paxos::Value> values;
     for (paxos::Slot slot{machine.applied() + 1};
          slot <= log.chosen_prefix && log.log.contains(slot); slot = slot.next()) {

@@ -37,6 +37,26 @@ TEST(Plight, IsAssumedOfAMemberThatLacksWhatWasCut) {
     }
 }
 
+TEST(Plight, IsNoLongerAssumedOnceAMemberHasLearnedFromALongerLog) {
+    CoreCluster cluster(3);
+    cluster.run_for(2'000);
+    const auto leader = cluster.leader();
+    const auto away = cluster.follower();
+    Core& third = cluster.core(static_cast<std::uint16_t>(away % 3 + 1));
+    cluster.cut_link = {leader, away};
+    for (int count = 0; count < 4; ++count) cluster.submit(leader, put("k", "v"));
+    third.on_log_cut({third.machine().applied()});
+    cluster.core(away).report_soon();
+    cluster.run_for(10);
+    ASSERT_TRUE(third.status().members.at(away - 1U).needs_snapshot);
+
+    cluster.cut_link = {};
+    cluster.run_for(500);  // The next regular report is not due yet.
+
+    ASSERT_EQ(cluster.core(away).machine().applied(), third.machine().applied());
+    EXPECT_FALSE(third.status().members.at(away - 1U).needs_snapshot);
+}
+
 TEST(Plight, KeepsANewcomerFromItsVote) {
     CoreCluster cluster(3);
     const auto leader = cluster.leader();

@@ -18,9 +18,12 @@ protected:
     static constexpr statemachine::TimeMs stamp = 1'700'000'000'000;
 
     static Machine blank() { return {{}, 8, {{.id = 1}, {.id = 2}, {.id = 3}}}; }
+    static statemachine::Entry first_entry() {
+        return {.stamp = stamp, .command = statemachine::LeaderStart{1}};
+    }
     static Machine stored() {
         Machine machine = blank();
-        machine.apply(1, {.stamp = stamp, .command = statemachine::LeaderStart{1}});
+        machine.apply(1, first_entry());
         return machine;
     }
 
@@ -96,6 +99,7 @@ TEST_F(LogReplay, LeavesACoreAsIfItHadExecutedEverythingItself) {
     core::Replayed replayed = replay_log(log, machine, {});
 
     ASSERT_EQ(machine.applied(), 10'000U);
+    EXPECT_FALSE(replayed.disk_lacks_founding);
     core::Core helped = core_of(std::move(machine), std::move(replayed));
     core::Core alone = core_of(stored(), {});
     EXPECT_EQ(helped.machine().hash(), alone.machine().hash());
@@ -136,11 +140,17 @@ TEST_F(LogReplay, EndsBeforeASlotThatIsNamedToBeSkipped) {
     EXPECT_EQ(replays_through({paxos::Slot{2}}), 1U);
 }
 
-TEST_F(LogReplay, LeavesTheFirstSlotsOfAClusterToTheCore) {
-    accept(20, 20);
+TEST_F(LogReplay, BeginsAtAStateThatNoLeaderHasStartedIn) {
+    accept(10'000, 10'000);
+    write({paxos::ChosenRecord{{1}, {Bytes(proto::encode(first_entry()))}}});
     Machine machine = blank();
 
-    EXPECT_EQ(replay_log(log, machine, {}).slots, 0U);
+    const core::Replayed replayed = replay_log(log, machine, {});
+
+    EXPECT_EQ(replayed.slots, 10'000U);
+    EXPECT_TRUE(replayed.disk_lacks_founding);
+    EXPECT_EQ(machine.globals().founded_at, stamp);
+    EXPECT_EQ(machine.hash(), core_of(blank(), {}).machine().hash());
 }
 
 }  // namespace
