@@ -72,8 +72,7 @@ def leave_behind_with_unwritten_rows(cluster: Cluster, away: Member) -> None:
     await_files(away)
     (away.seam.folder / 'rows-full').touch()
     cluster.write('unwritten', MIB, away)  # Its commit takes several writes.
-    for key in 'next', 'last':
-        cluster.write(key, through=away)
+    cluster.await_log_of(away)
     away.kill()
     for number in range(24):  # More than a small log holds.
         cluster.write(f'k{number}', MIB)

@@ -289,6 +289,13 @@ class Cluster:
     def write(self, key: str, size: int = 16, through: Member | None = None) -> None:
         await_that(f'{key} is written', lambda: self.put(key, size, through).ok)
 
+    def await_log_of(self, member: Member) -> None:
+        """Until a start would execute all that it has executed. The others' disks may be ahead of its own."""
+        self.write('logged', through=member)  # Its record brings along how far everything is chosen.
+        enough = member.metric('gavel_commits_total') + 2  # One batch is synced while the next collects.
+        await_that('its log has it', lambda: self.put('logged', through=member).ok
+                   and member.metric('gavel_commits_total') >= enough)
+
     def expect_whole(self) -> None:
         """Every member runs, has every acknowledged write, and takes another one."""
         for member in self.members:
