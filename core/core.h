@@ -494,6 +494,8 @@ private:
     void check_for_divergence();
     std::vector<std::string> alarms() const;
     std::vector<std::string> alarms_of_bounds() const;
+    std::string why_not_ready() const;  // Empty: it is ready.
+    api::MemberView view_of(const statemachine::Member& member) const;
     std::vector<std::string> alarms_of_silence() const;
     std::uint64_t next_read_id() { return ++last_read_; }
 

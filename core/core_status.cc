@@ -210,6 +210,48 @@ std::vector<std::string> Core::alarms_of_bounds() const {
     return alarms;
 }
 
+std::string Core::why_not_ready() const {
+    if (has_left()) return "removed from the cluster: keep it running until it ends by itself";
+    if (shutting_down_) return "shutting down";
+    if (serves()) return needs_snapshot_ ? "fetching a snapshot" : "";
+    return lacks_majority() ? "no leader is known: no majority of the voters is heard"
+                            : "no leader is known";
+}
+
+api::MemberView Core::view_of(const statemachine::Member& member) const {
+    const MemberId id{member.id};
+    const Revision applied = machine_.applied();
+    api::MemberView view{.member = member,
+                         .needs_snapshot = needs_snapshot(id),
+                         .newest_level = rise_.newest_of(id),
+                         .marked = rise_.marked_by(id)};
+    if (id == config_.self) {
+        view.client_address = config_.client_address;
+        view.applied = applied;
+        view.lag = 0;
+        view.compared = applied;
+        view.durable = durable_applied_;
+        view.last_contact = std::chrono::milliseconds(0);
+        view.version = config_.version;
+        return view;
+    }
+    view.compared = hashes_.equal_with(id).number;
+    if (const auto found = reports_.find(id); found != reports_.end()) {
+        const auto& [report, at, lag, plight] = found->second;
+        view.client_address = report.client_address;
+        view.applied = report.applied;
+        view.last_report = std::chrono::milliseconds(now_ - at);
+        // A fresh report is compared with its own moment, or everybody would lag under load.
+        view.lag = now_ - at <= overdue_ms ? lag : applied - std::min(applied, report.applied);
+        view.durable = report.durable;
+        view.stands_still = plight.volume == VolumeState::unwritable;
+        view.version = proto::without_levels(report.version);
+    }
+    if (const auto contact = contact_.find(id); contact != contact_.end())
+        view.last_contact = std::chrono::milliseconds(now_ - contact->second);
+    return view;
+}
+
 api::Status Core::status() const {
     const auto& globals = machine_.globals();
     api::Status status{.member_id = config_.self.number,
@@ -222,10 +264,7 @@ api::Status Core::status() const {
                        .alpha = globals.alpha,
                        .version = config_.version,
                        .boot = config_.boot,
-                       .ready = serves() && !shutting_down_,
-                       .not_ready_reason = shutting_down_ ? "shutting down"
-                                           : serves()     ? ""
-                                                          : "no leader is known",
+                       .not_ready_reason = why_not_ready(),
                        .sessions = machine_.sessions().size(),
                        .keys = machine_.key_count(),
                        .key_bytes = machine_.key_bytes(),
@@ -243,55 +282,17 @@ api::Status Core::status() const {
                        .format_level = globals.level};
     status.compared = compared();
     status.lacks_majority = lacks_majority();
-    if (status.lacks_majority && !shutting_down_)
-        status.not_ready_reason += ": no majority of the voters is heard";
-    if (needs_snapshot_ && std::exchange(status.ready, false))
-        status.not_ready_reason = "fetching a snapshot";
+    status.ready = status.not_ready_reason.empty();
     // Beyond what is executed here, other voters may govern.
     status.settled = std::min(settled(), globals.applied);
-    if (has_left()) {
-        status.ready = false;
-        status.not_ready_reason =
-            "removed from the cluster: keep it running until it ends by itself";
-    }
     for (std::size_t kind = 0; kind < sent_.size(); ++kind) {
         status.messages_sent.emplace_back(paxos::message_names.at(kind), sent_.at(kind));
     }
     for (const auto& member : members_of_window(globals)) {
-        api::MemberView view{.member = member,
-                             .needs_snapshot = needs_snapshot({member.id}),
-                             .newest_level = rise_.newest_of({member.id}),
-                             .marked = rise_.marked_by({member.id})};
-        if (member.id == config_.self.number) {
-            if (member.role == statemachine::Role::learner) status.role = "learner";
-            status.name = member.name;
-            view.client_address = config_.client_address;
-            view.applied = globals.applied;
-            view.lag = 0;
-            view.compared = globals.applied;
-            view.durable = durable_applied_;
-            view.last_contact = std::chrono::milliseconds(0);
-            view.version = config_.version;
-        } else {
-            view.compared = hashes_.equal_with({member.id}).number;
-            if (const auto report = reports_.find({member.id}); report != reports_.end()) {
-                view.client_address = report->second.report.client_address;
-                view.applied = report->second.report.applied;
-                view.last_report = std::chrono::milliseconds(now_ - report->second.at);
-                // A fresh report is compared with its own moment, or everybody would lag under
-                // load.
-                view.lag = now_ - report->second.at <= overdue_ms
-                               ? report->second.lag
-                               : globals.applied - std::min(globals.applied, *view.applied);
-                view.durable = report->second.report.durable;
-                view.stands_still = report->second.plight.volume == VolumeState::unwritable;
-                view.version = proto::without_levels(report->second.report.version);
-            }
-            if (const auto contact = contact_.find({member.id}); contact != contact_.end()) {
-                view.last_contact = std::chrono::milliseconds(now_ - contact->second);
-            }
-        }
-        status.members.push_back(std::move(view));
+        status.members.push_back(view_of(member));
+        if (member.id != config_.self.number) continue;
+        if (member.role == statemachine::Role::learner) status.role = "learner";
+        status.name = member.name;
     }
     return status;
 }
