@@ -116,7 +116,9 @@ def test_a_start_refuses_a_damaged_file_that_the_log_cannot_make_up_for(run: Run
         assert member.stop() == 0
         sound = cluster.folder / 'sound'
         shutil.copytree(member.directory, sound)
-        for which in range(min(2, len(member.row_files()))):
+        # The log may reach back to a first file that a merge or a snapshot has made.
+        needs_the_second = member.row_files()[0].stat().st_size < 4 * MIB
+        for which in range(2 if needs_the_second else 1):
             shutil.copytree(sound, member.directory, dirs_exist_ok=True)
             files = member.row_files()
             name = flip_a_bit(run, member, which)

@@ -85,9 +85,11 @@ def hold_a_snapshot_behind_a_commit(cluster: Cluster) -> None:
     (away.seam.folder / 'rows-full').unlink()
     away.seam.arm(1, 'stall-alone', '.rows.new')
     away.start()
+    assert away.comes_to('/livez')
     await_that('its commit stalls', away.seam.fired)
     for member in others:
         member.start()
+    assert all(member.comes_to('/livez') for member in others)
     await_that('it has fetched', lambda: away.has_alarm('snapshot waits'))
 
 
