@@ -419,25 +419,14 @@ void LogStore::make_room(Slot through, const std::stop_token& stop) {
     or_end_process([&] { impl_->cut_up_to(through, impl_->room_bytes / 8 * 3, stop); });
 }
 
-void LogStore::remember(std::uint16_t member, const proto::Acquaintance& acquaintance) {
-    or_end_process([&] { impl_->tables.remember(member, acquaintance); });
-}
-
-bool LogStore::try_to_remember(std::uint16_t member, const proto::Acquaintance& acquaintance) {
-    return or_end_process([&] {
-        return impl_->try_to_change([&] { impl_->tables.remember(member, acquaintance); });
-    });
-}
-
 void LogStore::note(std::uint16_t member, const proto::Acquaintance& acquaintance) {
     impl_->tables.note(member, acquaintance);
 }
 
 bool LogStore::try_to_keep_notes() {
-    const auto one_at_a_time = impl_->settling_in_turn();
-    LogTables& tables = impl_->tables;
-    const auto keep = [&] { tables.write({}, {}, tables.marks().settled); };
-    return !tables.has_notes() || or_end_process([&] { return impl_->room_wait.found_room(keep); });
+    if (!impl_->tables.has_notes()) return true;
+    return or_end_process(
+        [&] { return impl_->try_to_change([&] { impl_->tables.keep_notes(); }); });
 }
 
 const std::string& LogStore::addresses() const { return impl_->tables.marks().addresses; }

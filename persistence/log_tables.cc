@@ -97,12 +97,7 @@ void LogTables::write(std::span<const paxos::Record> moved, std::span<const paxo
         }
     }
     write_marks(batch);
-    const auto noted = write_notes(batch);
-    batch.transaction.commit();
-    // Only now: a transaction that finds no room is made again.
-    const std::lock_guard guard(notes_->mutex);
-    std::erase_if(notes_->of_members,
-                  [&](const auto& one) { return std::ranges::count(noted, one) > 0; });
+    commit_with_notes(batch.transaction);
     written_ = batch.marks;
     last_ = batch.last;
 }
@@ -154,21 +149,23 @@ void LogTables::write_marks(Batch& batch) const {
     }
 }
 
-// The transaction is the only one that writes: whatever is remembered later outranks this.
-std::map<std::uint16_t, proto::Acquaintance> LogTables::write_notes(Batch& batch) const {
-    const std::lock_guard guard(notes_->mutex);
-    for (const auto& [member, acquaintance] : notes_->of_members) {
-        mark_table_.put_acquaintance(batch.transaction, member, acquaintance);
-    }
-    return notes_->of_members;
+// The transaction is the only one that writes: whatever is noted later outranks this.
+void LogTables::commit_with_notes(Transaction& transaction) {
+    std::unique_lock lock(notes_->mutex);
+    const auto noted = notes_->of_members;
+    lock.unlock();  // Whoever notes must not wait for the disk.
+    for (const auto& [member, acquaintance] : noted)
+        mark_table_.put_acquaintance(transaction, member, acquaintance);
+    transaction.commit();
+    // Only now: a transaction that finds no room is made again.
+    lock.lock();
+    std::erase_if(notes_->of_members,
+                  [&](const auto& one) { return std::ranges::count(noted, one) > 0; });
 }
 
-void LogTables::remember(std::uint16_t member, const proto::Acquaintance& acquaintance) {
-    change([&](Transaction& transaction, const MarkTable& marks) {
-        const std::lock_guard guard(notes_->mutex);
-        notes_->of_members.erase(member);
-        marks.put_acquaintance(transaction, member, acquaintance);
-    });
+void LogTables::keep_notes() {
+    Transaction transaction(environment_, Transaction::Kind::write);
+    commit_with_notes(transaction);
 }
 
 void LogTables::note(std::uint16_t member, const proto::Acquaintance& acquaintance) {

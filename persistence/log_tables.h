@@ -64,10 +64,10 @@ public:
     // A mark of another kind; durable.
     void change(const std::function<void(lmdb::Transaction&, const MarkTable&)>& put);
 
-    // Another member, as it is known now: durable when it returns, or with the next write(). What
-    // is remembered outranks what was noted before. From any thread.
-    void remember(std::uint16_t member, const proto::Acquaintance& acquaintance);
+    // Another member, as it is known now: durable with the next write() or keep_notes(). From any
+    // thread.
     void note(std::uint16_t member, const proto::Acquaintance& acquaintance);
+    void keep_notes();
     bool has_notes() const;
 
     void release_pages() const { mapped_.release(); }
@@ -96,7 +96,7 @@ private:
     void write(const paxos::ChosenRecord& record, Batch& batch) const;
     void write(const paxos::PrefixRecord& record, Batch& batch) const;
     void write_marks(Batch& batch) const;
-    std::map<std::uint16_t, proto::Acquaintance> write_notes(Batch& batch) const;
+    void commit_with_notes(lmdb::Transaction& transaction);
 
     // None: not there, or not readable.
     std::optional<paxos::LogEntry> entry(const Batch& batch, paxos::Slot slot) const;

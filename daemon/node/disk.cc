@@ -148,6 +148,13 @@ void Disk::keep_notes() {
     keep_soon();
 }
 
+void Disk::write_note(std::function<bool(persistence::LogStore&)> write,
+                      std::function<void(bool)> done) {
+    const auto found_room = std::make_shared<bool>();
+    notes_.run([this, found_room, write = std::move(write)] { *found_room = write(log_); },
+               [found_room, done = std::move(done)] { done(*found_room); });
+}
+
 void Disk::keep_soon() {
     cutting_.request_stop();
     start_keeping();
@@ -293,22 +300,7 @@ std::unique_ptr<core::SnapshotReader> Disk::snapshot() const {
 }
 
 void Disk::run_aside(std::function<void()> job, std::function<void()> done) {
-    asides_.push_back({std::move(job), std::move(done)});
-    start_aside();
-}
-
-void Disk::start_aside() {
-    if (aside_busy_ || asides_.empty()) return;
-    aside_busy_ = true;
-    aside_.start([this, next = std::move(asides_.front())]() mutable {
-        next.job();
-        post_([this, done = std::move(next.done)] {
-            aside_busy_ = false;
-            done();
-            start_aside();
-        });
-    });
-    asides_.pop_front();
+    aside_.run(std::move(job), std::move(done));
 }
 
 Result<paxos::Durable, persistence::StorageError> Disk::found(

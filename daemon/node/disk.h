@@ -2,7 +2,6 @@
 
 #include <chrono>
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -12,6 +11,7 @@
 
 #include "core/core.h"
 #include "core/snapshot_source.h"
+#include "daemon/node/job_line.h"
 #include "daemon/node/leisure.h"
 #include "daemon/node/right_of_way.h"
 #include "daemon/node/room.h"
@@ -26,12 +26,13 @@ namespace gavel::daemon {
 // when it is durable. Meanwhile a third thread keeps the log: moves what stands in its journal to
 // the tables, and cuts what is no longer needed. The state follows in the background: a batch of it
 // is started only once every record handed over before it is durable, and the log is cut only
-// behind the durable state. A fourth reads the state for members that fetch a snapshot.
+// behind the durable state. A fourth reads the state for members that fetch a snapshot. A fifth
+// writes what is noted beside the log's entries.
 //
 // Every call and callback is on the core thread, but for the writers' own jobs.
 class Disk {
 public:
-    using Post = std::function<void(std::function<void()>)>;  // To the core thread.
+    using Post = JobLine::Post;
 
     Disk(persistence::LogStore log, persistence::StateStore state,
          statemachine::Revision durable_applied, Post post);
@@ -44,9 +45,10 @@ public:
     // taken, as it must be; the caller sees to it that less comes.
     bool is_overloaded() const { return waiting_bytes_ > waiting_bytes_max; }
     static constexpr std::size_t waiting_bytes_max = 64U << 20;
-    // A batch of the log has been under way for so long that nobody should count on this member.
+    // A write to the log has been under way for so long that nobody should count on this member.
     bool stalls() const {
-        return log_busy_ && std::chrono::steady_clock::now() - log_began_at_ >= stall_time;
+        return (log_busy_ && std::chrono::steady_clock::now() - log_began_at_ >= stall_time) ||
+               notes_.has_a_job_older_than(stall_time);
     }
     static constexpr std::chrono::seconds stall_time{10};
     // The log lacks room for much more, and some of it can go once it is in the durable state.
@@ -87,6 +89,9 @@ public:
     void cut(paxos::Slot through);
     // What was noted of other members reaches the disk soon.
     void keep_notes();
+    // One of the log's try_to_...(), on a thread of its own. `done` hears whether it found room.
+    void write_note(std::function<bool(persistence::LogStore&)> write,
+                    std::function<void(bool)> done);
     // Ends the keeping of the log soon. What is left to cut can be cut later.
     void stop_keeping();
 
@@ -125,7 +130,8 @@ public:
     bool leave_state_behind(paxos::Slot chosen);
     bool idle() const {
         const bool may_be_left = is_state_left_behind_ && (!state_busy_ || writes_rows_);
-        return !log_busy_ && !keeping_ && collecting_.empty() && (state_is_idle() || may_be_left);
+        return !log_busy_ && !keeping_ && notes_.is_idle() && collecting_.empty() &&
+               (state_is_idle() || may_be_left);
     }
     std::uint64_t commits() const { return commits_; }
     persistence::LogStore& log() { return log_; }
@@ -145,7 +151,6 @@ private:
     void keep_soon();
     void start_state();
     void make_way();
-    void start_aside();
     void on_log_durable(Batch batch);
 
     persistence::LogStore log_;
@@ -174,12 +179,6 @@ private:
     std::optional<core::StateBatch> held_state_;
     std::uint64_t state_bytes_coming_ = 0;
     std::uint64_t held_until_ = 0;  // The batch that must be durable first.
-    struct Aside {
-        std::function<void()> job{};
-        std::function<void()> done{};
-    };
-    std::deque<Aside> asides_;
-    bool aside_busy_ = false;
     statemachine::Revision durable_applied_;
     statemachine::FormatLevel marked_ = log_.marked();
     statemachine::FormatLevel state_marked_at_first_ = state_.marked();
@@ -190,7 +189,8 @@ private:
     Writer log_writer_{"gaveld-log"};
     Writer log_keeper_{"gaveld-keeper"};
     Writer state_writer_{"gaveld-state", Writer::Priority::low};
-    Writer aside_{"gaveld-reader"};
+    JobLine aside_{"gaveld-reader", post_};
+    JobLine notes_{"gaveld-notes", post_};
 };
 
 }  // namespace gavel::daemon

@@ -56,6 +56,7 @@ void Node::Impl::tick() {
     if (stopping_) return;
     watch_volume();
     haste_.tick();
+    guests_.tick(Clock::now());
     go_on_founding();
     lobby_.call_up(!is_beginning() && !awaits_first_rise());
     if (core_) {

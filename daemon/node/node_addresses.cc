@@ -84,16 +84,13 @@ void Node::Impl::tend_addresses() {
     book_.follow(globals(), core_->time());
     follow_moves();
     if (Clock::now() >= call_at_ && !lacks_state() && !has_left_) call_on_the_removed();
-    const auto text = std::make_shared<std::string>(book_.text());
-    if (*text == kept_addresses_ || cannot_write() || std::exchange(keeps_addresses_, true)) return;
-    disk_.run_aside(
-        [this, text] {
-            if (!disk_.log().try_to_keep_addresses(*text)) text->clear();
-        },
-        [this, text] {
-            kept_addresses_ = *text;
-            keeps_addresses_ = false;
-        });
+    const std::string text = book_.text();
+    if (text == kept_addresses_ || cannot_write() || std::exchange(keeps_addresses_, true)) return;
+    disk_.write_note([text](persistence::LogStore& log) { return log.try_to_keep_addresses(text); },
+                     [this, text](bool found_room) {
+                         if (found_room) kept_addresses_ = text;
+                         keeps_addresses_ = false;
+                     });
 }
 
 void Node::Impl::add_addresses_to(api::Status& status) const {

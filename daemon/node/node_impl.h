@@ -27,6 +27,7 @@
 #include "daemon/node/conditions.h"
 #include "daemon/node/diary.h"
 #include "daemon/node/disk.h"
+#include "daemon/node/guest_book.h"
 #include "daemon/node/lobby.h"
 #include "daemon/node/node.h"
 #include "daemon/node/state_rhythm.h"
@@ -165,6 +166,8 @@ private:
     proto::Hello hello() const;
     void make_peers();
     std::optional<proto::Refusal> admit(const proto::Hello& hello);
+    bool puts_off(std::uint16_t member, Peers::Verdict then);
+    void write_guests();
     bool left_before_it_joined(std::uint16_t member) const;
     void on_connected(const proto::Hello& hello);
     void on_down(paxos::MemberId member, bool refused);
@@ -251,6 +254,7 @@ private:
     std::vector<WaitingBackup> waiting_backups_{};
     std::vector<std::weak_ptr<BackupWriter>> open_backups_{};
     core::Acquaintances others_;
+    GuestBook guests_{[this] { write_guests(); }};
     Conditions conditions_{};
     boost::asio::steady_timer timer_;
 
@@ -264,7 +268,6 @@ private:
     bool was_told_directories_ = false;  // When it joined, in this run.
     bool spares_room_ = false;
     bool was_left_behind_ = false;
-    bool could_remember_ = true;    // False: the volume had no room for what a Hello told.
     bool keeps_addresses_ = false;  // They are on their way to the disk.
     bool enables_access_ = false;
     bool is_known_unused_ = false;  // By a confirmed read.

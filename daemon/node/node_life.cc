@@ -107,9 +107,8 @@ Node::Impl::Impl(Options options, persistence::LogStore log, persistence::StateS
                    }}),
       others_(disk_.log().acquaintances(),
               [this](std::uint16_t member, const proto::Acquaintance& acquaintance) {
-                  // The core thread must not wait for room.
-                  could_remember_ = disk_.log().try_to_remember(member, acquaintance);
-                  full_until_ = Clock::now() + std::chrono::seconds(could_remember_ ? 0 : 5);
+                  disk_.log().note(member, acquaintance);
+                  guests_.on_noted(member);
               }),
       timer_(io_) {
     undecodable_ = undecodable_in(durable_);
@@ -309,7 +308,7 @@ void Node::Impl::begin_anew(Disk::Fresh fresh) {
 }
 
 void Node::Impl::once_disk_is_idle(std::function<void()> then) {
-    if (disk_.idle() && !keeps_addresses_) return then();
+    if (disk_.idle()) return then();
     if (stopping_ && retired_ && disk_.waits_for_room()) return then();
     auto timer = std::make_shared<boost::asio::steady_timer>(io_, std::chrono::milliseconds(1));
     timer->async_wait(
@@ -412,10 +411,14 @@ void Node::Impl::retire(const std::string& reason) {
     if (leaving_ || retired_.exchange(true)) return;
     log::info("this member was removed from the cluster: it ends and does not come back",
               {{"member", identity_.member}, {"reason", reason}});
-    // Without the mark, the others tell its next start.
-    if (!disk_.log().try_to_retire({globals().applied}))
-        log::warning("the volume has no room to note the removal");
-    if (options_.on_removed) options_.on_removed();
+    const paxos::Slot at{globals().applied};
+    disk_.write_note([at](persistence::LogStore& log) { return log.try_to_retire(at); },
+                     [this](bool found_room) {
+                         // Without the mark, the others tell its next start.
+                         if (!found_room)
+                             log::warning("the volume has no room to note the removal");
+                         if (options_.on_removed && !leaving_) options_.on_removed();
+                     });
 }
 
 // A state that is not that of the others is not served from, now or later.

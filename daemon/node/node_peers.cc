@@ -72,6 +72,8 @@ void Node::Impl::make_peers() {
         std::min<std::uint64_t>(options_.protocol.election_timeout_ms / 5, 1'000));
     Peers::Callbacks callbacks{
         .admit = [this](const proto::Hello& hello) { return admit(hello); },
+        .puts_off = [this](std::uint16_t member,
+                           Peers::Verdict then) { return puts_off(member, std::move(then)); },
         .on_connected = [this](paxos::MemberId, const proto::Hello& hello) { on_connected(hello); },
         .on_message = [this](paxos::MemberId from,
                              proto::PeerMessage&& message) { receive(from, std::move(message)); },
@@ -97,27 +99,39 @@ std::optional<proto::Refusal> Node::Impl::admit(const proto::Hello& hello) {
     if (left_before_it_joined(hello.member)) {
         return proto::Refusal{"it was no member when this one joined"};
     }
-    const core::Acquaintances before = others_;
-    could_remember_ = true;
     const bool dismissed = core_ && core_->is_dismissed(hello.member);
     auto refusal = core::admit(hello, globals(), dismissed, others_);
-    if (!could_remember_) {
-        others_ = before;
-        return proto::Refusal{"member " + std::to_string(identity_.member) +
-                              " has no room on its volume to note its start"};
-    }
-    if (!refusal) note_address(hello);
-    if (!refusal && core_ && hello.member < globals().next_member) {
+    if (refusal || !guests_.is_durable(hello.member)) return refusal;
+    note_address(hello);
+    if (core_ && hello.member < globals().next_member)
         core_->met({hello.member}, hello.incarnation);
-    }
-    return refusal;
+    return std::nullopt;
+}
+
+bool Node::Impl::puts_off(std::uint16_t member, Peers::Verdict then) {
+    if (guests_.is_durable(member)) return false;
+    guests_.await(member, Clock::now(), [this, then = std::move(then)](GuestBook::Note note) {
+        if (note == GuestBook::Note::durable) return then(std::nullopt);
+        const char* cause =
+            note == GuestBook::Note::late ? " waits for its disk" : " has no room on its volume";
+        then(proto::Refusal{"member " + std::to_string(identity_.member) + cause +
+                            " to note its start"});
+    });
+    return true;
+}
+
+void Node::Impl::write_guests() {
+    disk_.write_note(&persistence::LogStore::try_to_keep_notes, [this](bool found_room) {
+        full_until_ = Clock::now() + std::chrono::seconds(found_room ? 0 : 5);
+        guests_.on_written(found_room);
+    });
 }
 
 // The other one has admitted this member, durably, before it answered.
 void Node::Impl::on_connected(const proto::Hello& hello) {
     log::info("connected to member", {{"member", hello.member}, {"boot", hello.boot}});
     conditions_.tell_soon();
-    others_.on_mutual(hello);
+    others_.on_mutual(hello);  // Durable with a founder's first promise, if not before.
     if (has_proved(hello)) book_.on_reached(hello.member, peers_->reached_at({hello.member}));
     tend_at_ = {};
     if (core_) {

@@ -27,7 +27,7 @@ void AcceptedPeer::start(tcp::socket socket) {
     const auto self = shared_from_this();
     deadline_.expires_after(options_.handshake_timeout);
     deadline_.async_wait([self](boost::system::error_code cancelled) {
-        if (cancelled || self->member_ || !self->connection_) return;
+        if (cancelled || !self->connection_ || self->connection_->has_said_hello) return;
         if (self->connection_->session() != nullptr && !self->secure_since_) {
             return self->on_shaken("no handshake in time");
         }
@@ -75,7 +75,7 @@ void AcceptedPeer::receive() {
                         .on_written = [] {},
                         .on_broken =
                             [self](const std::string& why) {
-                                if (!self->member_) {
+                                if (self->connection_ && !self->connection_->has_said_hello) {
                                     self->handshake_.complain(
                                         self->who_, "a connection ended without a handshake", why);
                                 }
@@ -87,7 +87,7 @@ void AcceptedPeer::receive() {
 void AcceptedPeer::on_frame(const Frame& frame) {
     switch (frame.kind) {
         case FrameKind::hello:
-            if (!member_) return on_hello(frame);
+            if (!connection_->has_said_hello) return on_hello(frame);
             return refuse("a second hello");
         case FrameKind::batch:
             if (member_) return on_batch(frame);
@@ -113,18 +113,24 @@ void AcceptedPeer::on_hello(const Frame& frame) {
         handshake_.say_no(*connection_, {std::string(Handshake::dialled_itself)});
         return gone();
     }
-    if (const auto reason = handshake_.refuse(*hello, *connection_)) {
+    handshake_.judge(*hello, connection_,
+                     std::bind_front(&AcceptedPeer::on_verdict, shared_from_this(), *hello));
+}
+
+void AcceptedPeer::on_verdict(const proto::Hello& hello,
+                              const std::optional<proto::Refusal>& refusal) {
+    if (refusal) {
         // The hello of a start that has ended may have waited here while a later one was met.
         const bool is_late =
-            reason->farewell == proto::Farewell::Why::set_back && connection_->has_hung_up();
-        if (!is_late) return refuse(*reason);
+            refusal->farewell == proto::Farewell::Why::set_back && connection_->has_hung_up();
+        if (!is_late) return refuse(*refusal);
         connection_->close();
         return gone();
     }
 
     deadline_.cancel();
-    member_ = {hello->member};
-    hello_ = std::move(*hello);
+    member_ = {hello.member};
+    hello_ = hello;
     connection_->set_payload_max(frame_payload_max);
     connection_->write(FrameKind::hello, {proto::encode(handshake_.self())});
     events_.on_welcome(*this, hello_);

@@ -49,6 +49,7 @@ private:
     void receive();
     void on_frame(const Frame& frame);
     void on_hello(const Frame& frame);
+    void on_verdict(const proto::Hello& hello, const std::optional<proto::Refusal>& refusal);
     void on_batch(const Frame& frame);
     void refuse(const std::string& reason) { refuse(proto::Refusal{reason}); }
     void refuse(const proto::Refusal& refusal);
@@ -61,7 +62,7 @@ private:
     boost::asio::steady_timer deadline_;
     std::shared_ptr<Connection> connection_{};
     std::string who_{};
-    paxos::MemberId member_{};  // None until it has said hello.
+    paxos::MemberId member_{};  // None until it is welcome.
     proto::Hello hello_{};
     std::optional<std::chrono::steady_clock::time_point> secure_since_{};
     bool in_use_ = false;

@@ -38,6 +38,7 @@ public:
     // Null: it speaks plain.
     tls::Session* session() const { return stream_.session(); }
     std::optional<paxos::MemberId> named_member{};  // Its certificate was found to name that one.
+    bool has_said_hello = false;                    // The other side.
 
     // `unacknowledged`: how long the other side's kernel may leave bytes unacknowledged.
     void start(Events events, std::chrono::milliseconds unacknowledged);
@@ -71,6 +72,7 @@ public:
     void close();
     // A last frame, then closes.
     void close_with(FrameKind kind, std::string last_words);
+    bool has_ended() const { return closed_ || leaving_; }
 
 private:
     bool is_stalled(std::chrono::milliseconds patience);

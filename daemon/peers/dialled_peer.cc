@@ -142,7 +142,7 @@ void DialledPeer::on_frame(const Frame& frame) {
                                     handshake_.explain(frame.payload));
             return on_broken("refused", true);
         case FrameKind::hello:
-            if (!up_) return on_hello(frame);
+            if (!connection_->has_said_hello) return on_hello(frame);
             return refuse({"a second hello"});
         case FrameKind::batch:
             return refuse({"a batch on a connection that only the other uses"});
@@ -152,9 +152,15 @@ void DialledPeer::on_frame(const Frame& frame) {
 void DialledPeer::on_hello(const Frame& frame) {
     const auto hello = proto::decode_hello(frame.payload);
     if (hello.has_error()) return refuse({"a malformed hello"});
-    if (const auto reason = handshake_.refuse(*hello, *connection_)) return refuse(*reason);
-    if (hello->member != member_.number) {
-        return refuse({"member " + std::to_string(hello->member) + " answers there"});
+    handshake_.judge(*hello, connection_,
+                     std::bind_front(&DialledPeer::on_verdict, shared_from_this(), *hello));
+}
+
+void DialledPeer::on_verdict(const proto::Hello& hello,
+                             const std::optional<proto::Refusal>& refusal) {
+    if (refusal) return refuse(*refusal);
+    if (hello.member != member_.number) {
+        return refuse({"member " + std::to_string(hello.member) + " answers there"});
     }
     ++turn_;
     timer_.cancel();
@@ -162,11 +168,11 @@ void DialledPeer::on_hello(const Frame& frame) {
     if (is_with_tls_ || !options_.tls.keyring) handshake_.forget_complaints(who());
     doubts_.erase(at_);
     up_ = true;
-    newest_level_ = proto::newest_level_in(hello->version);
+    newest_level_ = proto::newest_level_in(hello.version);
     broke_at_.reset();
     up_since_ = std::chrono::steady_clock::now();
-    log::debug("connected to a member", {{"peer", who()}, {"boot", hello->boot}});
-    callbacks_.on_connected(member_, *hello);
+    log::debug("connected to a member", {{"peer", who()}, {"boot", hello.boot}});
+    callbacks_.on_connected(member_, hello);
 }
 
 void DialledPeer::on_farewell(const Frame& frame) {

@@ -77,6 +77,7 @@ private:
     void say_hello();
     void on_frame(const Frame& frame);
     void on_hello(const Frame& frame);
+    void on_verdict(const proto::Hello& hello, const std::optional<proto::Refusal>& refusal);
     void on_farewell(const Frame& frame);
     void on_broken(const std::string& why, bool was_refused = false);
     void refuse(const proto::Refusal& refusal);

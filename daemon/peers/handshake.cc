@@ -70,6 +70,16 @@ std::optional<proto::Refusal> Handshake::refuse(const proto::Hello& hello, Conne
     return admit_ ? admit_(hello) : std::nullopt;
 }
 
+void Handshake::judge(const proto::Hello& hello, const std::shared_ptr<Connection>& from,
+                      const Peers::Verdict& then) const {
+    const auto again = [this, hello, from, then](const std::optional<proto::Refusal>& refusal) {
+        if (!from->has_ended()) refusal ? then(refusal) : judge(hello, from, then);
+    };
+    from->has_said_hello = true;
+    const auto refusal = refuse(hello, *from);
+    if (refusal || !puts_off_(hello.member, again)) then(refusal);
+}
+
 std::string Handshake::explain(std::string_view refusal) const {
     std::string text(refusal);
     const auto at = refusal.find(founded_from);

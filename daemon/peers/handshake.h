@@ -17,13 +17,15 @@ namespace gavel::daemon {
 class Handshake {
 public:
     using Admit = std::function<std::optional<proto::Refusal>(const proto::Hello&)>;
+    using PutsOff = std::function<bool(std::uint16_t, Peers::Verdict)>;
     using Recorded = std::function<RecordedNames(paxos::MemberId)>;
 
     Handshake(proto::Hello self, std::function<std::uint64_t()> writes, Admit admit,
-              Recorded recorded, std::string initial_cluster)
+              PutsOff puts_off, Recorded recorded, std::string initial_cluster)
         : self_(std::move(self)),
           writes_(std::move(writes)),
           admit_(std::move(admit)),
+          puts_off_(std::move(puts_off)),
           recorded_(std::move(recorded)),
           initial_cluster_(std::move(initial_cluster)) {}
 
@@ -43,6 +45,10 @@ public:
 
     // Why the sender of this Hello is refused; nothing: it is welcome.
     std::optional<proto::Refusal> refuse(const proto::Hello& hello, Connection& from) const;
+    // The same before a connection is used. The verdict may come later, and never comes for a
+    // connection that has ended meanwhile.
+    void judge(const proto::Hello& hello, const std::shared_ptr<Connection>& from,
+               const Peers::Verdict& then) const;
     // Why the certificate of that connection does not pass for that member, now.
     std::optional<proto::Refusal> doubt_certificate(paxos::MemberId member, Connection& from) const;
 
@@ -60,6 +66,7 @@ private:
     proto::Hello self_;
     std::function<std::uint64_t()> writes_;
     Admit admit_;
+    PutsOff puts_off_;
     Recorded recorded_;
     std::string initial_cluster_;
     std::set<std::pair<std::string, std::string>> complaints_{};

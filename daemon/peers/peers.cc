@@ -99,8 +99,8 @@ Peers::Impl::Impl(boost::asio::io_context& io, Options options, Callbacks callba
     : io_(io),
       options_(std::move(options)),
       callbacks_(std::move(callbacks)),
-      handshake_(options_.self, options_.writes, callbacks_.admit, options_.recorded,
-                 options_.initial_cluster) {}
+      handshake_(options_.self, options_.writes, callbacks_.admit, callbacks_.puts_off,
+                 options_.recorded, options_.initial_cluster) {}
 
 Result<std::uint16_t, ConfigError> Peers::Impl::listen(const std::vector<Address>& numeric) {
     auto bound = net::listen_on(io_, numeric);

@@ -81,7 +81,7 @@ TEST(ClusterId, ThatAnOlderProgramMadeWithCapitalsIsKept) {
 }
 
 TEST(ClusterId, ThatDiffersByTheCaseOfAHostIsExplained) {
-    const Handshake handshake({}, {}, {}, {}, "n1=localhost:7500");
+    const Handshake handshake({}, {}, {}, {}, {}, "n1=localhost:7500");
 
     EXPECT_THAT(handshake.explain("another cluster, founded from n1=Localhost:7500"),
                 testing::AllOf(HasSubstr("they differ only in case"),

@@ -153,5 +153,16 @@ TEST_F(LogReplay, BeginsAtAStateThatNoLeaderHasStartedIn) {
     EXPECT_EQ(machine.hash(), core_of(blank(), {}).machine().hash());
 }
 
+TEST_F(LogReplay, OfNothingButNoOpsStillShowsThatTheClusterIsNotNew) {
+    ASSERT_TRUE(core_of(blank(), {}).awaits_first_rise());
+    write({paxos::ChosenRecord{{1}, {}}, paxos::PrefixRecord{{1}}});
+    Machine machine = blank();
+
+    core::Replayed replayed = replay_log(log, machine, {});
+
+    ASSERT_EQ(replayed.slots, 1U);
+    EXPECT_FALSE(core_of(std::move(machine), std::move(replayed)).awaits_first_rise());
+}
+
 }  // namespace
 }  // namespace gavel::daemon

@@ -53,6 +53,11 @@ struct Peer {
                         ++hellos;
                         return refusal;
                     },
+                .puts_off =
+                    [this](std::uint16_t, Peers::Verdict verdict) {
+                        if (puts_off) put_off.push_back(std::move(verdict));
+                        return puts_off;
+                    },
                 .on_connected = [this](MemberId,
                                        const Hello& hello) { connected.push_back(hello); },
                 .on_message =
@@ -71,6 +76,8 @@ struct Peer {
 
     MemberId id;
     std::optional<proto::Refusal> refusal{};
+    bool puts_off = false;
+    std::vector<Peers::Verdict> put_off{};
     std::vector<Hello> connected{};
     std::vector<std::pair<MemberId, PeerMessage>> messages{};
     std::vector<bool> downs{};

@@ -19,6 +19,7 @@
 #include "persistence/owner.h"
 #include "persistence/state_store.h"
 #include "proto/codec.h"
+#include "tests/unit/persistence/remember.h"
 #include "tests/unit/persistence/scratch.h"
 
 namespace gavel::daemon {
@@ -275,8 +276,8 @@ TEST_F(RecoveryTest, CountsAsLostWhatAnotherHasHeardMoreOfInTheSameRun) {
     const auto copy = leave({.member = 2});
     const auto own = look({copy}).front().log;
     const auto after_hearing = [&](std::uint64_t writes) {
-        log_of({}).remember(
-            2, {.incarnation = 102, .boot = 1, .run = own.marks.runs[0].id, .writes = writes});
+        remember(log_of({}), 2,
+                 {.incarnation = 102, .boot = 1, .run = own.marks.runs[0].id, .writes = writes});
         return recovered(look({whole, copy}));
     };
 
@@ -287,8 +288,8 @@ TEST_F(RecoveryTest, CountsAsLostWhatAnotherHasHeardMoreOfInTheSameRun) {
 TEST_F(RecoveryTest, TellsFoundingsApartWhoseStatesDoNotSayWhenTheyWere) {
     const auto one = leave({.member = 1, .executed = 0});
     const auto two = leave({.member = 2, .executed = 0});
-    log_of({.member = 1}).remember(3, {.incarnation = 7, .boot = 1});
-    log_of({.member = 2}).remember(3, {.incarnation = 8, .boot = 1});
+    remember(log_of({.member = 1}), 3, {.incarnation = 7, .boot = 1});
+    remember(log_of({.member = 2}), 3, {.incarnation = 8, .boot = 1});
 
     EXPECT_THAT(refusal({one, two}), HasSubstr("2 clusters that were founded from the same list"));
 }
@@ -297,8 +298,8 @@ TEST_F(RecoveryTest, TakesNothingFromACopyOverTheDirectoryThatExposesIt) {
     const auto copy = leave({.member = 1});
     const auto as_far = leave({.member = 2, .executed = 3});
     const auto behind = leave({.member = 3, .accepted = 4, .chosen = 4, .executed = 4});
-    log_of({.member = 2}).remember(1, {.incarnation = 101, .boot = 2});
-    log_of({.member = 3}).remember(1, {.incarnation = 101, .boot = 2});
+    remember(log_of({.member = 2}), 1, {.incarnation = 101, .boot = 2});
+    remember(log_of({.member = 3}), 1, {.incarnation = 101, .boot = 2});
 
     EXPECT_EQ(recovered(look({copy, as_far})).best, 1U);
     EXPECT_THAT(refusal({copy, behind}), HasSubstr("and yet goes further"));
@@ -314,8 +315,8 @@ TEST_F(RecoveryTest, LetsTheOperatorChooseWhereACopyHasRun) {
     const auto copy = leave({.member = 1});
     const auto two = leave({.member = 2});
     const auto three = leave({.member = 3});
-    log_of({.member = 2}).remember(1, {.incarnation = 101, .boot = 1, .run = 7});
-    log_of({.member = 3}).remember(1, {.incarnation = 101, .boot = 1, .run = 8});
+    remember(log_of({.member = 2}), 1, {.incarnation = 101, .boot = 1, .run = 7});
+    remember(log_of({.member = 3}), 1, {.incarnation = 101, .boot = 1, .run = 8});
 
     EXPECT_THAT(refusal({copy, two}), HasSubstr("an older copy that was started again"));
     EXPECT_THAT(refusal({two, three}), HasSubstr("the other a copy of it"));
@@ -355,7 +356,7 @@ TEST_F(RecoveryTest, OffersACopyWithoutTheDirectoryThatExposesIt) {
     const auto copy = scratch.path() / "copy";
     fs::copy(one, copy, fs::copy_options::recursive);
     const auto run = log_of({}).runs().back().id;
-    log_of({.member = 2}).remember(1, {.incarnation = 101, .boot = 2, .run = run});
+    remember(log_of({.member = 2}), 1, {.incarnation = 101, .boot = 2, .run = run});
     const auto given = look({one, copy, two});
 
     const auto choices = dispute_among(given).value().choices;
@@ -375,7 +376,7 @@ TEST_F(RecoveryTest, OffersTogetherOnlyWhatProvesToBeOneHistory) {
     const auto sound = leave({.member = 2});
     const auto partner = leave({.member = 3, .accepted = 4, .chosen = 3, .executed = 3}, forked);
     const auto lagging = leave({.member = 4, .accepted = 5, .chosen = 5, .executed = 5});
-    log_of({.member = 2}).remember(1, {.incarnation = 101, .boot = 1, .run = 7});
+    remember(log_of({.member = 2}), 1, {.incarnation = 101, .boot = 1, .run = 7});
     const auto given = look({copy, sound, partner, lagging});
 
     const auto choices = dispute_among(given).value().choices;
@@ -461,7 +462,7 @@ TEST_F(RecoveryTest, BelievesInNoSetThatMayNeverHaveBeenChosen) {
 
 TEST_F(RecoveryTest, GivesANumberThatNobodyIsKnownToHaveHad) {
     const auto folder = leave({});
-    log_of({}).remember(9, {.incarnation = 1, .boot = 1});
+    remember(log_of({}), 9, {.incarnation = 1, .boot = 1});
 
     EXPECT_EQ(recover_from(look({folder}), false)->next_member, 10U);
 }

@@ -9,6 +9,7 @@
 #include "base/prng.h"
 #include "paxos/recovery.h"
 #include "persistence/record.h"
+#include "tests/unit/persistence/remember.h"
 #include "tests/unit/persistence/scratch.h"
 
 namespace gavel::persistence {
@@ -477,9 +478,9 @@ TEST_F(Log, RemembersTheOthersOverARestart) {
         .incarnation = 11, .boot = 3, .run = ~0ULL, .writes = 9, .mutual = true};
     {
         LogStore log = store();
-        log.remember(1, first);
-        log.remember(10, second);
-        log.remember(1, later);
+        remember(log, 1, first);
+        remember(log, 10, second);
+        remember(log, 1, later);
     }
 
     EXPECT_EQ(store().acquaintances(),
@@ -491,14 +492,14 @@ TEST_F(Log, KeepsWhatWasNotedOfTheOthersOnceItSettles) {
         heard{.incarnation = 11, .writes = 5};
     {
         LogStore log = store();
-        log.remember(1, met);
+        remember(log, 1, met);
         log.note(1, heard);
         EXPECT_EQ(log.acquaintances().at(1), met);
         log.settle();
         EXPECT_EQ(log.acquaintances().at(1), heard);
 
         log.note(1, heard);
-        log.remember(1, met);
+        remember(log, 1, met);
         log.settle();
         EXPECT_EQ(log.acquaintances().at(1), met) << "what was noted before does not come back";
     }

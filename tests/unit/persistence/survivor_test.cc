@@ -10,6 +10,7 @@
 #include "persistence/log_store.h"
 #include "persistence/new_member.h"
 #include "persistence/state_store.h"
+#include "tests/unit/persistence/remember.h"
 #include "tests/unit/persistence/scratch.h"
 
 namespace gavel::persistence {
@@ -50,7 +51,7 @@ protected:
             if (slot == 2) store.settle();
         }
         store.commit(std::vector<Record>{PrefixRecord{{2}}});
-        store.remember(3, {.incarnation = 5, .boot = 2, .mutual = true});
+        remember(store, 3, {.incarnation = 5, .boot = 2, .mutual = true});
         state().commit(std::vector<Row>{surviving_row("k", "marked row")}, {.applied = applied});
     }
 
