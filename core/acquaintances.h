@@ -25,13 +25,13 @@ std::optional<Regression> find_regression(const proto::Acquaintance& known,
 // who it was when it was first met, and it never goes back: one that shows another directory, or an
 // older copy of its own, has forgotten what it promised.
 //
-// A member's start is durable before that member is welcomed. What it makes durable in between
+// Whatever a decision rests on is durable before it is told; what a member makes durable in between
 // is remembered at once, and noted now and then. Owned by the core thread.
 class Acquaintances {
 public:
     using Remember = std::function<void(std::uint16_t, const proto::Acquaintance&)>;
 
-    // The owner welcomes no member before what `remember` was given of it is durable.
+    // A start must be durable when `remember` returns, and `mutual` before this member votes.
     Acquaintances(std::map<std::uint16_t, proto::Acquaintance> known, Remember remember)
         : known_(std::move(known)), remember_(std::move(remember)) {}
 

@@ -30,6 +30,14 @@ std::optional<proto::Refusal> admit(const proto::Hello& hello, const Globals& gl
     return others.admit(hello, recorded_incarnation(globals, hello.member));
 }
 
+std::optional<proto::Acquaintance> new_start_in(const proto::Hello& hello, const Globals& globals,
+                                                bool dismissed, const Acquaintances& others) {
+    std::optional<proto::Acquaintance> start;
+    Acquaintances trial(others.known(), [&](std::uint16_t, const auto& met) { start = met; });
+    admit(hello, globals, dismissed, trial);
+    return start;
+}
+
 bool is_believed(const proto::Farewell& farewell, const Globals& globals,
                  const Acquaintances& others) {
     if (farewell.why == proto::Farewell::Why::removed && globals.founded_at != 0 &&

@@ -15,6 +15,11 @@ namespace gavel::core {
 std::optional<proto::Refusal> admit(const proto::Hello& hello, const statemachine::Globals& globals,
                                     bool dismissed, Acquaintances& others);
 
+// What admit() would remember of a start that it meets for the first time. Nothing changes.
+std::optional<proto::Acquaintance> new_start_in(const proto::Hello& hello,
+                                                const statemachine::Globals& globals,
+                                                bool dismissed, const Acquaintances& others);
+
 // A farewell is for good, so not everyone is believed: only a member of this one's own set, in the
 // directory that it was met in or that the state names. A removal is also believed of a stranger
 // whose state is of the same founding.

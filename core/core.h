@@ -227,6 +227,7 @@ public:
     // More waits for the disk than it should. As a leader this member would rather that another one
     // led, but not so often that leadership goes around: all disks take the same.
     void on_overload(bool overloaded);
+    void leave_leading();  // Likewise, for any other reason.
 
     // This member's disk has no room for a larger state: while it leads, or the leader hears of it,
     // what would add to the state is refused.
@@ -435,7 +436,6 @@ private:
     void answer_hand_overs();
     void hand_over_again();
     void leave_to(paxos::MemberId member);
-    void leave_leading();
     bool is_near(paxos::MemberId member) const;
     enum class Fitness : std::uint8_t { any, near, near_with_room };
     std::optional<paxos::MemberId> successor(Fitness fitness) const;

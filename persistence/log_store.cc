@@ -196,7 +196,7 @@ struct LogStore::Impl {
     template <class Change>
     bool try_to_change(Change change) {
         const std::lock_guard next(changing);
-        return room_wait.found_room(change);
+        return RoomWait::try_once(change);
     }
 
     std::mutex changing;  // A cut passes it between its steps.
@@ -417,6 +417,12 @@ bool LogStore::is_nearly_full(std::size_t more) const {
 // An eighth of the room at a time: not a few entries after each batch.
 void LogStore::make_room(Slot through, const std::stop_token& stop) {
     or_end_process([&] { impl_->cut_up_to(through, impl_->room_bytes / 8 * 3, stop); });
+}
+
+bool LogStore::try_to_remember(std::uint16_t member, const proto::Acquaintance& acquaintance) {
+    return or_end_process([&] {
+        return impl_->try_to_change([&] { impl_->tables.remember(member, acquaintance); });
+    });
 }
 
 void LogStore::note(std::uint16_t member, const proto::Acquaintance& acquaintance) {

@@ -101,21 +101,23 @@ public:
     // Cuts in the same way, until less than that is in use, with some room for what comes next.
     void make_room(paxos::Slot through, const std::stop_token& stop = {});
 
-    // Another member, as this one came to know it. Durable with the next settle().
+    // The other members, as this one came to know them. Durable when it returns. False: it found
+    // no room, and nothing has changed.
+    bool try_to_remember(std::uint16_t member, const proto::Acquaintance& acquaintance);
+    // The same, durable with the next settle() or try_to_remember() of that member.
     void note(std::uint16_t member, const proto::Acquaintance& acquaintance);
-    // Makes all notes durable, in one transaction. False where other writes would wait for room:
-    // nothing has changed then. From any thread.
+    // Makes all notes durable, in one transaction; false as try_to_remember().
     bool try_to_keep_notes();
     std::map<std::uint16_t, proto::Acquaintance> acquaintances() const;
     // Where members are, as it stood there when the store was opened. Before any write.
     const std::string& addresses() const;
-    // Durable when it returns; false as try_to_keep_notes(). From any thread.
+    // Durable when it returns; false as try_to_remember(). From any thread.
     bool try_to_keep_addresses(std::string_view text);
 
     // The format level that the log was marked with when the store was opened. Before any write.
     statemachine::FormatLevel marked() const;
     // Programs that do not know that level refuse the log from now on. Durable when it returns;
-    // false as try_to_keep_notes(). From any thread.
+    // false as try_to_remember(). From any thread.
     bool try_to_mark(statemachine::FormatLevel level);
 
     // This member's state at `slot` is not that of the others: no later start opens this directory.
@@ -123,7 +125,7 @@ public:
     void condemn(paxos::Slot slot);
 
     // This member was removed from the cluster, by what stands in `slot`: no later start opens this
-    // directory. Durable when it returns; false as try_to_keep_notes().
+    // directory. Durable when it returns; false as try_to_remember().
     bool try_to_retire(paxos::Slot slot);
 
     // The others have seen more of this member than stands in this directory: no later start opens

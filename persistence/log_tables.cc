@@ -168,6 +168,14 @@ void LogTables::keep_notes() {
     commit_with_notes(transaction);
 }
 
+void LogTables::remember(std::uint16_t member, const proto::Acquaintance& acquaintance) {
+    change([&](Transaction& transaction, const MarkTable& marks) {
+        marks.put_acquaintance(transaction, member, acquaintance);
+        const std::lock_guard guard(notes_->mutex);
+        notes_->of_members.erase(member);
+    });
+}
+
 void LogTables::note(std::uint16_t member, const proto::Acquaintance& acquaintance) {
     const std::lock_guard guard(notes_->mutex);
     notes_->of_members[member] = acquaintance;

@@ -68,6 +68,8 @@ public:
     // thread.
     void note(std::uint16_t member, const proto::Acquaintance& acquaintance);
     void keep_notes();
+    // Durable when it returns, and in the place of what was noted before.
+    void remember(std::uint16_t member, const proto::Acquaintance& acquaintance);
     bool has_notes() const;
 
     void release_pages() const { mapped_.release(); }

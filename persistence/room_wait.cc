@@ -29,6 +29,12 @@ bool RoomWait::found_room(const std::function<void()>& write) const {
     }
 }
 
+bool RoomWait::try_once(const std::function<void()>& write) {
+    RoomWait patient;
+    patient.allow(true);
+    return patient.found_room(write);
+}
+
 void RoomWait::run(const std::function<void()>& write) {
     run_within(std::chrono::steady_clock::duration::max(), write);
 }

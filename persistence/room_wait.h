@@ -19,6 +19,8 @@ public:
                     const std::function<void()>& write);
     // One try of these. False: it failed for want of room.
     bool found_room(const std::function<void()>& write) const;
+    // The same for a write that may be left out, so also while waiting is not allowed.
+    static bool try_once(const std::function<void()>& write);
 
     // A large transaction that is tried in vain takes a fifth of a processor. But room that is back
     // must be found soon.

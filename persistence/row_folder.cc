@@ -208,9 +208,20 @@ bool RowFolder::open_reserve() {
 }
 
 // Under the lock, for blocks on their way into the reserve are in neither figure.
+Space::OfFile RowFolder::measure() const {
+    const Space::OfFile now = space_beside(folder_.get(), reserved_bytes_);
+    room_with_drafts_ = now.free_bytes + now.file_bytes + draft_bytes_;
+    return now;
+}
+
 Space::OfFile RowFolder::space() const {
     const std::lock_guard guard(mutex_);
-    return space_beside(folder_.get(), reserved_bytes_);
+    return measure();
+}
+
+std::uint64_t RowFolder::room_with_drafts() const {
+    if (const std::unique_lock lock(mutex_, std::try_to_lock); lock) measure();
+    return room_with_drafts_;
 }
 
 std::uint64_t RowFolder::room() const {

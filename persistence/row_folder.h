@@ -60,6 +60,8 @@ public:
     std::uint64_t draft_bytes() const { return draft_bytes_; }
     void forget_draft(std::uint64_t bytes) { draft_bytes_ -= bytes; }
     std::uint64_t room() const;  // Free, or in the reserve.
+    // With draft_bytes(). It waits for no change of the reserve, but gives the last figure then.
+    std::uint64_t room_with_drafts() const;
 
     // The reserve is to have so much, but grows only to `bytes_max`, and to half of what is free.
     void keep_reserve(std::uint64_t bytes, std::uint64_t bytes_max);
@@ -80,6 +82,7 @@ private:
     static constexpr std::uint64_t given_in_vain_max = 4U << 20U;
 
     std::uint64_t free_bytes() const;
+    Space::OfFile measure() const;
     void give_or_throw(const char* what, int code, std::uint64_t bytes);
     bool give(std::uint64_t bytes);
     bool cut_reserve(std::uint64_t bytes);
@@ -98,6 +101,7 @@ private:
     std::atomic<std::uint64_t> given_in_vain_ = 0;      // After failures, since the last write.
     std::chrono::steady_clock::time_point given_at_{};  // The latest of those gifts.
     std::atomic<std::uint64_t> draft_bytes_ = 0;
+    mutable std::atomic<std::uint64_t> room_with_drafts_ = 0;
 };
 
 }  // namespace gavel::persistence

@@ -145,8 +145,7 @@ void StateFiles::replace(std::span<const statemachine::Row> rows,
 
 bool StateFiles::wants_all_rows(std::uint64_t unwritten_bytes) const {
     return chain_.unreadable_file() && !folder_.is_removed() &&
-           folder_.room() + folder_.draft_bytes() >=
-               plan_for({}).bytes_to_merge_all() + unwritten_bytes;
+           folder_.room_with_drafts() >= plan_for({}).bytes_to_merge_all() + unwritten_bytes;
 }
 
 void StateFiles::write_anew(std::span<const statemachine::Row> rows,

@@ -162,7 +162,7 @@ bool StateStore::wants_all_rows(std::uint64_t unwritten_bytes) const {
 bool StateStore::has_room_for(std::uint64_t rows, std::uint64_t bytes) const {
     const MergePlan plan{.live_bytes = bytes + rows * number_bytes + RowCensus::unit_bytes};
     const RowFolder& folder = impl_->files->folder();
-    return folder.room() + folder.draft_bytes() >= plan.bytes_to_merge_all();
+    return folder.room_with_drafts() >= plan.bytes_to_merge_all();
 }
 
 void StateStore::write_anew(std::span<const statemachine::Row> rows,

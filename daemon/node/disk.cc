@@ -73,7 +73,7 @@ Disk::Disk(persistence::LogStore log, persistence::StateStore state,
 void Disk::look_at_volume(std::uint64_t unwritten_bytes) {
     if (std::exchange(looking_, true)) return;
     const auto space = std::make_shared<persistence::Space>();
-    run_aside(
+    lookout_.run(
         [this, space, unwritten_bytes, room = room_] {
             volume_.reserve_for_log(room.for_log());
             state_.reserve(std::min(room.for_state(), room.state_map_bytes), unwritten_bytes);
@@ -138,7 +138,18 @@ void Disk::on_log_durable(Batch batch) {
     if (!log_busy_) start_log();
 }
 
+// A promise waits for the keeper and for notes, too.
+bool Disk::stalls() const {
+    if (!log_busy_ && !keeping_ && notes_.is_idle()) return false;
+    const auto long_ago = std::chrono::steady_clock::now() - stall_time;
+    return (log_busy_ && log_began_at_ <= long_ago) || (keeping_ && keeper_moved_at_ <= long_ago) ||
+           notes_.is_at_a_job_since(long_ago);
+}
+
 void Disk::cut(paxos::Slot through) {
+    const paxos::Slot oldest = log_.oldest();
+    if (std::exchange(oldest_seen_, oldest) != oldest || log_.room_wait().is_waiting())
+        keeper_moved_at_ = std::chrono::steady_clock::now();
     cut_target_ = std::max(cut_target_, through);
     start_keeping();
 }
@@ -187,6 +198,7 @@ void Disk::start_keeping() {
     asked_in_vain_ = notes_wait_ = false;
     const paxos::Slot through{std::min(cut_target_.number, oldest.number + cut_step)};
     keeping_ = true;
+    keeper_moved_at_ = std::chrono::steady_clock::now();
     cutting_ = {};
     log_keeper_.start([this, cuts, executed, through, stop = cutting_.get_token()] {
         log_.settle(executed);

@@ -27,7 +27,8 @@ namespace gavel::daemon {
 // the tables, and cuts what is no longer needed. The state follows in the background: a batch of it
 // is started only once every record handed over before it is durable, and the log is cut only
 // behind the durable state. A fourth reads the state for members that fetch a snapshot. A fifth
-// writes what is noted beside the log's entries.
+// writes what is noted beside the log's entries, and a sixth looks at the volume and keeps the
+// reserves.
 //
 // Every call and callback is on the core thread, but for the writers' own jobs.
 class Disk {
@@ -46,10 +47,7 @@ public:
     bool is_overloaded() const { return waiting_bytes_ > waiting_bytes_max; }
     static constexpr std::size_t waiting_bytes_max = 64U << 20;
     // A write to the log has been under way for so long that nobody should count on this member.
-    bool stalls() const {
-        return (log_busy_ && std::chrono::steady_clock::now() - log_began_at_ >= stall_time) ||
-               notes_.has_a_job_older_than(stall_time);
-    }
+    bool stalls() const;
     static constexpr std::chrono::seconds stall_time{10};
     // The log lacks room for much more, and some of it can go once it is in the durable state.
     bool log_is_nearly_full() const { return log_.is_nearly_full(waiting_bytes_); }
@@ -85,7 +83,7 @@ public:
     statemachine::FormatLevel state_marked_at_first() const { return state_marked_at_first_; }
 
     // Entries up to `through` are no longer needed; removed some at a time. When the log is crowded
-    // more of them go, the oldest first, but none that the durable state lacks.
+    // more of them go, the oldest first, but none that the durable state lacks. Due at each tick.
     void cut(paxos::Slot through);
     // What was noted of other members reaches the disk soon.
     void keep_notes();
@@ -167,6 +165,9 @@ private:
     std::chrono::steady_clock::time_point log_began_at_{};
     std::stop_source stopping_;
     bool keeping_ = false;
+    // A cut takes many writes, so each of them counts for itself.
+    paxos::Slot oldest_seen_{};
+    std::chrono::steady_clock::time_point keeper_moved_at_{};
     std::stop_source cutting_;    // Of the keeping under way, for work that should not wait for it.
     bool asked_in_vain_ = false;  // For what the tables have once the log is kept.
     bool notes_wait_ = false;
@@ -190,6 +191,7 @@ private:
     Writer log_keeper_{"gaveld-keeper"};
     Writer state_writer_{"gaveld-state", Writer::Priority::low};
     JobLine aside_{"gaveld-reader", post_};
+    JobLine lookout_{"gaveld-volume", post_};
     JobLine notes_{"gaveld-notes", post_};
 };
 

@@ -2,42 +2,36 @@
 
 namespace gavel::daemon {
 
-void GuestBook::on_noted(std::uint16_t member) {
-    unwritten_[member] = ++notes_;
-    write();
+// A later Hello of the same start may tell of more writes.
+bool GuestBook::has(std::uint16_t member, const proto::Acquaintance& start) const {
+    const auto found = starts_.find(member);
+    return found != starts_.end() && writing_ != member &&
+           found->second.incarnation == start.incarnation && found->second.boot == start.boot &&
+           found->second.run == start.run;
 }
 
-void GuestBook::await(std::uint16_t member, Time now, std::function<void(Note)> then) {
-    guests_.push_back({member, now, std::move(then)});
-    write();  // The last write may have found no room.
-}
-
-void GuestBook::write() {
-    if (writes_through_ || unwritten_.empty()) return;
-    writes_through_ = notes_;
-    write_();
+void GuestBook::await(std::uint16_t member, const proto::Acquaintance& start, Time now,
+                      std::function<void(Word)> then) {
+    guests_.push_back({now, std::move(then)});
+    if (writing_) return;
+    writing_ = member;
+    writing_since_ = now;
+    starts_[member] = start;
+    write_(member, start);
 }
 
 void GuestBook::on_written(bool found_room) {
-    const auto through = std::exchange(writes_through_, std::nullopt);
-    if (!found_room) return tell(Note::without_room, [](const Guest&) { return true; });
-    std::erase_if(unwritten_, [&](const auto& one) { return one.second <= through; });
-    tell(Note::durable, [this](const Guest& guest) { return is_durable(guest.member); });
-    write();
+    if (writing_ && !found_room) forget(*writing_);
+    writing_.reset();
+    for (const Guest& guest : std::exchange(guests_, {}))
+        guest.then(found_room ? Word::look_again : Word::no_room);
 }
 
 void GuestBook::tick(Time now) {
-    tell(Note::late, [now](const Guest& guest) { return now - guest.since >= patience; });
-}
-
-// A guest that is told may note more, or wait again.
-void GuestBook::tell(Note note, const std::function<bool(const Guest&)>& is_meant) {
-    for (Guest& guest : std::exchange(guests_, {})) {
-        if (is_meant(guest)) {
-            guest.then(note);
-        } else {
-            guests_.push_back(std::move(guest));
-        }
+    while (!guests_.empty() && now - guests_.front().since >= patience) {
+        const Guest guest = std::move(guests_.front());
+        guests_.erase(guests_.begin());
+        guest.then(Word::too_late);
     }
 }
 

@@ -8,43 +8,46 @@
 #include <utility>
 #include <vector>
 
+#include "proto/acquaintance.h"
+
 namespace gavel::daemon {
 
-// A member is let in only once the note of its start is durable. This keeps track of those notes,
-// and of the handshakes that wait for them, so that the core thread need not. Pure.
+// Another member's start is written to the disk before it is admitted. This keeps track of those
+// writes, and of the handshakes that wait for them, so that the core thread need not. Pure.
 class GuestBook {
 public:
     using Time = std::chrono::steady_clock::time_point;
-    enum class Note : std::uint8_t { durable, without_room, late };
+    // Begins a write. on_written() follows later.
+    using Write = std::function<void(std::uint16_t member, const proto::Acquaintance&)>;
+    enum class Word : std::uint8_t { look_again, no_room, too_late };
     // Less than a handshake may take, so that the other side hears the reason.
     static constexpr std::chrono::seconds patience{1};
 
-    // `write` begins to make all notes so far durable. on_written() follows later.
-    explicit GuestBook(std::function<void()> write) : write_(std::move(write)) {}
+    explicit GuestBook(Write write) : write_(std::move(write)) {}
 
-    void on_noted(std::uint16_t member);
+    bool has(std::uint16_t member, const proto::Acquaintance& start) const;
+    // `then` is called once, and not within this call.
+    void await(std::uint16_t member, const proto::Acquaintance& start, Time now,
+               std::function<void(Word)> then);
     void on_written(bool found_room);
+    // Something else is noted of that member, and may take the place of its start on the disk.
+    void forget(std::uint16_t member) { starts_.erase(member); }
     void tick(Time now);
 
-    bool is_durable(std::uint16_t member) const { return !unwritten_.contains(member); }
-    // For a note that is not durable. `then` is called once, and not within this call.
-    void await(std::uint16_t member, Time now, std::function<void(Note)> then);
+    bool is_writing() const { return writing_.has_value(); }
+    bool is_late(Time now) const { return writing_ && now - writing_since_ >= patience; }
 
 private:
     struct Guest {
-        std::uint16_t member{};
         Time since{};
-        std::function<void(Note)> then{};
+        std::function<void(Word)> then{};
     };
 
-    void write();
-    void tell(Note note, const std::function<bool(const Guest&)>& is_meant);
-
-    std::function<void()> write_;
-    std::uint64_t notes_ = 0;
-    std::optional<std::uint64_t> writes_through_;       // None: no write is under way.
-    std::map<std::uint16_t, std::uint64_t> unwritten_;  // The number of each one's latest note.
-    std::vector<Guest> guests_;
+    Write write_;
+    std::map<std::uint16_t, proto::Acquaintance> starts_;  // Durable, but for that of `writing_`.
+    std::optional<std::uint16_t> writing_;
+    Time writing_since_{};
+    std::vector<Guest> guests_;  // The earliest first.
 };
 
 }  // namespace gavel::daemon

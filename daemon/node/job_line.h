@@ -21,8 +21,8 @@ public:
     void run(std::function<void()> job, std::function<void()> done);
 
     bool is_idle() const { return !is_busy_ && waiting_.empty(); }
-    bool has_a_job_older_than(std::chrono::seconds age) const {
-        return is_busy_ && std::chrono::steady_clock::now() - began_at_ >= age;
+    bool is_at_a_job_since(std::chrono::steady_clock::time_point time) const {
+        return is_busy_ && began_at_ <= time;
     }
 
 private:

@@ -166,8 +166,10 @@ private:
     proto::Hello hello() const;
     void make_peers();
     std::optional<proto::Refusal> admit(const proto::Hello& hello);
-    bool puts_off(std::uint16_t member, Peers::Verdict then);
-    void write_guests();
+    std::optional<proto::Acquaintance> unwritten_start_in(const proto::Hello& hello) const;
+    bool puts_off(const proto::Hello& hello, Peers::Verdict then);
+    void write_start(std::uint16_t member, const proto::Acquaintance& start);
+    void note_other(std::uint16_t member, const proto::Acquaintance& known);
     bool left_before_it_joined(std::uint16_t member) const;
     void on_connected(const proto::Hello& hello);
     void on_down(paxos::MemberId member, bool refused);
@@ -254,7 +256,7 @@ private:
     std::vector<WaitingBackup> waiting_backups_{};
     std::vector<std::weak_ptr<BackupWriter>> open_backups_{};
     core::Acquaintances others_;
-    GuestBook guests_{[this] { write_guests(); }};
+    GuestBook guests_{std::bind_front(&Impl::write_start, this)};
     Conditions conditions_{};
     boost::asio::steady_timer timer_;
 

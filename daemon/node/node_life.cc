@@ -105,11 +105,7 @@ Node::Impl::Impl(Options options, persistence::LogStore log, persistence::StateS
                        peers_->flush();
                        return queued;
                    }}),
-      others_(disk_.log().acquaintances(),
-              [this](std::uint16_t member, const proto::Acquaintance& acquaintance) {
-                  disk_.log().note(member, acquaintance);
-                  guests_.on_noted(member);
-              }),
+      others_(disk_.log().acquaintances(), std::bind_front(&Impl::note_other, this)),
       timer_(io_) {
     undecodable_ = undecodable_in(durable_);
     disk_.released = [this](std::vector<core::Outgoing> messages) { release(std::move(messages)); };
@@ -386,7 +382,6 @@ void Node::Impl::finish() {
 
 // A crash would lose them, too. So they may find no room.
 void Node::Impl::keep_last_notes() {
-    disk_.allow_waiting(true);  // Else even a try ends the process.
     // A move may follow, and what was heard last is what it needs.
     if (!cannot_write() && book_.text() != kept_addresses_)
         disk_.log().try_to_keep_addresses(book_.text());
@@ -423,12 +418,12 @@ void Node::Impl::retire(const std::string& reason) {
 
 // A state that is not that of the others is not served from, now or later.
 void Node::Impl::end_diverged(paxos::Slot slot) {
-    disk_.log().condemn(slot);
-    persistence::end_soon();  // Though the line may find no reader.
     log::error(
         "the state is not that of the other members: this member ends and must not "
         "start again",
         {{"slot", slot.number}});
+    disk_.log().condemn(slot);  // Behind the line, for the disk may stall.
+    persistence::end_soon();    // Though the line may find no reader.
     log::stop();
     std::_Exit(persistence::storage_exit_code);
 }
@@ -449,14 +444,14 @@ void Node::Impl::end_undecodable(std::set<paxos::Slot> slots) {
 
 // Neither is a memory relied upon that is older than what others were told.
 void Node::Impl::end_set_back(const proto::Farewell& farewell) {
-    disk_.log().quarantine();
-    persistence::end_soon();
     log::error(
         "the data directory was set back in time: this member ends and must not start again; "
         "remove it and let it join anew, with an empty directory",
         {{"member", identity_.member},
          {"told_by", farewell.hello.member},
          {"reason", farewell.reason}});
+    disk_.log().quarantine();
+    persistence::end_soon();
     log::stop();
     std::_Exit(persistence::storage_exit_code);
 }

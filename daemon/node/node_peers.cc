@@ -72,8 +72,7 @@ void Node::Impl::make_peers() {
         std::min<std::uint64_t>(options_.protocol.election_timeout_ms / 5, 1'000));
     Peers::Callbacks callbacks{
         .admit = [this](const proto::Hello& hello) { return admit(hello); },
-        .puts_off = [this](std::uint16_t member,
-                           Peers::Verdict then) { return puts_off(member, std::move(then)); },
+        .puts_off = std::bind_front(&Impl::puts_off, this),
         .on_connected = [this](paxos::MemberId, const proto::Hello& hello) { on_connected(hello); },
         .on_message = [this](paxos::MemberId from,
                              proto::PeerMessage&& message) { receive(from, std::move(message)); },
@@ -99,39 +98,60 @@ std::optional<proto::Refusal> Node::Impl::admit(const proto::Hello& hello) {
     if (left_before_it_joined(hello.member)) {
         return proto::Refusal{"it was no member when this one joined"};
     }
+    // Until the welcome, the earlier run stays the known one. It may still vote, and a copy of its
+    // directory would lack those votes.
+    if (unwritten_start_in(hello)) return std::nullopt;
     const bool dismissed = core_ && core_->is_dismissed(hello.member);
-    auto refusal = core::admit(hello, globals(), dismissed, others_);
-    if (refusal || !guests_.is_durable(hello.member)) return refusal;
+    if (auto refusal = core::admit(hello, globals(), dismissed, others_)) return refusal;
     note_address(hello);
     if (core_ && hello.member < globals().next_member)
         core_->met({hello.member}, hello.incarnation);
     return std::nullopt;
 }
 
-bool Node::Impl::puts_off(std::uint16_t member, Peers::Verdict then) {
-    if (guests_.is_durable(member)) return false;
-    guests_.await(member, Clock::now(), [this, then = std::move(then)](GuestBook::Note note) {
-        if (note == GuestBook::Note::durable) return then(std::nullopt);
+std::optional<proto::Acquaintance> Node::Impl::unwritten_start_in(const proto::Hello& hello) const {
+    const bool dismissed = core_ && core_->is_dismissed(hello.member);
+    const auto start = core::new_start_in(hello, globals(), dismissed, others_);
+    return start && !guests_.has(hello.member, *start) ? start : std::nullopt;
+}
+
+bool Node::Impl::puts_off(const proto::Hello& hello, Peers::Verdict then) {
+    using Word = GuestBook::Word;
+    const auto start = unwritten_start_in(hello);
+    if (!start) return false;
+    guests_.await(hello.member, *start, Clock::now(), [this, then = std::move(then)](Word word) {
+        if (word == Word::look_again) return then(std::nullopt);
         const char* cause =
-            note == GuestBook::Note::late ? " waits for its disk" : " has no room on its volume";
+            word == Word::too_late ? " waits for its disk" : " has no room on its volume";
         then(proto::Refusal{"member " + std::to_string(identity_.member) + cause +
-                            " to note its start"});
+                            Peers::refused_for_a_note});
     });
     return true;
 }
 
-void Node::Impl::write_guests() {
-    disk_.write_note(&persistence::LogStore::try_to_keep_notes, [this](bool found_room) {
-        full_until_ = Clock::now() + std::chrono::seconds(found_room ? 0 : 5);
-        guests_.on_written(found_room);
-    });
+void Node::Impl::write_start(std::uint16_t member, const proto::Acquaintance& start) {
+    disk_.write_note(
+        [member, start](persistence::LogStore& log) { return log.try_to_remember(member, start); },
+        [this](bool found_room) {
+            full_until_ = Clock::now() + std::chrono::seconds(found_room ? 0 : 5);
+            guests_.on_written(found_room);
+        });
+}
+
+// Durable with the next write to the log's tables, which each promise is.
+void Node::Impl::note_other(std::uint16_t member, const proto::Acquaintance& known) {
+    disk_.log().note(member, known);
+    guests_.forget(member);
 }
 
 // The other one has admitted this member, durably, before it answered.
 void Node::Impl::on_connected(const proto::Hello& hello) {
     log::info("connected to member", {{"member", hello.member}, {"boot", hello.boot}});
     conditions_.tell_soon();
-    others_.on_mutual(hello);  // Durable with a founder's first promise, if not before.
+    const bool was_mutual = others_.is_mutual(hello.member);
+    others_.on_mutual(hello);
+    if (others_.is_mutual(hello.member) && !was_mutual)
+        disk_.write_note(&persistence::LogStore::try_to_keep_notes, [](bool) {});
     if (has_proved(hello)) book_.on_reached(hello.member, peers_->reached_at({hello.member}));
     tend_at_ = {};
     if (core_) {
@@ -261,11 +281,11 @@ void Node::Impl::tend_wires() {
 }
 
 void Node::Impl::note_others() {
-    if (installing_ || Clock::now() - noted_at_ < note_interval) return;
+    if (installing_ || guests_.is_writing() || Clock::now() - noted_at_ < note_interval) return;
     noted_at_ = Clock::now();
     bool any = false;
     others_.note_writes([&](std::uint16_t member, const proto::Acquaintance& known) {
-        disk_.log().note(member, known);
+        note_other(member, known);
         any = true;
     });
     if (any) disk_.keep_notes();

@@ -140,7 +140,7 @@ void DialledPeer::on_frame(const Frame& frame) {
             if (!retired_ || frame.payload != Handshake::dialled_itself)
                 handshake_.complain(who(), "refused by a member",
                                     handshake_.explain(frame.payload));
-            return on_broken("refused", true);
+            return on_broken("refused: " + std::string(frame.payload), true);
         case FrameKind::hello:
             if (!connection_->has_said_hello) return on_hello(frame);
             return refuse({"a second hello"});
@@ -197,7 +197,8 @@ void DialledPeer::on_broken(const std::string& why, bool was_refused) {
     if (connection_) std::exchange(connection_, nullptr)->close();
     queue_.clear();
     under_way_ = {};
-    if (!was_up && is_with_tls_ && options_.tls.allows_plain) {
+    if (!was_up && is_with_tls_ && options_.tls.allows_plain &&
+        !why.ends_with(Peers::refused_for_a_note)) {
         falls_back_ = true;
         return dial();
     }

@@ -77,7 +77,7 @@ void Handshake::judge(const proto::Hello& hello, const std::shared_ptr<Connectio
     };
     from->has_said_hello = true;
     const auto refusal = refuse(hello, *from);
-    if (refusal || !puts_off_(hello.member, again)) then(refusal);
+    if (refusal || !puts_off_(hello, again)) then(refusal);
 }
 
 std::string Handshake::explain(std::string_view refusal) const {

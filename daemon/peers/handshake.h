@@ -17,7 +17,7 @@ namespace gavel::daemon {
 class Handshake {
 public:
     using Admit = std::function<std::optional<proto::Refusal>(const proto::Hello&)>;
-    using PutsOff = std::function<bool(std::uint16_t, Peers::Verdict)>;
+    using PutsOff = std::function<bool(const proto::Hello&, Peers::Verdict)>;
     using Recorded = std::function<RecordedNames(paxos::MemberId)>;
 
     Handshake(proto::Hello self, std::function<std::uint64_t()> writes, Admit admit,

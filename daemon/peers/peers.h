@@ -65,15 +65,17 @@ public:
     };
 
     using Verdict = std::function<void(const std::optional<proto::Refusal>&)>;
+    // The end of a refusal that says nothing against the connection.
+    static constexpr const char* refused_for_a_note = " to note its start";
 
     struct Callbacks {
         // Whether it is a member, and the one that it says. Cluster, format level and alpha were
         // found right. Called for both directions.
         std::function<std::optional<proto::Refusal>(const proto::Hello&)> admit{};
-        // True: one that was admitted has to wait, and the verdict follows later. Unless that is a
-        // refusal, its Hello is judged anew.
-        std::function<bool(std::uint16_t member, Verdict)> puts_off =
-            [](std::uint16_t, const Verdict&) { return false; };
+        // True: one that `admit` did not refuse has to wait, and the verdict follows later. Unless
+        // that is a refusal, its Hello is judged anew.
+        std::function<bool(const proto::Hello&, Verdict)> puts_off =
+            [](const proto::Hello&, const Verdict&) { return false; };
         // From now on messages to it leave.
         std::function<void(paxos::MemberId, const proto::Hello&)> on_connected{};
         std::function<void(paxos::MemberId, proto::PeerMessage&&)> on_message{};

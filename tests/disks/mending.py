@@ -97,6 +97,21 @@ def test_a_stop_without_room_for_the_mend_tells_of_the_damage(run: Run) -> None:
         assert member.stop() == 0 and 'the stored state stays damaged' in member.log()
 
 
+def test_a_member_with_a_damaged_file_answers_while_its_reserve_stalls(run: Run) -> None:
+    with Cluster(run, 1, seam=True, volume_mib=160) as cluster:
+        member, = cluster.members
+        start_without_room_for_a_mend(cluster)
+        damage_the_front(member.row_files()[-1])
+        assert not member.ask('GET', '/v1/backup').ok
+        member.seam.arm(1, 'stall-alone', 'reserve:root%data%state%reserve')
+
+        filler = member.volume / 'filler'
+        os.truncate(filler, filler.stat().st_size - 4 * MIB)
+
+        await_that('the reserve stalls', member.seam.fired)
+        assert all(member.ask('GET', '/v1/config/k0').ok for _ in range(100))  # For many ticks.
+
+
 def test_a_damaged_file_raises_an_alarm_until_there_is_room_to_write_it_anew(run: Run) -> None:
     with Cluster(run, 1, volume_mib=160) as cluster:
         member, = cluster.members

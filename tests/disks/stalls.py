@@ -1,10 +1,15 @@
 """A member's disk stalls at a write that is no vote. The member goes on answering."""
+import shutil
+import signal
+
 from asking import await_that
+from damage import gives_a_backup
 from files import await_files
 from parts import Run
-from rig import Cluster, Member
+from rig import MIB, Cluster, Member
 
 STALLS = 'the disk has not finished a write'
+TABLES = 'sync:root%data%log%data.mdb'
 
 
 def leader_first(cluster: Cluster) -> list[Member]:
@@ -19,7 +24,7 @@ def leader_first(cluster: Cluster) -> list[Member]:
 def restart_beside_a_stall(restarted: Member, stalled: Member) -> None:
     """Only the tables of the log stall. The journal still takes votes."""
     restarted.kill()
-    stalled.seam.arm(1, 'stall-alone', 'sync:root%data%log%data.mdb')
+    stalled.seam.arm(1, 'stall-alone', TABLES)
     restarted.start()
     await_that('its start is not noted', lambda: 'waits for its disk' in restarted.log())
 
@@ -38,17 +43,87 @@ def test_a_follower_serves_while_it_notes_the_start_of_another(run: Run) -> None
         cluster.expect_whole()
 
 
-def test_a_leader_that_cannot_note_a_start_serves_and_then_hands_over(run: Run) -> None:
+def test_a_leader_that_cannot_note_a_start_hands_over(run: Run) -> None:
     with Cluster(run, seam=True) as cluster:
         stalled, _, restarted = leader_first(cluster)
 
         restart_beside_a_stall(restarted, stalled)
 
-        cluster.write('meanwhile', through=stalled)
+        cluster.write('meanwhile', through=restarted)
+        assert not stalled.has_alarm(STALLS), 'it has led until the alarm'
         await_that('it tells of the stall', lambda: stalled.has_alarm(STALLS))
-        assert restarted.serves() and cluster.leader() is not stalled
         stalled.seam.disarm()
         cluster.expect_whole()
+
+
+def copy_of(original: Member, cluster: Cluster) -> Member:
+    """Nobody has heard of more than the copy holds. The original is left paused."""
+    copy = cluster.make_member()
+    copy.name, copy.environment = original.name, {}
+    copy.options = [*original.options, f'--peer-advertise=127.0.0.1:{copy.peer_port}']
+    original.send(signal.SIGSTOP)
+    shutil.copytree(original.directory, copy.directory)
+    return copy
+
+
+def test_a_copy_that_waits_for_its_note_is_judged_by_the_later_votes_of_the_original(run: Run) -> None:
+    # The original has to lead after its pause, for nobody could promise.
+    with Cluster(run, options=['--election-timeout=20s'], seam=True) as cluster:
+        original, stalled, away = leader_first(cluster)
+        away.kill()
+        copy = copy_of(original, cluster)
+        stalled.seam.arm(1, 'stall-alone', TABLES)
+        copy.start()
+        await_that('it waits', lambda: 'waits for its disk' in copy.log())
+        original.send(signal.SIGCONT)
+        enough = original.metric('gavel_commits_total') + 3
+        await_that('the original has voted', lambda: cluster.put('k', through=original).ok
+                   and original.metric('gavel_commits_total') >= enough)
+
+        stalled.seam.disarm()
+
+        assert copy.wait() == 70 and 'set back in time' in copy.log()
+
+
+def test_a_copy_whose_note_found_no_room_does_not_count_against_the_original(run: Run) -> None:
+    with Cluster(run, seam=True) as cluster:
+        full, away, original = leader_first(cluster)
+        away.kill()
+        copy = copy_of(original, cluster)
+        original.kill()
+        full.seam.set_full(True)
+        copy.start()
+        await_that('it is refused', lambda: 'no room on its volume' in copy.log())
+        copy.kill()
+
+        original.start()
+
+        await_that('it is refused, too',
+                   lambda: 'no room on its volume' in original.log() or not original.runs())
+        full.seam.set_full(False)
+        assert original.serves()
+
+
+def test_nobody_counts_on_a_member_whose_tables_stall(run: Run) -> None:
+    with Cluster(run, seam=True) as cluster:
+        leader, stalled, _ = leader_first(cluster)
+        stalled.seam.arm(1, 'stall-alone', TABLES)
+
+        cluster.write('k', through=leader)
+
+        await_that('all know', lambda: stalled.has_alarm(STALLS) and leader.has_alarm('cannot write'))
+        stalled.seam.disarm()
+        await_that('it is over', lambda: not leader.has_alarm('cannot write'))
+
+
+def test_a_reservation_that_stalls_holds_up_no_backup(run: Run) -> None:
+    with Cluster(run, 1, seam=True) as cluster:
+        member, = leader_first(cluster)
+        member.seam.arm(1, 'stall-alone', 'reserve:root%data%log')
+
+        await_that('it stalls', lambda: cluster.put('k', MIB).ok and member.seam.fired())
+
+        assert gives_a_backup(run, member, '--stale')
 
 
 def test_a_removed_member_answers_while_it_notes_its_removal(run: Run) -> None:

@@ -7,69 +7,72 @@ namespace {
 
 class Guests : public testing::Test {
 protected:
-    using Note = GuestBook::Note;
-    using Told = std::vector<std::pair<int, Note>>;
+    using Word = GuestBook::Word;
+    static constexpr proto::Acquaintance start{.incarnation = 5, .boot = 2, .run = 7};
 
     void arrive(std::uint16_t member) {
-        book.await(member, {}, [this, member](Note note) { told.emplace_back(member, note); });
-    }
-    void start(std::uint16_t member) {
-        book.on_noted(member);
-        arrive(member);
+        book.await(member, start, {}, [this](Word word) { told.push_back(word); });
     }
 
-    int writes = 0;
-    Told told;
-    GuestBook book{[this] { ++writes; }};
+    std::vector<int> written;
+    std::vector<Word> told;
+    GuestBook book{[this](std::uint16_t member, const auto&) { written.push_back(member); }};
 };
 
-TEST_F(Guests, AreNotLetInByAWriteThatBeganBeforeTheirNote) {
-    start(1);
-    start(2);
-    start(3);
-    EXPECT_EQ(writes, 1);
+TEST_F(Guests, AreWrittenOneAtATime) {
+    arrive(1);
+    arrive(2);
+    EXPECT_FALSE(book.has(1, start));
 
     book.on_written(true);
-    EXPECT_EQ(told, (Told{{1, Note::durable}}));
 
-    book.on_written(true);
-    EXPECT_EQ(told, (Told{{1, Note::durable}, {2, Note::durable}, {3, Note::durable}}));
-    EXPECT_EQ(writes, 2);
+    EXPECT_EQ(written, std::vector{1});
+    EXPECT_EQ(told, std::vector(2, Word::look_again));
+    EXPECT_TRUE(book.has(1, start));
+    EXPECT_FALSE(book.has(2, start));
 }
 
-TEST_F(Guests, WaitForTheNoteOfTheirLatestStart) {
-    start(1);
-    start(1);
-
+TEST_F(Guests, AreKnownByTheirStartAlone) {
+    arrive(1);
     book.on_written(true);
 
-    EXPECT_FALSE(book.is_durable(1));
-    EXPECT_EQ(told, Told{});
+    EXPECT_TRUE(book.has(1, {.incarnation = 5, .boot = 2, .run = 7, .writes = 9}));
+    EXPECT_FALSE(book.has(1, {.incarnation = 6, .boot = 2, .run = 7}));
+    EXPECT_FALSE(book.has(1, {.incarnation = 5, .boot = 3, .run = 7}));
+    EXPECT_FALSE(book.has(1, {.incarnation = 5, .boot = 2, .run = 8}));
 }
 
-TEST_F(Guests, AreTurnedAwayWithoutRoomAndTryAgainThemselves) {
-    start(1);
+TEST_F(Guests, GainNothingFromAWriteThatAnotherNoteMayReplace) {
+    arrive(1);
+
+    book.forget(1);
+    book.on_written(true);
+
+    EXPECT_FALSE(book.has(1, start));
+}
+
+TEST_F(Guests, AreTurnedAwayWithoutRoom) {
+    arrive(1);
 
     book.on_written(false);
-    EXPECT_FALSE(book.is_durable(1));
-    EXPECT_EQ(writes, 1);
 
-    arrive(1);
-    EXPECT_EQ(writes, 2);
-    book.on_written(true);
-    EXPECT_EQ(told, (Told{{1, Note::without_room}, {1, Note::durable}}));
+    EXPECT_EQ(told, std::vector{Word::no_room});
+    EXPECT_FALSE(book.has(1, start) || book.is_writing());
 }
 
 TEST_F(Guests, HearOnceOfALateWriteWhichStillCounts) {
-    start(1);
+    const GuestBook::Time late(GuestBook::patience);
+    arrive(1);
 
-    book.tick(GuestBook::Time(GuestBook::patience) - std::chrono::milliseconds(1));
-    EXPECT_EQ(told, Told{});
-    book.tick(GuestBook::Time(GuestBook::patience));
+    book.tick(late - std::chrono::milliseconds(1));
+    EXPECT_TRUE(told.empty());
+    book.tick(late);
+    EXPECT_TRUE(book.is_late(late));
     book.on_written(true);
 
-    EXPECT_EQ(told, (Told{{1, Note::late}}));
-    EXPECT_TRUE(book.is_durable(1));
+    EXPECT_EQ(told, std::vector{Word::too_late});
+    EXPECT_TRUE(book.has(1, start));
+    EXPECT_FALSE(book.is_late(late));
 }
 
 }  // namespace

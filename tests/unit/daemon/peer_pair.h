@@ -54,7 +54,7 @@ struct Peer {
                         return refusal;
                     },
                 .puts_off =
-                    [this](std::uint16_t, Peers::Verdict verdict) {
+                    [this](const Hello&, Peers::Verdict verdict) {
                         if (puts_off) put_off.push_back(std::move(verdict));
                         return puts_off;
                     },
