@@ -236,8 +236,8 @@ public:
     void on_volume(VolumeState state);
     // A fetched state stays here meanwhile. To install one ends this core, which can still serve.
     void put_snapshots_off(bool are_put_off) { are_snapshots_put_off_ = are_put_off; }
-    // A quorum of the other voters has said lately that it has room: it can go on without this one.
-    bool others_have_room() const;
+    // A quorum of the other voters has said lately that its volumes are no worse than that.
+    bool others_can_go_on(VolumeState worst = VolumeState::roomy) const;
 
     // As a leader it proposes no more while so many bytes of values are open. What is open must fit
     // into the log, and may all be executed in one turn.

@@ -134,6 +134,8 @@ void Core::on_overload(bool overloaded) {
 
 void Core::on_volume(VolumeState state) {
     if (std::exchange(volume_, state) != state) report_soon();
+    // A successor would wait for this member's promise.
+    if (state == VolumeState::unwritable && !others_can_go_on(VolumeState::short_of_room)) return;
     if (state != VolumeState::roomy) leave_leading();
 }
 

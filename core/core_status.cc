@@ -99,20 +99,18 @@ void Core::on(MemberId from, proto::MemberReport report) {
     if (!lately && !std::ranges::binary_search(everyone, from)) send(from, own_report());
 }
 
-bool Core::others_have_room() const {
+bool Core::others_can_go_on(VolumeState worst) const {
     const auto& membership = replica_.membership();
     const auto& epoch = membership.epoch_of(membership.executed().next());
-    paxos::Votes with_room;
+    paxos::Votes able;
     for (const MemberId voter : epoch.voters) {
         const auto report = reports_.find(voter);
         const bool was_heard = report != reports_.end();
-        if (voter == config_.self ||
-            (was_heard && report->second.plight.volume != VolumeState::roomy))
-            continue;
+        if (voter == config_.self || (was_heard && report->second.plight.volume > worst)) continue;
         const Tick since = was_heard ? report->second.at : started_at_;
-        if (now_ - since <= 3 * report_every_ms) with_room.add(voter);
+        if (now_ - since <= 3 * report_every_ms) able.add(voter);
     }
-    return with_room.is_quorum(epoch);
+    return able.is_quorum(epoch);
 }
 
 bool Core::lacks_majority() const {

@@ -168,12 +168,20 @@ void LogTables::keep_notes() {
     commit_with_notes(transaction);
 }
 
+// An older note goes before the commit, or the next transaction might write it over this one.
 void LogTables::remember(std::uint16_t member, const proto::Acquaintance& acquaintance) {
-    change([&](Transaction& transaction, const MarkTable& marks) {
-        marks.put_acquaintance(transaction, member, acquaintance);
+    decltype(notes_->of_members)::node_type older;
+    try {
+        change([&](Transaction& transaction, const MarkTable& marks) {
+            marks.put_acquaintance(transaction, member, acquaintance);
+            const std::lock_guard guard(notes_->mutex);
+            older = notes_->of_members.extract(member);
+        });
+    } catch (const DiskError&) {
         const std::lock_guard guard(notes_->mutex);
-        notes_->of_members.erase(member);
-    });
+        notes_->of_members.insert(std::move(older));
+        throw;
+    }
 }
 
 void LogTables::note(std::uint16_t member, const proto::Acquaintance& acquaintance) {

@@ -169,6 +169,7 @@ private:
     std::optional<proto::Acquaintance> unwritten_start_in(const proto::Hello& hello) const;
     bool puts_off(const proto::Hello& hello, Peers::Verdict then);
     void write_start(std::uint16_t member, const proto::Acquaintance& start);
+    void take_back(std::uint16_t member, const proto::Acquaintance& start);
     void note_other(std::uint16_t member, const proto::Acquaintance& known);
     bool left_before_it_joined(std::uint16_t member) const;
     void on_connected(const proto::Hello& hello);

@@ -132,10 +132,21 @@ bool Node::Impl::puts_off(const proto::Hello& hello, Peers::Verdict then) {
 void Node::Impl::write_start(std::uint16_t member, const proto::Acquaintance& start) {
     disk_.write_note(
         [member, start](persistence::LogStore& log) { return log.try_to_remember(member, start); },
-        [this](bool found_room) {
+        [this, member, start](bool found_room) {
             full_until_ = Clock::now() + std::chrono::seconds(found_room ? 0 : 5);
             guests_.on_written(found_room);
+            if (guests_.has(member, start)) take_back(member, start);
         });
+}
+
+// The start is on the disk, and was not admitted. If the known run has gone on, that start is a
+// copy's. Else it stays for the next try, or a slow disk would admit nobody.
+void Node::Impl::take_back(std::uint16_t member, const proto::Acquaintance& start) {
+    const auto known = others_.known().find(member);
+    if (known == others_.known().end() || known->second.incarnation != start.incarnation) return;
+    if (!peers_->connected({member}) && known->second.writes <= start.writes) return;
+    note_other(member, known->second);
+    disk_.write_note(&persistence::LogStore::try_to_keep_notes, [](bool) {});
 }
 
 // Durable with the next write to the log's tables, which each promise is.

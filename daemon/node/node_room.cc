@@ -170,7 +170,7 @@ void Node::Impl::tell_room() {
     const bool map_is_full = to_be.state_bytes >= state_bytes_allowed();
     // One machine's full volume must not keep everybody from locks: a minority falls behind
     // instead.
-    const bool volumes_are_full = to_be.is_short() && !core_->others_have_room();
+    const bool volumes_are_full = to_be.is_short() && !core_->others_can_go_on();
     // The history alone may fill a small room, and only new changes push it out. Where there is
     // nothing to delete, a refusal would be for ever.
     const bool is_only_history =

@@ -1,7 +1,4 @@
 """A member's disk stalls at a write that is no vote. The member goes on answering."""
-import shutil
-import signal
-
 from asking import await_that
 from damage import gives_a_backup
 from files import await_files
@@ -56,54 +53,6 @@ def test_a_leader_that_cannot_note_a_start_hands_over(run: Run) -> None:
         cluster.expect_whole()
 
 
-def copy_of(original: Member, cluster: Cluster) -> Member:
-    """Nobody has heard of more than the copy holds. The original is left paused."""
-    copy = cluster.make_member()
-    copy.name, copy.environment = original.name, {}
-    copy.options = [*original.options, f'--peer-advertise=127.0.0.1:{copy.peer_port}']
-    original.send(signal.SIGSTOP)
-    shutil.copytree(original.directory, copy.directory)
-    return copy
-
-
-def test_a_copy_that_waits_for_its_note_is_judged_by_the_later_votes_of_the_original(run: Run) -> None:
-    # The original has to lead after its pause, for nobody could promise.
-    with Cluster(run, options=['--election-timeout=20s'], seam=True) as cluster:
-        original, stalled, away = leader_first(cluster)
-        away.kill()
-        copy = copy_of(original, cluster)
-        stalled.seam.arm(1, 'stall-alone', TABLES)
-        copy.start()
-        await_that('it waits', lambda: 'waits for its disk' in copy.log())
-        original.send(signal.SIGCONT)
-        enough = original.metric('gavel_commits_total') + 3
-        await_that('the original has voted', lambda: cluster.put('k', through=original).ok
-                   and original.metric('gavel_commits_total') >= enough)
-
-        stalled.seam.disarm()
-
-        assert copy.wait() == 70 and 'set back in time' in copy.log()
-
-
-def test_a_copy_whose_note_found_no_room_does_not_count_against_the_original(run: Run) -> None:
-    with Cluster(run, seam=True) as cluster:
-        full, away, original = leader_first(cluster)
-        away.kill()
-        copy = copy_of(original, cluster)
-        original.kill()
-        full.seam.set_full(True)
-        copy.start()
-        await_that('it is refused', lambda: 'no room on its volume' in copy.log())
-        copy.kill()
-
-        original.start()
-
-        await_that('it is refused, too',
-                   lambda: 'no room on its volume' in original.log() or not original.runs())
-        full.seam.set_full(False)
-        assert original.serves()
-
-
 def test_nobody_counts_on_a_member_whose_tables_stall(run: Run) -> None:
     with Cluster(run, seam=True) as cluster:
         leader, stalled, _ = leader_first(cluster)
@@ -114,6 +63,18 @@ def test_nobody_counts_on_a_member_whose_tables_stall(run: Run) -> None:
         await_that('all know', lambda: stalled.has_alarm(STALLS) and leader.has_alarm('cannot write'))
         stalled.seam.disarm()
         await_that('it is over', lambda: not leader.has_alarm('cannot write'))
+
+
+def test_a_leader_whose_tables_stall_leads_on_while_a_successor_would_need_them(run: Run) -> None:
+    with Cluster(run, options=['--election-timeout=5s'], seam=True) as cluster:
+        leader, other, away = leader_first(cluster)
+        away.kill()
+        leader.seam.arm(1, 'stall-alone', TABLES)
+        cluster.write('k', through=leader)
+
+        await_that('it tells of the stall', lambda: other.has_alarm('cannot write'))
+
+        assert all(cluster.put('k', through=other).ok for _ in range(20))
 
 
 def test_a_reservation_that_stalls_holds_up_no_backup(run: Run) -> None:

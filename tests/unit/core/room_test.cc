@@ -164,20 +164,20 @@ TEST(Room, OfTheOthersIsThatOfAQuorumThatWasHeardLately) {
     CoreCluster cluster(3);
     cluster.leader();
     cluster.run_for(4'000);
-    EXPECT_TRUE(cluster.core(1).others_have_room());
+    EXPECT_TRUE(cluster.core(1).others_can_go_on());
 
     cluster.core(2).on_overload(true);
     cluster.run_for(1'500);
-    EXPECT_TRUE(cluster.core(1).others_have_room()) << "a busy disk is no full one";
+    EXPECT_TRUE(cluster.core(1).others_can_go_on()) << "a busy disk is no full one";
 
     cluster.core(2).on_volume(VolumeState::short_of_room);
     cluster.run_for(10);
-    EXPECT_FALSE(cluster.core(1).others_have_room());
-    EXPECT_TRUE(cluster.core(2).others_have_room());
+    EXPECT_FALSE(cluster.core(1).others_can_go_on());
+    EXPECT_TRUE(cluster.core(2).others_can_go_on());
 
     cluster.kill(3);
     cluster.run_for(4'000);
-    EXPECT_FALSE(cluster.core(2).others_have_room());
+    EXPECT_FALSE(cluster.core(2).others_can_go_on());
 }
 
 TEST(Room, BoundsTheBytesThatALeaderHasOpen) {
