@@ -35,7 +35,7 @@ public:
     void tick(Time now);
 
     bool is_writing() const { return writing_.has_value(); }
-    bool is_late(Time now) const { return writing_ && now - writing_since_ >= patience; }
+    bool is_writing_since(Time time) const { return writing_ && writing_since_ <= time; }
 
 private:
     struct Guest {

@@ -63,7 +63,6 @@ void Node::Impl::tick() {
         tell_time();
         // What it proposes itself has to be recorded, too, and the others' votes may suffice.
         core_->on_overload(disk_.is_overloaded());
-        if (guests_.is_late(Clock::now())) core_->leave_leading();  // Somebody cannot follow it.
         turn();
     }
     if (core_) {

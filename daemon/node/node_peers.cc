@@ -119,6 +119,11 @@ bool Node::Impl::puts_off(const proto::Hello& hello, Peers::Verdict then) {
     using Word = GuestBook::Word;
     const auto start = unwritten_start_in(hello);
     if (!start) return false;
+    // That member lives, and could follow another leader.
+    const auto too_long = std::max<Clock::duration>(
+        GuestBook::patience, std::chrono::milliseconds(options_.protocol.election_timeout_ms));
+    if (core_ && (cannot_write() || guests_.is_writing_since(Clock::now() - too_long)))
+        core_->leave_leading();
     guests_.await(hello.member, *start, Clock::now(), [this, then = std::move(then)](Word word) {
         if (word == Word::look_again) return then(std::nullopt);
         const char* cause =
@@ -140,11 +145,11 @@ void Node::Impl::write_start(std::uint16_t member, const proto::Acquaintance& st
 }
 
 // The start is on the disk, and was not admitted. If the known run has gone on, that start is a
-// copy's. Else it stays for the next try, or a slow disk would admit nobody.
+// copy's. Else it stays for this run's next try, or a slow disk would admit nobody.
 void Node::Impl::take_back(std::uint16_t member, const proto::Acquaintance& start) {
     const auto known = others_.known().find(member);
     if (known == others_.known().end() || known->second.incarnation != start.incarnation) return;
-    if (!peers_->connected({member}) && known->second.writes <= start.writes) return;
+    if (!stopping_ && !peers_->connected({member}) && known->second.writes <= start.writes) return;
     note_other(member, known->second);
     disk_.write_note(&persistence::LogStore::try_to_keep_notes, [](bool) {});
 }

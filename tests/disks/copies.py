@@ -60,6 +60,22 @@ def test_a_copy_that_gave_up_on_its_note_does_not_count_against_the_original(run
         assert stalled.serves() and original.runs()
 
 
+def test_a_stop_takes_the_note_of_a_copy_back(run: Run) -> None:
+    with Cluster(run, options=PATIENT, seam=True) as cluster:
+        original, stalled, away = leader_first(cluster)
+        away.kill()
+        start_a_copy_beside_a_stall(original, stalled, cluster).kill()
+        gone = f'member is gone member={stalled.status()["member_id"]}'
+
+        stalled.send(signal.SIGTERM)
+        await_that('it has hung up', lambda: gone in original.log())
+        stalled.seam.disarm()
+
+        assert stalled.wait() == 0
+        stalled.start()
+        assert stalled.serves() and original.runs()
+
+
 def test_a_copy_whose_note_found_no_room_does_not_count_against_the_original(run: Run) -> None:
     with Cluster(run, seam=True) as cluster:
         full, away, original = leader_first(cluster)

@@ -67,12 +67,12 @@ TEST_F(Guests, HearOnceOfALateWriteWhichStillCounts) {
     book.tick(late - std::chrono::milliseconds(1));
     EXPECT_TRUE(told.empty());
     book.tick(late);
-    EXPECT_TRUE(book.is_late(late));
+    EXPECT_TRUE(book.is_writing_since({}));
     book.on_written(true);
 
     EXPECT_EQ(told, std::vector{Word::too_late});
     EXPECT_TRUE(book.has(1, start));
-    EXPECT_FALSE(book.is_late(late));
+    EXPECT_FALSE(book.is_writing_since({}));
 }
 
 }  // namespace
