@@ -29,14 +29,15 @@ def restart_beside_a_stall(restarted: Member, stalled: Member) -> None:
 def test_a_follower_serves_while_it_notes_the_start_of_another(run: Run) -> None:
     with Cluster(run, seam=True) as cluster:
         _, stalled, restarted = leader_first(cluster)
-        welcomes = restarted.log().count('connected to member')
+        welcome = f'connected to member member={stalled.status()["member_id"]}'
+        welcomes = restarted.log().count(welcome)
 
         restart_beside_a_stall(restarted, stalled)
 
         cluster.write('meanwhile', through=stalled)
-        assert restarted.serves() and restarted.log().count('connected to member') == welcomes + 1
+        assert restarted.serves() and restarted.log().count(welcome) == welcomes
         stalled.seam.disarm()
-        await_that('it is let in', lambda: restarted.log().count('connected to member') >= welcomes + 2)
+        await_that('it is let in', lambda: restarted.log().count(welcome) > welcomes)
         cluster.expect_whole()
 
 
