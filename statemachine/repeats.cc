@@ -69,6 +69,21 @@ std::vector<SessionId> sessions_of_puts(const Command& command, const Outcome& f
     return sessions;
 }
 
+// The kept outcome names the last lock that the session holds or waits for. A client that released
+// that one to try again would only cancel its wait.
+Outcome naming_a_held_lock(const Machine& state, const Command& command, Outcome outcome) {
+    auto* refused = std::get_if<LockRefused>(&outcome);
+    const auto* asked = std::get_if<AcquireLocks>(&command);
+    if (refused == nullptr || asked == nullptr || refused->reason != LockRefused::Reason::held ||
+        state.place(refused->lock, asked->session) == 0) {
+        return outcome;
+    }
+    for (const auto& wanted : asked->locks) {
+        if (state.holder(wanted.name, asked->session)) refused->lock = wanted.name;
+    }
+    return outcome;
+}
+
 }  // namespace
 
 std::optional<Outcome> over_since(const Machine& state, const Command& command,
@@ -81,6 +96,8 @@ std::optional<Outcome> over_since(const Machine& state, const Command& command,
 }
 
 Told told(const Machine& state, const Command& command, const Applied& applied) {
+    if (std::holds_alternative<LockRefused>(applied.outcome))
+        return {naming_a_held_lock(state, command, applied.outcome), applied.revision, false};
     if (!applied.repeated) return {applied.outcome, applied.revision, false};
     if (auto over = over_since(state, command, applied.outcome)) {
         return {*std::move(over), state.applied(), true};

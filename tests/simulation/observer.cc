@@ -505,7 +505,14 @@ void Observer::on_answer(MemberId by, const api::Executed& answer) const {
     if (of_a_wait) return;
     if (answer.over) return;  // The client who knows what it was holds that to be true.
     const auto executed = outcomes_.find(answer.revision);
-    expect(executed != outcomes_.end() && executed->second == answer.outcome,
+    Outcome outcome = answer.outcome;
+    // The answer may name another of the locks that were asked for (statemachine/repeats.cc).
+    auto* told = std::get_if<LockRefused>(&outcome);
+    if (told != nullptr && told->reason == LockRefused::Reason::held &&
+        executed != outcomes_.end()) {
+        if (const auto* kept = std::get_if<LockRefused>(&executed->second)) told->lock = kept->lock;
+    }
+    expect(executed != outcomes_.end() && executed->second == outcome,
            "an acknowledged command has the outcome that was told");
 }
 

@@ -400,6 +400,18 @@ TEST_F(SeveralLocksResource, NameWhichOfThemIsInTheWay) {
     EXPECT_EQ(held->json()["detail"], "b is held by session s2");
 }
 
+TEST_F(SeveralLocksResource, NameTheOneThatIsHeldAndNotOneThatIsWaitedFor) {
+    desk.put("/v1/locks/a", s1);
+    desk.put("/v1/locks/b", s2);
+    desk.post("/v1/locks", R"({"session":"s1","locks":[{"name":"b"},{"name":"c"}],"wait":"9s"})");
+
+    const auto refused =
+        desk.post("/v1/locks", R"({"session":"s1","locks":[{"name":"a"},{"name":"b"}]})");
+
+    EXPECT_EQ(refused->code(), "already-held");
+    EXPECT_EQ(refused->json()["lock"], "a");
+}
+
 TEST_F(SeveralLocksResource, AreRefusedWhenSomeAreHeldOrWaitedForAlready) {
     desk.put("/v1/locks/a", s1);
     EXPECT_EQ(desk.post("/v1/locks", both)->code(), "already-held");
