@@ -38,6 +38,10 @@ bool is_alarm_of_damaged_log(const std::string& alarm) {
     return alarm.starts_with("the log's entry of slot");
 }
 
+bool is_alarm_of_damaged_state(const std::string& alarm) {
+    return alarm.starts_with("the state's file");
+}
+
 bool is_alarm_of_plain(const std::string& alarm) {
     return alarm.starts_with("--tls is prefer") || alarm.starts_with("--peer-tls is prefer");
 }
@@ -54,7 +58,7 @@ std::string advice_on_alarm(const std::string& alarm) {
         return "Do not stop it yet: it may have the last copy. If no other member is whole, run "
                "gavel backup --stale at its endpoint. Then replace it.";
     }
-    if (alarm.starts_with("the state's file")) {
+    if (is_alarm_of_damaged_state(alarm)) {
         return "Do not stop it while this alarm stands. Its volume needs room for the state once "
                "more. Look at its disk.";
     }

@@ -14,8 +14,9 @@ bool is_alarm_of_own_disk(const std::string& alarm);
 bool is_alarm_of_disk(const std::string& alarm, std::uint64_t of_member);
 // The member that tells it talks to nobody meanwhile.
 bool is_alarm_of_installing(const std::string& alarm);
-bool is_alarm_of_catching_up(const std::string& alarm);  // Of the member that tells it.
-bool is_alarm_of_damaged_log(const std::string& alarm);  // Likewise.
+bool is_alarm_of_catching_up(const std::string& alarm);    // Of the member that tells it.
+bool is_alarm_of_damaged_log(const std::string& alarm);    // Likewise.
+bool is_alarm_of_damaged_state(const std::string& alarm);  // Likewise.
 // It tells of a step on the way to TLS, which `gavel doctor` explains.
 bool is_alarm_of_plain(const std::string& alarm);
 

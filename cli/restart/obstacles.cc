@@ -46,6 +46,9 @@ std::vector<std::string> obstacles_to_stop(const Asked& view, std::uint64_t stop
     if (view.status.ready && view.status.id != stopping &&
         std::ranges::any_of(view.status.alarms, doctor::is_alarm_of_own_disk))
         found.push_back(view.status.name + " cannot write to its disk");
+    if (view.status.id == stopping &&
+        std::ranges::any_of(view.status.alarms, doctor::is_alarm_of_damaged_state))
+        found.push_back(view.status.name + " has a damaged file, and might not start again");
     if (view.has_pending) found.emplace_back("the members are changing");
     return found;
 }

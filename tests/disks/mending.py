@@ -1,6 +1,7 @@
 """A running member finds a file of rows damaged, and writes its state anew from memory."""
 import contextlib
 import os
+import subprocess
 from pathlib import Path
 
 from asking import await_that
@@ -94,6 +95,9 @@ def test_a_stop_without_room_for_the_mend_tells_of_the_damage(run: Run) -> None:
         damage_the_front(member.row_files()[-1])
         assert not member.ask('GET', '/v1/backup').ok
 
+        asked = subprocess.run([run.programs / 'gavel', f'--endpoint=http://127.0.0.1:{member.port}',
+                                'member', 'can-stop'], capture_output=True, text=True)
+        assert 'has a damaged file' in asked.stdout + asked.stderr
         assert member.stop() == 0 and 'the stored state stays damaged' in member.log()
 
 
