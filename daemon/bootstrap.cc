@@ -199,7 +199,7 @@ std::string without_wildcard(const std::string& client_url, const Address& peer_
 }
 
 Result<Address, ConfigError> own_peer_address(const Options& options) {
-    const auto listed = options.peer_addresses.find(options.name.value_or(""));
+    const auto listed = options.peer_addresses.find(name_to_join_by(options).value_or(""));
     if (!options.peer_advertise && is_wildcard(options.peer_listen) &&
         listed != options.peer_addresses.end())
         return listed->second;
@@ -263,11 +263,11 @@ std::optional<std::string> contradiction(const Options& options,
     if (options.name && *options.name != kept.name) {
         return made_with("name", kept.name, *options.name);
     }
-    if (options.alpha && *options.alpha != kept.alpha) {
-        return made_with("alpha", std::to_string(kept.alpha), std::to_string(*options.alpha));
-    }
     // Whoever has joined never used the list, and its cluster may have been recovered since.
     const bool has_joined = !options.join.empty() && !kept.contacts.empty();
+    if (options.alpha && *options.alpha != kept.alpha && !has_joined) {
+        return made_with("alpha", std::to_string(kept.alpha), std::to_string(*options.alpha));
+    }
     if (options.initial_cluster && !has_joined) {
         const auto given = initial_members(options);
         if (!given) return given.error().what;

@@ -15,6 +15,7 @@
 #include "net/names.h"
 #include "persistence/folder.h"
 #include "persistence/glance.h"
+#include "tls/token.h"
 
 namespace gavel::daemon {
 namespace {
@@ -27,6 +28,14 @@ StorageError refusal_of_half_joined(const Options& options) {
                     ": a start of this member that was to join a cluster was cut short or refused; "
                     "give it --join again, or use an empty directory",
             .is_final = true};
+}
+
+// A cluster that is founded without it would be closed, and have no operator.
+std::optional<StorageError> lack_of_first_token(const Options& options) {
+    const std::string& path = options.access.first_token_file;
+    if (path.empty()) return std::nullopt;
+    const auto token = tls::read_token_file("--first-token-file", path);
+    return token ? std::nullopt : std::optional(StorageError{token.error().what});
 }
 
 Result<Newcomer, StorageError> newcomer_for(const Options& options) {
@@ -44,6 +53,7 @@ Result<Newcomer, StorageError> newcomer_for(const Options& options) {
     if (was_joining) return refusal_of_half_joined(options);
     const auto identity = new_identity(options, random_number());
     if (!identity) return StorageError{.what = identity.error().what, .is_final = true};
+    if (auto lack = lack_of_first_token(options)) return *std::move(lack);
     return Newcomer{*identity};
 }
 
@@ -207,6 +217,11 @@ std::optional<StorageError> check_directory(const Options& options) {
         const auto identity = new_identity(options, 0);
         if (!identity && (!joins || is_founder(options)))
             return StorageError{.what = identity.error().what, .is_final = true};
+        // Only the network tells whether a founder with --join founds or joins.
+        if (auto lack = joins ? std::nullopt : lack_of_first_token(options)) return lack;
+        if (const auto error =
+                joins && !is_founder(options) ? check_joining(options) : std::nullopt)
+            return StorageError{error->what};
         return persistence::unfit_for_new_member(options.data_dir);
     }
     const auto objection = contradiction(options, seen->identity);

@@ -233,6 +233,16 @@ Result<Newcomer, ConfigError> join_cluster(const Options& options) {
     }
 }
 
+std::optional<ConfigError> check_joining(const Options& options) {
+    const auto address = own_peer_address(options);
+    if (!address) return address.error();
+    if (is_wildcard(*address))
+        return ConfigError{"--peer-advertise: nobody can dial " + to_string(*address)};
+    if (!options.joins_by_tls) return std::nullopt;
+    const auto keyring = keyring_to_join(options.tls);
+    return keyring ? std::nullopt : std::optional(keyring.error());
+}
+
 bool cluster_runs(const Options& options) {
     Result<std::shared_ptr<tls::Keyring>, ConfigError> keyring;
     if (options.joins_by_tls) keyring = keyring_to_join(options.tls);

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <map>
+#include <optional>
 
 #include "base/result.h"
 #include "daemon/options.h"
@@ -30,6 +31,8 @@ struct Newcomer {
 // `.joining` in the data directory before the cluster hears of it: a start that is cut short finds
 // its number again.
 Result<Newcomer, ConfigError> join_cluster(const Options& options);
+// Why that would fail, as far as the options and their files of TLS tell.
+std::optional<ConfigError> check_joining(const Options& options);
 
 // A member at one of the addresses of --join is ready. No cluster is before all founders have met,
 // so a founder with an empty directory has lost an earlier one, and must join.

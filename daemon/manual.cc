@@ -51,11 +51,13 @@ constexpr std::array exit_codes{
 };
 
 constexpr std::array signals{
-    std::pair(
-        "SIGTERM, SIGINT",
-        "Hand leadership over, let requests finish, make the state durable, end. A second one "
-        "ends at once, which is safe, too."),
-    std::pair("SIGHUP", "Read the options again and take over the log level."),
+    std::pair("SIGTERM, SIGINT",
+              "Hand leadership over, let requests finish, finish the writes of the log, end. A "
+              "second one "
+              "ends at once, which is safe, too."),
+    std::pair("SIGHUP",
+              "Read the options again, take over the log level and the files of TLS, and reopen "
+              "the audit file."),
 };
 
 }  // namespace

@@ -164,13 +164,10 @@ Node::Options node_options(const Options& options, const persistence::Identity& 
 Result<std::optional<statemachine::AddToken>, ConfigError> first_operator_of(
     const Options& options) {
     using First = std::optional<statemachine::AddToken>;
-    // It counts only for a new cluster, so people delete it afterwards.
+    // People delete it after the founding, which alone demands it (daemon/directory.cc).
     std::error_code unknown;
     const std::string& path = options.access.first_token_file;
-    const bool is_spent =
-        !std::filesystem::exists(path, unknown) &&
-        std::filesystem::exists(std::filesystem::path(options.data_dir) / "state", unknown);
-    if (path.empty() || is_spent) return First();
+    if (!std::filesystem::exists(path, unknown)) return First();
     const auto token = tls::read_token_file("--first-token-file", path);
     if (!token) return token.error();
     const tls::TokenProof proof = tls::proof_of(*token).value();
@@ -316,6 +313,7 @@ int give_up_founding(const Options& options) {
 }  // namespace
 
 int check_service(const Options& options) {
+    std::signal(SIGBUS, end_for_want_of_a_page);
     const auto wires = Wires::open(options.tls);
     if (!wires) return refuse(wires.error().what);
     const auto first_operator = first_operator_of(options);

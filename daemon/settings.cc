@@ -12,6 +12,7 @@
 #include "daemon/consul_settings.h"
 #include "daemon/peers/frame.h"
 #include "net/local_socket.h"
+#include "persistence/folder.h"
 #include "statemachine/limits.h"
 
 namespace gavel::daemon {
@@ -299,7 +300,8 @@ Error set_advertise(Options& options, const std::string& text) {
 
 Error set_data_dir(Options& options, const std::string& text) {
     if (text.find('\0') != std::string::npos) return "a path";
-    options.data_dir = text;
+    // Behind a link, ".." would lead the stores to one place and everything else to another.
+    options.data_dir = persistence::plain(text);
     return std::nullopt;
 }
 

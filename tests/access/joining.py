@@ -35,6 +35,25 @@ def test_a_cluster_is_born_closed_with_its_first_operator(run: Run) -> None:
         assert Caller(cluster.members[2], token).call('GET', 'access')['operator']
 
 
+def test_only_a_start_that_founds_needs_the_first_token(run: Run) -> None:
+    with Guarded(run) as cluster:
+        missing = ['--require-access=true', f'--first-token-file={cluster.folder}/missing']
+        cluster.close()
+        newcomer = cluster.add()
+        invite(cluster, newcomer.name, newcomer)
+        newcomer.options += missing
+        newcomer.start()
+        assert newcomer.comes_to('/livez')
+
+        founder, absent = cluster.make_member(), cluster.make_member()
+        founder.start()
+        assert founder.serves() and founder.stop() == 0
+        founders = ','.join(f'{each.name}=127.0.0.1:{each.peer_port}' for each in (founder, absent))
+        founder.options += [*missing, f'--initial-cluster={founders}']
+        founder.start()
+        assert not founder.comes_to('/livez') and '--first-token-file' in founder.log()
+
+
 def test_a_cluster_in_use_is_not_closed_by_the_option_of_a_member_that_lags(run: Run) -> None:
     with Guarded(run) as cluster:
         cluster.start()

@@ -237,6 +237,9 @@ def test_the_check_judges_options_beside_the_member_that_runs(run: Run) -> None:
     with Cluster(run) as cluster:
         member = cluster.members[0]
         assert check(member, '--name=n1', *member.options) == (0, '') and not member.directory.exists()
+        join = f'--join=https://127.0.0.1:{member.port}'
+        assert 'none.crt' in check(member, join, f'--join-ca={member.volume}/none.crt')[1]
+        assert 'nobody can dial' in check(member, join, '--peer-advertise=0.0.0.0:1')[1]
         assert check(member, '--name=n7', *member.options)[0] == 78
         cluster.start()
         boot = member.status()['boot']

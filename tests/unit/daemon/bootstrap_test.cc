@@ -172,6 +172,25 @@ TEST(DataDirectory, RefusesToBeSomebodyElses) {
     EXPECT_EQ(contradiction(same_token, *kept), std::nullopt);
 }
 
+TEST(DataDirectory, ThatHasJoinedKeepsTheAlphaOfItsCluster) {
+    Options options = options_of("n1", three);
+    auto kept = *new_identity(options, 7);
+    kept.contacts = "2=10.0.0.2:7500";
+    options.join = {{"10.0.0.2", 7400}};
+    options.alpha = 8;
+
+    EXPECT_EQ(contradiction(options, kept), std::nullopt);
+}
+
+TEST(OwnPeerAddress, IsTheEntryUnderTheNameOfTheHost) {
+    Options options = options_of("", three);
+    options.host_name = "n4.example.org";
+    options.peer_listen = {"0.0.0.0", 7500};
+    options.peer_addresses["n4"] = {"10.0.0.4", 7500};
+
+    EXPECT_EQ(own_peer_address(options)->host, "10.0.0.4");
+}
+
 TEST(DataDirectory, TakesOtherAddressesForTheSameMembers) {
     const auto kept = new_identity(options_of("n1", three), 7);
     Options moved = options_of("n1", "n1=a:1,n2=b:1,n3=c:1");
