@@ -99,11 +99,18 @@ constexpr const char* discarded_log = ".discarded-log";
 std::optional<StorageError> remove_remains(const fs::path& folder) {
     std::error_code error;
     if (lacks_environment(folder, "log")) fs::remove_all(folder / "state", error);
+    if (std::error_code ignored;
+        error == std::errc::device_or_resource_busy && fs::is_empty(folder / "state", ignored)) {
+        error.clear();  // A volume is mounted there.
+        if (auto unsynced = sync_folder(folder / "state")) return unsynced;
+    }
     if (auto unsynced = sync_folder(folder)) return unsynced;
     if (!error) fs::remove_all(folder / discarded_log, error);
     if (error) return StorageError{folder.string() + ": cannot be emptied: " + error.message()};
     return sync_folder(folder);
 }
+
+}  // namespace
 
 bool has_rows(const fs::path& place) {
     std::error_code error;
@@ -112,8 +119,6 @@ bool has_rows(const fs::path& place) {
     }
     return false;
 }
-
-}  // namespace
 
 Result<FolderLock, StorageError> FolderLock::take(const fs::path& folder) {
     const fs::path path = folder / "lock";

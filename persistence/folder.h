@@ -36,6 +36,8 @@ std::filesystem::path plain(const std::filesystem::path& folder);
 bool has_environment(const std::filesystem::path& folder, const char* name);
 // For certain: not where the system would not let us look.
 bool lacks_environment(const std::filesystem::path& folder, const char* name);
+// Whether files of rows stand in the folder of a state.
+bool has_rows(const std::filesystem::path& place);
 
 // Nothing is wrong with making a new member's directory here: it is missing, or as good as empty.
 // With a state, and no log beside it, only where the caller has made that for the new member.

@@ -1,11 +1,25 @@
 #include "persistence/new_member.h"
 
+#include <sys/resource.h>
+
+#include <algorithm>
+
 #include "persistence/folder.h"
 #include "persistence/log_store.h"
 #include "persistence/owner.h"
 #include "persistence/state_store.h"
 
 namespace gavel::persistence {
+namespace {
+
+// Each start chooses its own maps. These only have to fit beside what the process holds.
+std::uint64_t within_address_space(std::uint64_t map_bytes) {
+    rlimit limit{};
+    if (::getrlimit(RLIMIT_AS, &limit) != 0) return map_bytes;
+    return std::min<std::uint64_t>(map_bytes, limit.rlim_cur / 4 >> 20U << 20U);
+}
+
+}  // namespace
 
 std::optional<StorageError> unfit_for_state(const std::filesystem::path& given) {
     const std::filesystem::path folder = plain(given);
@@ -24,14 +38,16 @@ std::optional<StorageError> make_member(const NewMember& member,
     {
         const auto lock = FolderLock::take(folder);
         if (!lock) return lock.error();
-        auto state = StateStore::open(
-            {.folder = folder, .owner = member.identity, .map_bytes = member.state_map_bytes});
+        auto state = StateStore::open({.folder = folder,
+                                       .owner = member.identity,
+                                       .map_bytes = within_address_space(member.state_map_bytes)});
         if (!state) return state.error();
         state->replace(rows, globals);
         if (auto error = sync_folder(folder)) return error;
     }
-    const auto log =
-        LogStore::open({.folder = folder, .refuse = {}, .beside_state = true}, member.identity);
+    LogStore::Options place{.folder = folder, .refuse = {}, .beside_state = true};
+    place.map_bytes = within_address_space(place.map_bytes);
+    const auto log = LogStore::open(place, member.identity);
     if (!log) return log.error();
     return sync_folder(folder);
 }

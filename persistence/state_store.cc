@@ -42,6 +42,9 @@ struct StateStore::Impl {
     explicit Impl(std::filesystem::path at) : place(std::move(at)) {}
 
     std::optional<StorageError> take(StateTables opened, std::uint64_t beyond_bytes);
+    std::optional<StorageError> take_rows_of(const Identity& whose);
+    std::optional<StorageError> open_files();
+    StorageError refusal(const std::string& damage) const;
     void note_mark();
     void mark(statemachine::FormatLevel level);
     std::optional<StorageError> move_to_files(const std::stop_token& stop, const Between& between);
@@ -73,12 +76,29 @@ std::optional<StorageError> StateStore::Impl::take(StateTables opened, std::uint
     tables = std::make_unique<StateTables>(std::move(opened));
     owner = tables->owner();
     map_bytes = tables->map_bytes() - beyond_bytes;
+    if (auto error = open_files()) return error;
+    note_mark();
+    return std::nullopt;
+}
+
+std::optional<StorageError> StateStore::Impl::take_rows_of(const Identity& whose) {
+    owner = whose;
+    marked = statemachine::files_level;
+    is_in_files = true;
+    return open_files();
+}
+
+// A directory that is only read may be the last one, which nobody should empty.
+StorageError StateStore::Impl::refusal(const std::string& damage) const {
+    return {cut == RowChain::Cut::on_disk ? damage + join_anew : damage};
+}
+
+std::optional<StorageError> StateStore::Impl::open_files() {
     try {
         files = std::make_unique<StateFiles>(place, owner, map_bytes);
     } catch (const DiskError& error) {
         return in(place, {explain(state_folder, error)});
     }
-    note_mark();
     return std::nullopt;
 }
 
@@ -89,12 +109,15 @@ void StateStore::Impl::note_mark() {
         is_in_files = true;
 }
 
-Result<StateStore, StorageError> StateStore::open_to_read(const std::filesystem::path& folder) {
+Result<StateStore, StorageError> StateStore::open_to_read(const std::filesystem::path& folder,
+                                                          const std::optional<Identity>& owner) {
     auto impl = std::make_unique<Impl>(plain(folder) / state_folder);
     impl->cut = RowChain::Cut::in_memory;
     auto tables = StateTables::open_to_read(impl->place, impl->room_wait);
-    if (!tables) return tables.error();
-    if (auto error = impl->take(std::move(*tables), 0)) return *error;
+    if (!tables && !(tables.error().nothing_there && owner && has_rows(impl->place)))
+        return tables.error();
+    if (auto error = tables ? impl->take(std::move(*tables), 0) : impl->take_rows_of(*owner))
+        return *error;
     return StateStore(std::move(impl));
 }
 
@@ -102,7 +125,12 @@ Result<StateStore, StorageError> StateStore::open(const Options& options) {
     auto impl = std::make_unique<Impl>(plain(options.folder) / state_folder);
     auto tables = StateTables::open(impl->place, options.owner,
                                     options.map_bytes + options.beyond_bytes, impl->room_wait);
-    if (!tables) return tables.error();
+    if (!tables) {
+        StorageError error = tables.error();
+        if (!error.is_too_new && has_rows(impl->place))
+            error.what += ". If only its data.mdb is damaged, it is enough to remove that file";
+        return error;
+    }
     if (auto error = impl->take(std::move(*tables), options.beyond_bytes)) return *error;
     impl->tables_file = std::make_shared<VolumeFile>(impl->place / "data.mdb");
     // Somebody has removed the mark beside the files.
@@ -301,14 +329,14 @@ Result<std::optional<statemachine::Globals>, StorageError> StateStore::load_read
     const TakeReady& take) const {
     if (!is_in_files()) return impl_->tables->load(take);
     const RowChain& chain = impl_->files->chain();
-    if (const auto& damage = chain.damage()) return StorageError{*damage + join_anew};
+    if (const auto& damage = chain.damage()) return impl_->refusal(*damage);
     if (chain.is_empty()) return std::optional<statemachine::Globals>();
     try {
         impl_->files->load(take);
     } catch (const DiskError& error) {
         return StorageError{explain(state_folder, error)};
     } catch (const DamagedFile& damaged) {
-        return StorageError{damaged.explained() + join_anew};
+        return impl_->refusal(damaged.explained());
     }
     return std::optional(chain.files().back()->ending().globals);
 }
@@ -321,7 +349,7 @@ Result<std::unique_ptr<StateReader>, StorageError> StateStore::snapshot() const 
     const std::lock_guard guard(impl_->mutex);
     if (!is_in_files()) return impl_->tables->snapshot();
     const RowChain& chain = impl_->files->chain();
-    if (const auto& damage = chain.damage()) return StorageError{*damage + join_anew};
+    if (const auto& damage = chain.damage()) return impl_->refusal(*damage);
     return impl_->files->snapshot();
 }
 

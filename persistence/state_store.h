@@ -38,7 +38,9 @@ public:
     static Result<StateStore, StorageError> open(const Options& options);
     // What is there, whosoever it is, only to be read: nothing changes on the disk. No member may
     // use the directory meanwhile.
-    static Result<StateStore, StorageError> open_to_read(const std::filesystem::path& folder);
+    // Files of rows that have lost their mark are taken for those of `owner`.
+    static Result<StateStore, StorageError> open_to_read(const std::filesystem::path& folder,
+                                                         const std::optional<Identity>& owner = {});
     const Identity& owner() const;
     std::uint64_t map_bytes() const;  // Without those beyond.
     RoomWait& room_wait() const;

@@ -118,8 +118,11 @@ Result<Survivor, StorageError> Survivor::open(const fs::path& given) {
     const fs::path folder = plain(given);
     auto lock = FolderLock::share(folder);
     if (!lock) return lock.error();
-    auto impl = std::make_unique<Impl>(
-        Impl{std::move(*lock), folder, open_log(folder), StateStore::open_to_read(folder)});
+    auto log = open_log(folder);
+    auto state =
+        StateStore::open_to_read(folder, log ? std::optional(log->identity) : std::nullopt);
+    auto impl =
+        std::make_unique<Impl>(Impl{std::move(*lock), folder, std::move(log), std::move(state)});
     if (!impl->state && impl->state.error().is_too_new) return impl->state.error();
     if (!impl->log && (!impl->state || impl->log.error().is_too_new)) return impl->log.error();
     impl->identity = impl->log ? impl->log->identity : impl->state->owner();
@@ -133,6 +136,9 @@ Result<Survivor, StorageError> Survivor::open(const fs::path& given) {
     if (impl->log && impl->state) {
         impl->has_gone_back = impl->state->go_back(impl->log->marks.cut.next().number,
                                                    last_slot_of(*impl->log).number);
+    } else if (impl->state) {
+        // No member starts from here, and an older state is better than none.
+        impl->has_gone_back = impl->state->go_back(0, paxos::last_slot.number);
     }
     return Survivor(std::move(impl));
 }

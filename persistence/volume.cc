@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <system_error>
 
@@ -43,13 +44,28 @@ Space::OfFile space_beside(int file, std::uint64_t file_bytes) {
 }
 
 Volume::Volume(const std::filesystem::path& folder)
-    : journal_(folder / "log/journal"), log_(folder / "log/data.mdb") {}
+    : journal_(folder / "log/journal"),
+      log_(folder / "log/data.mdb"),
+      folder_(::open(folder.c_str(), O_PATH | O_CLOEXEC)) {
+    if (folder_ < 0) throw std::system_error(errno, std::generic_category(), folder.string());
+}
+
+Volume::~Volume() { ::close(folder_); }
+
+// A file that was moved, or has a hard link elsewhere, is lost to the next start, too.
+bool Volume::lacks_a_name() const {
+    return std::ranges::any_of(
+        std::array{"log/journal", "log/data.mdb", "state"}, [this](const char* name) {
+            struct stat facts {};
+            return ::fstatat(folder_, name, &facts, 0) != 0 && errno == ENOENT;
+        });
+}
 
 Space Volume::look(const Space::OfState& state) const {
     return {.log = log_.space(),
             .state = state.space,
             .is_one_volume = log_.device() == state.device,
-            .lost_a_file = has_lost_the_log() || state.lost_a_file};
+            .lost_a_file = has_lost_the_log() || lacks_a_name() || state.lost_a_file};
 }
 
 void Volume::reserve_for_log(std::uint64_t bytes_max) {

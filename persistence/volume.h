@@ -58,6 +58,9 @@ private:
 class Volume {
 public:
     explicit Volume(const std::filesystem::path& folder);
+    ~Volume();
+    Volume(const Volume&) = delete;
+    Volume& operator=(const Volume&) = delete;
 
     Space look(const Space::OfState& state) const;
     // Somebody has removed a file of it. This call is quick, and for any thread.
@@ -66,8 +69,11 @@ public:
     void reserve_for_log(std::uint64_t bytes_max);
 
 private:
+    bool lacks_a_name() const;
+
     VolumeFile journal_;
     VolumeFile log_;
+    int folder_;
 };
 
 }  // namespace gavel::persistence

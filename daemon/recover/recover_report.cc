@@ -65,8 +65,12 @@ std::string state_text(const Witness& witness) {
     std::string text =
         line("state", "slot " + std::to_string(witness.applied().number) + ", hash " +
                           hex(witness.hash) + ", last command of " + time_of(witness.globals));
-    if (witness.survivor && witness.survivor->has_gone_back())
-        text += line("damaged", "a newer file of the state; the log stands in for it");
+    if (witness.survivor && witness.survivor->has_gone_back()) {
+        text +=
+            line("damaged", witness.has_log()
+                                ? "a newer file of the state; the log stands in for it"
+                                : "a newer file of the state; only the files before it are used");
+    }
     if (witness.globals.founded_at != 0) {
         text += line("founded", api::format_time(witness.globals.founded_at));
     }
@@ -192,7 +196,7 @@ std::string made_text(const Report& report, const Recovery& recovery) {
     } else {
         text +=
             "    - Wait until the longest TTL that anybody uses has passed since the old cluster "
-            "answered\n      last. No session is known, but those who are lost may have granted "
+            "answered\n      last. No TTL is known, but those who are lost may have granted "
             "locks.\n";
     }
     text += how_to_start(folder, made) +

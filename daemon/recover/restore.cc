@@ -47,7 +47,7 @@ std::string restored_text(const RestoreReport& report) {
         "long. ";
     text += ttl > 0 ? "The longest\n      in the backup is " +
                           api::format_duration(std::chrono::milliseconds(ttl)) + ".\n"
-                    : "The\n      backup has no session in it.\n";
+                    : "The\n      backup has no session with a TTL.\n";
     return text + how_to_start(folder, made) +
            "    - Let others join it, each with an empty directory (gaveld --join).\n"
            "    - Start none of the old members again.\n";

@@ -5,6 +5,7 @@ import signal
 from pathlib import Path
 
 from asking import await_that
+from files import await_files
 from parts import Run
 from rig import Cluster, Member
 
@@ -233,3 +234,34 @@ def test_a_member_whose_files_are_removed_takes_no_writes_and_gives_a_backup(run
         assert cluster.put('k').status == 503
         assert cluster.written['k'] in member.ask('GET', '/v1/backup?consistency=stale').body
         assert cluster.written['k'] in member.ask('GET', '/v1/backup').body
+
+
+def test_a_founder_that_begins_anew_behind_a_link_leaves_other_directories_alone(run: Run) -> None:
+    with Cluster(run, 1) as cluster:
+        cluster.start()
+        used, founder = cluster.members[0], cluster.make_member()
+        (cluster.folder / 'link').symlink_to(used.directory)
+        founder.directory = cluster.folder / 'link/..' / used.directory.name
+
+        for absent in cluster.make_member(), cluster.make_member():
+            founder.options = [f'--initial-cluster={founder.name}=127.0.0.1:{founder.peer_port},'
+                               f'absent=127.0.0.1:{absent.peer_port}']
+            founder.start()
+            assert founder.comes_to('/livez') and founder.stop() == 0
+
+        assert 'beginning anew' in founder.log() and (used.directory / 'log').exists()
+
+
+def test_a_member_takes_no_writes_while_a_part_of_its_directory_is_moved_away(run: Run) -> None:
+    with Cluster(run, 1) as cluster:
+        member, = cluster.members
+        cluster.start()
+        await_files(member)
+        for name in 'log/journal', 'log/data.mdb', 'log', 'state':
+            aside = (member.directory / name).rename(member.volume / 'aside')
+
+            await_that(f'it misses {name}', lambda: member.has_alarm('was removed'))
+
+            assert cluster.put('k').status == 503
+            aside.rename(member.directory / name)
+            cluster.write('k')

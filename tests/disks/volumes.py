@@ -251,3 +251,24 @@ def test_a_member_without_inodes_goes_on_in_its_log(run: Run) -> None:
         subprocess.run([*remount, f'remount,nr_inodes={inodes.f_files}'], check=True)
         await_that('the state is written', lambda: not member.has_alarm('inodes'), 120)
         cluster.expect_whole()
+
+
+def test_an_unused_member_begins_anew_with_a_volume_for_its_state(run: Run) -> None:
+    with Cluster(run) as cluster:
+        member = cluster.members[0]
+        state, options = member.directory / 'state', member.options
+        state.mkdir(parents=True)
+        subprocess.run(['mount', '-t', 'tmpfs', 'none', state], check=True)
+        try:
+            member.options = []
+            member.start()
+            assert member.serves() and member.stop() == 0
+            member.options = options
+
+            member.start()
+
+            assert member.comes_to('/livez') and 'beginning anew' in member.log()
+            cluster.start()
+        finally:
+            member.kill()
+            subprocess.run(['umount', state], check=True)
