@@ -237,7 +237,9 @@ public:
     // A fetched state stays here meanwhile. To install one ends this core, which can still serve.
     void put_snapshots_off(bool are_put_off) { are_snapshots_put_off_ = are_put_off; }
     // A quorum of the other voters has said lately that its volumes are no worse than that.
-    bool others_can_go_on(VolumeState worst = VolumeState::roomy) const;
+    // `returning` counts without a word.
+    bool others_can_go_on(VolumeState worst = VolumeState::roomy,
+                          paxos::MemberId returning = {}) const;
 
     // As a leader it proposes no more while so many bytes of values are open. What is open must fit
     // into the log, and may all be executed in one turn.
@@ -258,6 +260,7 @@ public:
 
     // The state as of that slot is on the disk now.
     void on_state_durable(statemachine::Revision applied);
+    void on_log_commit(std::uint64_t took_ms) { step(paxos::Committed{took_ms}); }
     void on_log_cut(paxos::Slot oldest) { log_oldest_ = oldest; }
     // The members have changed, and those who left wait until this state is on the disk.
     bool owes_a_commit() const {

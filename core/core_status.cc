@@ -99,10 +99,11 @@ void Core::on(MemberId from, proto::MemberReport report) {
     if (!lately && !std::ranges::binary_search(everyone, from)) send(from, own_report());
 }
 
-bool Core::others_can_go_on(VolumeState worst) const {
+bool Core::others_can_go_on(VolumeState worst, MemberId returning) const {
     const auto& membership = replica_.membership();
     const auto& epoch = membership.epoch_of(membership.executed().next());
     paxos::Votes able;
+    if (epoch.has_voter(returning)) able.add(returning);
     for (const MemberId voter : epoch.voters) {
         const auto report = reports_.find(voter);
         const bool was_heard = report != reports_.end();

@@ -11,6 +11,7 @@ Elector::Elector(std::uint64_t seed, std::uint64_t heartbeat_ms, std::uint64_t t
 void Elector::on_leader_heard(Tick now) {
     heard_ = true;
     dead_ = false;
+    awaits_candidate_ = false;
     last_heard_ = now;
     deadline_ = now + randomised();
 }
@@ -18,15 +19,30 @@ void Elector::on_leader_heard(Tick now) {
 void Elector::on_promised(Tick now) {
     heard_ = false;
     dead_ = false;
+    awaits_candidate_ = true;
     deadline_ = now + randomised();
 }
 
 void Elector::on_leader_dead(Tick now) {
     heard_ = false;
     dead_ = true;
+    awaits_candidate_ = false;
     deadline_ = now + prng_.below(heartbeat_ms_ / 2 + 1);
 }
 
-void Elector::on_defeat(Tick now) { deadline_ = now + randomised(); }
+void Elector::on_defeat(Tick now) {
+    awaits_candidate_ = false;
+    deadline_ = now + randomised();
+}
+
+void Elector::on_outbid(Tick now) {
+    awaits_candidate_ = true;
+    deadline_ = now + randomised();
+}
+
+void Elector::hurry(Tick now) {
+    awaits_candidate_ = false;
+    deadline_ = now;
+}
 
 }  // namespace gavel::paxos

@@ -23,10 +23,15 @@ public:
     // A canvass failed or a ballot was lost: try again after a random while, so that two who
     // outbid each other fall out of step.
     void on_defeat(Tick now);
+    // Likewise, where a higher ballot has beaten this member's.
+    void on_outbid(Tick now);
     // Stand now, whatever the timeout says (hand-over, a cluster of one).
-    void hurry(Tick now) { deadline_ = now; }
+    void hurry(Tick now);
 
-    bool due(Tick now) const { return now >= deadline_; }
+    // Only a candidate gets the grace, for a leader's heartbeats need no disk.
+    bool due(Tick now, std::uint64_t grace_ms = 0) const {
+        return now >= deadline_ + (awaits_candidate_ ? grace_ms : 0);
+    }
     // How often an open canvass is repeated. Of a dead leader the others find out within moments.
     std::uint64_t ask_again_ms() const { return dead_ ? heartbeat_ms_ / 2 : heartbeat_ms_; }
     bool would_promise(Tick now) const { return !heard_ || now - last_heard_ >= timeout_ms_; }
@@ -39,6 +44,7 @@ private:
     std::uint64_t timeout_ms_;
     bool heard_{};
     bool dead_{};
+    bool awaits_candidate_{};
     Tick last_heard_{};
     Tick deadline_{};
 };

@@ -205,6 +205,11 @@ Effects Replica::on(const Transfer& transfer) {
     return {.at_once = {{transfer.to, HandOver{proposer_.ballot()}}}};
 }
 
+Effects Replica::on(const Committed& committed) {
+    disk_speed_.on_commit(committed.took_ms);
+    return {};
+}
+
 Effects Replica::on(const TimePassed& time) {
     now_ = std::max(now_, time.now);
     const std::uint64_t retransmit_ms = 2 * config_.protocol.heartbeat_ms;
@@ -216,7 +221,8 @@ Effects Replica::on(const TimePassed& time) {
         const bool waited = learns_first_until_ && now_ >= *learns_first_until_;
         if (caught_up || waited) {
             append(effects, stand());
-        } else if (!learns_first_until_ && config_.elections && elector_.due(now_)) {
+        } else if (!learns_first_until_ && config_.elections &&
+                   elector_.due(now_, disk_speed_.grace_ms())) {
             append(effects, canvass());
         } else if (canvass_ && now_ - canvassed_at_ >= elector_.ask_again_ms()) {
             append(effects, ask_in_canvass());  // A cut may have healed since.

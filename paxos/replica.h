@@ -8,6 +8,7 @@
 #include <variant>
 
 #include "paxos/acceptor.h"
+#include "paxos/disk_speed.h"
 #include "paxos/effects.h"
 #include "paxos/elector.h"
 #include "paxos/learner.h"
@@ -67,9 +68,13 @@ struct Transfer {
 struct Outbid {
     Ballot ballot{};
 };
+// The disk has made a batch of records durable, which took so long.
+struct Committed {
+    std::uint64_t took_ms{};
+};
 
 using Input = std::variant<Start, Received, Propose, TimePassed, Executed, ReadRequest, ReadGivenUp,
-                           Flush, PeerDied, PeerMet, Transfer, Outbid>;
+                           Flush, PeerDied, PeerMet, Transfer, Outbid, Committed>;
 
 // One member's whole protocol: acceptor, proposer, learner, elector and reader behind one door.
 //
@@ -115,6 +120,7 @@ public:
     // What a peer last said it has executed, as a leader hears it.
     std::optional<Slot> executed_by(MemberId peer) const;
     std::uint64_t ballots_tried() const { return ballots_tried_; }
+    std::uint64_t disk_grace_ms() const { return disk_speed_.grace_ms(); }
     std::size_t reads_waiting() const { return reader_.waiting(); }
     std::size_t open_slots() const { return proposer_.open_slots(); }
     const Proposer::Reached& reached() const { return proposer_.reached(); }
@@ -138,6 +144,7 @@ private:
     Effects on(const PeerMet& met);
     Effects on(const Transfer& transfer);
     Effects on(const Outbid& outbid);
+    Effects on(const Committed& committed);
 
     Effects on_message(MemberId from, const Canvass& canvass);
     Effects on_message(MemberId from, const CanvassAnswer& answer);
@@ -193,6 +200,7 @@ private:
     Proposer proposer_;
     Elector elector_;
     Reader reader_;
+    DiskSpeed disk_speed_{config_.protocol.election_timeout_ms};
 
     Tick now_;
     MemberId leader_{};       // Believed; this member itself when it leads.

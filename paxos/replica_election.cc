@@ -173,7 +173,7 @@ Effects Replica::on_message(MemberId from, const Reject& reject) {
     if (mine) {
         if (proposer_.leads()) deposed_by_ = from;
         step_down();
-        elector_.on_defeat(now_);
+        elector_.on_outbid(now_);
     }
     return {};
 }

@@ -24,7 +24,9 @@ Effects Replica::lead() {
 }
 
 // A leader or candidate that gets no further yields after that.
-std::uint64_t Replica::patience_ms() const { return 4 * config_.protocol.election_timeout_ms; }
+std::uint64_t Replica::patience_ms() const {
+    return 4 * config_.protocol.election_timeout_ms + disk_speed_.grace_ms();
+}
 
 // Whoever was removed is told for a while how far all is chosen: one that does not know that it is
 // no member any more asks the others who were removed, has a quorum of the old set, and deposes
@@ -105,7 +107,8 @@ bool Replica::own_disk_stalls() const {
     const auto silent_ms = [&](Tick vote) { return now_ - std::max(vote, own_disk_answered_at_); };
     const auto needed = proposer_.own_vote_outstanding();
     const std::uint64_t most_ms =
-        own_disk_is_slow_ ? patience_ms() : config_.protocol.election_timeout_ms;
+        own_disk_is_slow_ ? patience_ms()
+                          : config_.protocol.election_timeout_ms + disk_speed_.grace_ms();
     if (needed && silent_ms(*needed) >= most_ms) return true;
     return proposer_.leads() && own_vote_ && silent_ms(own_vote_->second) >= patience_ms();
 }

@@ -129,6 +129,8 @@ void Disk::on_log_durable(Batch batch) {
     log_busy_ = false;
     durable_ = handed_;
     ++commits_;
+    const auto took = std::chrono::steady_clock::now() - log_began_at_;
+    if (committed) committed(std::chrono::floor<std::chrono::milliseconds>(took));
     waiting_bytes_ -= batch.bytes;
     start_state();
     start_keeping();

@@ -42,6 +42,8 @@ public:
     // with it are durable. Without records, and with nothing under way, that is at once.
     void append(std::vector<paxos::Record> records, std::vector<core::Outgoing> once_durable);
     std::function<void(std::vector<core::Outgoing>)> released{};
+    // Hears how long each batch took, before its messages are released. It may be empty.
+    std::function<void(std::chrono::milliseconds)> committed{};
     // More waits to become durable than should: the disk stalls or is too slow. What comes is still
     // taken, as it must be; the caller sees to it that less comes.
     bool is_overloaded() const { return waiting_bytes_ > waiting_bytes_max; }

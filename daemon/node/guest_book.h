@@ -34,6 +34,7 @@ public:
     void forget(std::uint16_t member) { starts_.erase(member); }
     void tick(Time now);
 
+    const std::map<std::uint16_t, proto::Acquaintance>& starts() const { return starts_; }
     bool is_writing() const { return writing_.has_value(); }
     bool is_writing_since(Time time) const { return writing_ && writing_since_ <= time; }
 

@@ -310,7 +310,7 @@ void Node::Impl::submit(api::Submission&& submission, std::function<void(api::Su
             submit(std::move(submission), std::move(done));
         });
     }
-    if (!core_ || cannot_write() || holds_a_snapshot()) return done(api::Failure{unavailable()});
+    if (!core_ || cannot_write() || is_left_behind()) return done(api::Failure{unavailable()});
     const std::uint64_t ticket = clients_.await(std::move(done));
     core_->submit(ticket, std::move(submission));
 }
@@ -362,8 +362,8 @@ void Node::Impl::begin_rise() {
 
 api::Failure::Kind Node::Impl::unavailable() const {
     if (leaving_) return api::Failure::Kind::shutting_down;
-    return cannot_write() || holds_a_snapshot() ? api::Failure::Kind::overloaded
-                                                : api::Failure::Kind::no_leader;
+    return cannot_write() || is_left_behind() ? api::Failure::Kind::overloaded
+                                              : api::Failure::Kind::no_leader;
 }
 
 // A founding or an installation that takes longer than a moment sends clients on at once.

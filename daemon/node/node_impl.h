@@ -150,6 +150,7 @@ private:
         return cannot_write() || stalls() || snapshot_lacks_room() || misses_a_snapshot();
     }
     bool stalls() const;
+    bool is_jammed() const;
     bool is_left_behind() const;
     bool holds_a_snapshot() const;
     bool snapshot_lacks_room() const;
@@ -167,6 +168,7 @@ private:
     void make_peers();
     std::optional<proto::Refusal> admit(const proto::Hello& hello);
     std::optional<proto::Acquaintance> unwritten_start_in(const proto::Hello& hello) const;
+    void make_way_for(paxos::MemberId guest);
     bool puts_off(const proto::Hello& hello, Peers::Verdict then);
     void write_start(std::uint16_t member, const proto::Acquaintance& start);
     void take_back(std::uint16_t member, const proto::Acquaintance& start);

@@ -109,6 +109,9 @@ Node::Impl::Impl(Options options, persistence::LogStore log, persistence::StateS
       timer_(io_) {
     undecodable_ = undecodable_in(durable_);
     disk_.released = [this](std::vector<core::Outgoing> messages) { release(std::move(messages)); };
+    disk_.committed = [this](std::chrono::milliseconds took) {
+        if (core_) core_->on_log_commit(static_cast<std::uint64_t>(took.count()));
+    };
     options_.client_address =
         without_wildcard(options_.client_address, book_.own(), options_.host_name);
     applied_ = machine_->applied();
@@ -385,6 +388,12 @@ void Node::Impl::keep_last_notes() {
     // A move may follow, and what was heard last is what it needs.
     if (!cannot_write() && book_.text() != kept_addresses_)
         disk_.log().try_to_keep_addresses(book_.text());
+    // A start that was written and not admitted may be a copy's.
+    for (const auto& [member, start] : guests_.starts()) {
+        const auto known = others_.known().find(member);
+        if (known != others_.known().end() && known->second.incarnation == start.incarnation)
+            disk_.log().note(member, known->second);
+    }
     others_.note_writes(
         [this](std::uint16_t member, const auto& known) { disk_.log().note(member, known); });
     disk_.log().try_to_keep_notes();

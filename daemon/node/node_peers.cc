@@ -115,15 +115,24 @@ std::optional<proto::Acquaintance> Node::Impl::unwritten_start_in(const proto::H
     return start && !guests_.has(hello.member, *start) ? start : std::nullopt;
 }
 
+// That member lives, and could follow a leader that can note its start.
+void Node::Impl::make_way_for(paxos::MemberId guest) {
+    using std::chrono::milliseconds;
+    // A note takes several syncs, and may wait behind as many.
+    const auto too_long =
+        std::max<Clock::duration>(GuestBook::patience,
+                                  milliseconds(options_.protocol.election_timeout_ms)) +
+        2 * milliseconds(core_->replica().disk_grace_ms());
+    if (!cannot_write() && !guests_.is_writing_since(Clock::now() - too_long)) return;
+    // A successor would wait for this member's promise.
+    if (core_->others_can_go_on(core::VolumeState::short_of_room, guest)) core_->leave_leading();
+}
+
 bool Node::Impl::puts_off(const proto::Hello& hello, Peers::Verdict then) {
     using Word = GuestBook::Word;
     const auto start = unwritten_start_in(hello);
     if (!start) return false;
-    // That member lives, and could follow another leader.
-    const auto too_long = std::max<Clock::duration>(
-        GuestBook::patience, std::chrono::milliseconds(options_.protocol.election_timeout_ms));
-    if (core_ && (cannot_write() || guests_.is_writing_since(Clock::now() - too_long)))
-        core_->leave_leading();
+    if (core_) make_way_for({hello.member});
     guests_.await(hello.member, *start, Clock::now(), [this, then = std::move(then)](Word word) {
         if (word == Word::look_again) return then(std::nullopt);
         const char* cause =

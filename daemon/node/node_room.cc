@@ -14,6 +14,7 @@ constexpr std::chrono::milliseconds volume_interval{100};
 constexpr std::uint64_t unwritten_weight_max = 8 * StateRhythm::weight_max;
 constexpr std::uint64_t few_key_bytes = 2ULL << 20;
 constexpr std::uint64_t history_bytes_on_disk = 3 * statemachine::Limits{}.history_bytes;
+constexpr const char* disk_stalls = "the disk has not finished a write for 10 s or longer";
 constexpr const char* snapshot_waits = "a fetched snapshot waits for this member's disk";
 
 }  // namespace
@@ -62,7 +63,7 @@ bool Node::Impl::goes_on_in_its_log() const {
 // It executes nothing, and the others go on, or may without its knowing.
 bool Node::Impl::is_left_behind() const {
     if (holds_a_snapshot()) return true;
-    if (!cannot_write() || !core_) return false;
+    if (!core_ || !(cannot_write() || is_jammed())) return false;
     return !core_->serves() || core_->replica().known_chosen() > core_->replica().chosen_prefix();
 }
 
@@ -151,6 +152,11 @@ bool Node::Impl::stalls() const {
            (lacks_room_since_ && Clock::now() - *lacks_room_since_ >= Disk::stall_time);
 }
 
+// So much waits for a disk that stalls that this member takes no more values.
+bool Node::Impl::is_jammed() const {
+    return (disk_.is_overloaded() || lacks_room_since_) && stalls();
+}
+
 bool Node::Impl::room_is_tight() const {
     return volume_ != VolumeIs::roomy || disk_.state_bytes() > state_bytes_allowed() / 2 ||
            options_.log_retain < StateRhythm::commands_max;
@@ -198,8 +204,7 @@ void Node::Impl::add_room_to(api::Status& status) const {
     if (volume_ != VolumeIs::roomy) status.alarms.emplace_back(words_for(volume_));
     if (const auto damage = disk_.state().damage())
         status.alarms.push_back(*damage + ": it is written anew from memory where there is room");
-    if (stalls() && !cannot_write())
-        status.alarms.emplace_back("the disk has not finished a write for 10 s or longer");
+    if (stalls() && !cannot_write()) status.alarms.emplace_back(disk_stalls);
     for (auto& view : status.members) {
         if (view.member.id == identity_.member) view.stands_still = stands_still();
     }
@@ -211,6 +216,9 @@ void Node::Impl::add_room_to(api::Status& status) const {
     } else if (holds_a_snapshot()) {
         status.ready = false;
         status.not_ready_reason = snapshot_waits;
+    } else if (is_left_behind()) {
+        status.ready = false;
+        status.not_ready_reason = disk_stalls;
     }
 }
 

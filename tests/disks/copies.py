@@ -76,6 +76,33 @@ def test_a_stop_takes_the_note_of_a_copy_back(run: Run) -> None:
         assert stalled.serves() and original.runs()
 
 
+def test_a_stop_takes_a_finished_note_of_a_copy_back(run: Run) -> None:
+    with Cluster(run, options=PATIENT, seam=True) as cluster:
+        original, stalled, away = leader_first(cluster)
+        cluster.stop()
+        copy = copy_of(original, cluster)
+        stalled.start()
+        assert stalled.comes_to('/livez')
+        stalled.seam.arm(1, 'stall-alone', TABLES)
+        copy.start()
+        await_that('it waits', lambda: 'waits for its disk' in copy.log())
+        copy.kill()
+        away.start()
+        await_that('a later note waits', lambda: 'waits for its disk' in away.log())
+        welcomes = stalled.log().count('connected to member')
+        stalled.seam.disarm()
+        await_that('both are written', lambda: stalled.log().count('connected to member') > welcomes)
+        away.kill()
+
+        assert stalled.stop() == 0
+        stalled.start()
+
+        original.start()
+        await_that('it is let in', lambda: stalled.log().count('connected to member') > welcomes + 1
+                   or not original.runs())
+        assert original.runs()
+
+
 def test_a_copy_whose_note_found_no_room_does_not_count_against_the_original(run: Run) -> None:
     with Cluster(run, seam=True) as cluster:
         full, away, original = leader_first(cluster)

@@ -13,6 +13,7 @@
 //   full          while it is there, no write finds room
 //   rows-full     the same for files of rows alone, whose blocks are not reserved in place
 //   cached        while it is there, a write that bypasses the cache is refused
+//   slow          each sync, and each synchronous write, takes so many milliseconds more
 // It takes a removal and a hole for durable at once, and a truncation at the file's next sync.
 
 #include <fcntl.h>
@@ -82,6 +83,10 @@ std::string fate_of(const std::string& call) {
     return "";
 }
 
+void wait_for_a_slow_disk() {
+    if (useconds_t ms = 0; std::ifstream(kept("slow")) >> ms) ::usleep(1'000 * ms);
+}
+
 int failure(const std::string& how) {
     errno = how == "eio" ? EIO : ENOSPC;
     return -1;
@@ -104,12 +109,13 @@ ssize_t write_parts(int file, const iovec* parts, int count, off_t at) {
     };
     const std::string name = name_of(file);
     if (name.empty()) return pass_on(parts, count);
+    const bool is_synchronous = (::fcntl(file, F_GETFL) & O_DSYNC) != 0;
+    if (is_synchronous) wait_for_a_slow_disk();
     const std::lock_guard guard(one_at_a_time);
     if ((::fcntl(file, F_GETFL) & O_DIRECT) != 0 && fs::exists(kept("cached"))) {
         errno = EINVAL;
         return -1;
     }
-    const bool is_synchronous = (::fcntl(file, F_GETFL) & O_DSYNC) != 0;
     if (!is_synchronous && fs::exists(kept("full"))) return failure("enospc");
     if (name.find(".rows") != std::string::npos && fs::exists(kept("rows-full")))
         return failure("enospc");
@@ -130,6 +136,7 @@ ssize_t write_parts(int file, const iovec* parts, int count, off_t at) {
 int sync_file(int file) {
     const std::string name = name_of(file);
     if (name.empty()) return static_cast<int>(::syscall(SYS_fsync, file));
+    wait_for_a_slow_disk();
     const std::lock_guard guard(one_at_a_time);
     const std::string how = fate_of("sync:" + name);
     if (how.empty() && fs::is_directory(path_of(file))) {

@@ -1,5 +1,7 @@
 """A member's disk stalls at a write that is no vote. The member goes on answering."""
-from asking import await_that
+from concurrent.futures import ThreadPoolExecutor
+
+from asking import ask, await_that
 from damage import gives_a_backup
 from files import await_files
 from parts import Run
@@ -86,6 +88,40 @@ def test_a_reservation_that_stalls_holds_up_no_backup(run: Run) -> None:
         await_that('it stalls', lambda: cluster.put('k', MIB).ok and member.seam.fired())
 
         assert gives_a_backup(run, member, '--stale')
+
+
+def test_a_follower_that_takes_no_more_values_sends_its_clients_on(run: Run) -> None:
+    with ThreadPoolExecutor() as pool, Cluster(run, seam=True) as cluster:
+        leader, stalled, _ = leader_first(cluster)
+        assert leader.ask('PUT', '/v1/locks/a?ttl=5m').ok
+        waiter = pool.submit(ask, stalled.connect(300), 'PUT', '/v1/locks/a?ttl=5m&wait=5m')
+        await_that('it waits', lambda: leader.ask('GET', '/v1/locks/a').json()['queue'])
+        stalled.seam.arm(1, 'stall')
+
+        await_that('it drops values', lambda: cluster.put('k', MIB, leader).ok
+                   and stalled.metric('gavel_peer_messages_dropped_total') > 10, 300)
+
+        assert waiter.result(60).status == 504  # Its place stays in the queue, so the outcome is open.
+        assert STALLS.encode() in stalled.ask('GET', '/readyz').body
+        assert stalled.ask('GET', '/v1/config/before').status == cluster.put('x', through=stalled).status == 503
+        assert stalled.ask('GET', '/v1/config/before?consistency=stale').ok
+        stalled.seam.disarm()
+        cluster.expect_whole()
+
+
+def test_a_leader_does_not_hand_over_for_a_learner_where_nobody_could_be_elected(run: Run) -> None:
+    with Cluster(run, options=['--election-timeout=2s'], seam=True) as cluster:
+        leader, other, away = leader_first(cluster)
+        learner = cluster.add('learner')
+        cluster.start()
+        await_that('it is let in', lambda: learner.log().count('connected to member') >= 3)
+        away.kill()
+        await_that('it is missed', lambda: leader.has_alarm(away.name))
+
+        restart_beside_a_stall(learner, leader)
+
+        await_that('it tells of the stall', lambda: leader.has_alarm(STALLS))
+        assert cluster.put('k', through=other).ok
 
 
 def test_a_removed_member_answers_while_it_notes_its_removal(run: Run) -> None:

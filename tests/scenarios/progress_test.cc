@@ -125,5 +125,21 @@ TEST(Progress, DisksThatTakeLongerThanASilentLeaderIsWaitedForAreWorkedWith) {
     EXPECT_GT(written, 15);
 }
 
+TEST(Progress, DisksThatAreFarSlowerThanTheTimeoutFindALeaderAndKeepIt) {
+    for (const std::uint64_t commit_ms : {1'100U, 2'500U, 8'000U}) {
+        for (const auto& voters : {std::vector<Id>{1, 2}, {1, 2, 3}, {1, 2, 3, 4, 5}}) {
+            SCOPED_TRACE(testing::Message() << voters.size() << " voters, " << commit_ms << " ms");
+            Stage stage({.voters = voters, .elections = true});
+            for (const Id id : voters) stage.slow_disk(id, commit_ms + 30U * id);
+
+            ASSERT_TRUE(stage.run_until([&] { return stage.applied(1) > 0; }, 12 * commit_ms));
+
+            const auto ballot = stage.core(1).replica().promised();
+            for (int times = 0; times < 5; ++times) EXPECT_TRUE(stage.write(1, 4 * commit_ms));
+            EXPECT_EQ(stage.core(1).replica().promised(), ballot);
+        }
+    }
+}
+
 }  // namespace
 }  // namespace gavel::scenarios

@@ -36,6 +36,9 @@ void Stage::run_for(std::uint64_t duration_ms) {
         wall_ += step_ms;
         for (auto& [id, member] : members_) {
             if (member.stopped) continue;
+            auto& untold = member.disk.untold;
+            while (!member.frozen && !untold.empty() && untold.begin()->first <= now_)
+                member.core->on_log_commit(untold.extract(untold.begin()).mapped());
             member.core->tick(now_, wall_);
             if (!member.has_unsynced) {
                 member.core->on_state_durable(member.core->machine().applied());
@@ -130,6 +133,7 @@ void Stage::Disk::write(paxos::Tick now) {
     if (now >= commit_ends) commit_ends = next_ends;
     next_ends = std::max(now, commit_ends) + commit_ms;
     if (now >= commit_ends) commit_ends = next_ends;
+    untold[next_ends] = commit_ms;
 }
 
 void Stage::post(Id from, core::Outgoing outgoing, paxos::Tick at) {

@@ -93,6 +93,7 @@ private:
         std::uint64_t commit_ms{};
         paxos::Tick commit_ends{};
         paxos::Tick next_ends{};  // Of the commit that takes what came during that one.
+        std::map<paxos::Tick, std::uint64_t> untold{};  // How long commits take, by their ends.
 
         void write(paxos::Tick now);
     };

@@ -176,7 +176,10 @@ void Disk::start_log() {
     ++handed_;
     std::uint64_t bytes = 0;
     for (const auto& record : syncing_->records) bytes += bytes_of(record);
-    begin(Transaction::log, sync_time() + write_time(bytes), [this] { on_log_durable(); });
+    begin(Transaction::log, sync_time() + write_time(bytes), [this, began = schedule_.now()] {
+        if (callbacks_.committed) callbacks_.committed(schedule_.now() - began);
+        on_log_durable();
+    });
 }
 
 void Disk::write(const std::vector<paxos::Record>& records) {

@@ -54,6 +54,8 @@ public:
         std::function<void(paxos::Slot)> cut{};
         // A transaction begins that will take so long.
         std::function<void(Transaction, Time)> begins{};
+        // A batch of the log took so long.
+        std::function<void(Time)> committed{};
     };
 
     Disk(const Settings& settings, Schedule& schedule, Reached& reached, std::uint64_t seed,

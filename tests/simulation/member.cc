@@ -62,7 +62,11 @@ Member::Member(Surroundings around, paxos::MemberId id, std::uint64_t incarnatio
                  [this](std::vector<core::Outgoing> messages) { release(std::move(messages)); },
              .cut = [this](paxos::Slot through) { around_.observer.on_cut(id_, through); },
              .begins = [this](Disk::Transaction transaction,
-                              Time lasts) { on_transaction(transaction, lasts); }}),
+                              Time lasts) { on_transaction(transaction, lasts); },
+             .committed =
+                 [this](Time took) {
+                     if (core_) core_->on_log_commit(took / millisecond);
+                 }}),
       whereabouts_(std::move(whereabouts)) {
     disk_.replace({.incarnation = incarnation, .others = met_before(around.settings, id)});
     clock_offset_ms_ = static_cast<std::int64_t>(prng_.below(2'000));

@@ -33,6 +33,9 @@ class Seam:
         else:
             (self.folder / 'full').unlink()
 
+    def slow_down(self, sync_ms: int) -> None:
+        (self.folder / 'slow').write_text(str(sync_ms))
+
     def refuse_direct_writes(self) -> None:
         (self.folder / 'cached').touch()
 
