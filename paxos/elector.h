@@ -20,6 +20,7 @@ public:
     void on_promised(Tick now);
     // The leader's process is known to be gone: no need to wait for the timeout.
     void on_leader_dead(Tick now);
+    void on_candidate_dead() { awaits_candidate_ = false; }
     // A canvass failed or a ballot was lost: try again after a random while, so that two who
     // outbid each other fall out of step.
     void on_defeat(Tick now);

@@ -187,6 +187,8 @@ Effects Replica::on(const Flush&) {
 }
 
 Effects Replica::on(const PeerDied& died) {
+    if (died.peer == std::max(highest_seen_, acceptor_.promised()).member)
+        elector_.on_candidate_dead();
     if (died.peer != leader_) return {};
     leader_ = {};
     elector_.on_leader_dead(now_);
@@ -263,6 +265,7 @@ Effects Replica::on_message(MemberId from, const Accept& accept) {
     Effects effects = acceptor_.on_accept(from, accept);
     const bool votes = !effects.once_durable.empty();
     if (from == config_.self && votes && !own_vote_) own_vote_ = {accept.slot, now_};
+    if (from == config_.self) disk_speed_.on_proposed(accept.slot, now_);
     tell_learners(from, accept, effects);
     // The others' votes may have overtaken what they are for.
     append(effects, learn_by_votes(accept.slot));
@@ -369,6 +372,9 @@ Effects Replica::on_message(MemberId from, const Notice& notice) {
 Effects Replica::on_message(MemberId from, const Accepted& accepted) {
     if (from == config_.self) on_own_vote(accepted);
     if (proposer_.phase() != Proposer::Phase::idle && accepted.ballot == proposer_.ballot()) {
+        if (from != config_.self && disk_speed_.is_timed_by(accepted.slot) &&
+            governing().has_voter(from))
+            disk_speed_.on_timed_vote(now_);
         auto chosen = proposer_.on_accepted(from, accepted);
         return chosen ? learned(chosen->slot, chosen->value) : Effects{};
     }

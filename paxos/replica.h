@@ -120,7 +120,7 @@ public:
     // What a peer last said it has executed, as a leader hears it.
     std::optional<Slot> executed_by(MemberId peer) const;
     std::uint64_t ballots_tried() const { return ballots_tried_; }
-    std::uint64_t disk_grace_ms() const { return disk_speed_.grace_ms(); }
+    std::uint64_t disk_grace_ms() const { return disk_speed_.grace_of_leader_ms(now_); }
     std::size_t reads_waiting() const { return reader_.waiting(); }
     std::size_t open_slots() const { return proposer_.open_slots(); }
     const Proposer::Reached& reached() const { return proposer_.reached(); }

@@ -14,6 +14,7 @@ Effects Replica::lead() {
         leader_ = config_.self;
         leader_ballot_ = proposer_.ballot();
         leading_since_ = now_;
+        disk_speed_.on_leader();
         last_heartbeat_ = now_;
         notified_prefix_ = learner_.chosen_prefix();
         return heartbeat(reader_.round());
@@ -25,7 +26,8 @@ Effects Replica::lead() {
 
 // A leader or candidate that gets no further yields after that.
 std::uint64_t Replica::patience_ms() const {
-    return 4 * config_.protocol.election_timeout_ms + disk_speed_.grace_ms();
+    const std::uint64_t usual_ms = 4 * config_.protocol.election_timeout_ms;
+    return proposer_.leads() ? usual_ms + disk_grace_ms() : disk_speed_.stretched(usual_ms);
 }
 
 // Whoever was removed is told for a while how far all is chosen: one that does not know that it is
@@ -107,8 +109,7 @@ bool Replica::own_disk_stalls() const {
     const auto silent_ms = [&](Tick vote) { return now_ - std::max(vote, own_disk_answered_at_); };
     const auto needed = proposer_.own_vote_outstanding();
     const std::uint64_t most_ms =
-        own_disk_is_slow_ ? patience_ms()
-                          : config_.protocol.election_timeout_ms + disk_speed_.grace_ms();
+        own_disk_is_slow_ ? patience_ms() : config_.protocol.election_timeout_ms + disk_grace_ms();
     if (needed && silent_ms(*needed) >= most_ms) return true;
     return proposer_.leads() && own_vote_ && silent_ms(own_vote_->second) >= patience_ms();
 }

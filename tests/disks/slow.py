@@ -6,19 +6,20 @@ from stalls import leader_first
 
 
 def test_members_on_slow_disks_elect_a_leader(run: Run) -> None:
-    with Cluster(run, options=['--election-timeout=500ms'], seam=True) as cluster:
-        leader, other, _ = leader_first(cluster)
-        for member in cluster.members:
-            member.seam.slow_down(600)
+    for other_ms in 700, 0:
+        with Cluster(run, options=['--election-timeout=500ms'], seam=True) as cluster:
+            leader, slow, other = leader_first(cluster)
+            slow.seam.slow_down(700)
+            other.seam.slow_down(other_ms)
 
-        leader.kill()
+            leader.kill()
 
-        for number in range(5):
-            cluster.write(f'k{number}', through=other)
-        for member in cluster.members:
-            member.seam.slow_down(0)
-        leader.start()
-        cluster.expect_whole()
+            for number in range(3):
+                cluster.write(f'k{number}', through=other)
+            for member in slow, other:
+                member.seam.slow_down(0)
+            leader.start()
+            cluster.expect_whole()
 
 
 def test_a_leader_on_a_slow_disk_leads_on_while_it_notes_a_start(run: Run) -> None:

@@ -141,5 +141,14 @@ TEST(Progress, DisksThatAreFarSlowerThanTheTimeoutFindALeaderAndKeepIt) {
     }
 }
 
+TEST(Progress, ACandidateOnAQuickDiskWaitsForThePromiseOfASlowOne) {
+    for (const std::uint64_t commit_ms : {2'500U, 8'000U}) {
+        Stage stage({.voters = {1, 2}, .elections = true});
+        stage.slow_disk(2, commit_ms);
+
+        EXPECT_TRUE(stage.run_until([&] { return stage.applied(1) > 0; }, 12 * commit_ms));
+    }
+}
+
 }  // namespace
 }  // namespace gavel::scenarios

@@ -254,26 +254,6 @@ TEST(Replica, StepsDownWhenItsOwnDiskStalls) {
     EXPECT_EQ(driven.replica().role(), Role::follower);
 }
 
-// How long a member with these commits behind it waits after that message, before it canvasses.
-std::uint64_t wait_behind(const Message& message, std::initializer_list<std::uint64_t> commits_ms) {
-    Driven driven;
-    driven.hears(m2, message);
-    for (const auto took_ms : commits_ms) driven.step(Committed{took_ms});
-    std::uint64_t waited_ms = 100;
-    while (sent<Canvass>(driven.pass(100)).empty()) waited_ms += 100;
-    return waited_ms;
-}
-
-TEST(Replica, GivesACandidateMoreTimeOnlyWhileItsOwnDiskIsSlow) {
-    const Prepare prepare{theirs, {1}};
-
-    EXPECT_GE(wait_behind(prepare, {3'000, 3'000}), 12'000U);
-    EXPECT_LE(wait_behind(prepare, {600'000, 600'000}), 41'000U);
-    EXPECT_LE(wait_behind(prepare, {1, 3'000}), 1'000U) << "one stall";
-    EXPECT_LE(wait_behind(prepare, {3'000, 3'000, 1}), 1'000U) << "it is quick again";
-    EXPECT_LE(wait_behind(Heartbeat{theirs, 1, {}}, {3'000, 3'000}), 1'000U) << "a silent leader";
-}
-
 // It asks, for the answers tell it what it missed; but whatever they are it does not prepare.
 TEST(Replica, NeverStandsWithoutAVoteInTheWindow) {
     Driven driven{{.self = m4}};
