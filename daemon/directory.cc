@@ -217,8 +217,10 @@ std::optional<StorageError> check_directory(const Options& options) {
         const auto identity = new_identity(options, 0);
         if (!identity && (!joins || is_founder(options)))
             return StorageError{.what = identity.error().what, .is_final = true};
+        auto lack = lack_of_first_token(options);
+        if (lack && !joins) return lack;
         // Only the network tells whether a founder with --join founds or joins.
-        if (auto lack = joins ? std::nullopt : lack_of_first_token(options)) return lack;
+        if (lack && is_founder(options)) remark(lack->what + "; a start can join, but not found");
         if (const auto error =
                 joins && !is_founder(options) ? check_joining(options) : std::nullopt)
             return StorageError{error->what};

@@ -193,10 +193,13 @@ NodeResult open_node(const Options& options, const std::vector<Address>& peer_li
                      Wires& wires) {
     const ManagerPatience patience;
     const DamageWatch watch;
-    const auto first_operator = first_operator_of(options);
+    auto first_operator = first_operator_of(options);
     if (!first_operator) return persistence::StorageError{first_operator.error().what};
     auto log = open_member_log(options, bytes_beyond_a_map(options));
     if (!log) return log.error();
+    // The file may have come just in time for the founding.
+    if (!*first_operator) first_operator = first_operator_of(options);
+    if (!first_operator) return persistence::StorageError{first_operator.error().what};
     std::optional<StopAtOnce> stop(std::in_place);
     const persistence::Identity identity = log->store.identity();
     auto state = persistence::StateStore::open({.folder = options.data_dir,

@@ -67,7 +67,7 @@ void raise_level(lmdb::Transaction& transaction, MDB_dbi meta, statemachine::For
 
 StorageError in(const std::filesystem::path& folder, const StorageError& error) {
     return {folder.string() + ": " + error.what, error.nothing_there, error.is_too_new,
-            error.is_final};
+            error.is_final, error.is_of_another};
 }
 
 }  // namespace gavel::persistence

@@ -127,7 +127,7 @@ Result<StateStore, StorageError> StateStore::open(const Options& options) {
                                     options.map_bytes + options.beyond_bytes, impl->room_wait);
     if (!tables) {
         StorageError error = tables.error();
-        if (!error.is_too_new && has_rows(impl->place))
+        if (!error.is_too_new && !error.is_of_another && has_rows(impl->place))
             error.what += ". If only its data.mdb is damaged, it is enough to remove that file";
         return error;
     }

@@ -218,8 +218,9 @@ Result<StateTables, StorageError> StateTables::open(const fs::path& place, const
         if (!owner) return in(place, owner.error());
         const Tables tables = open_tables(transaction, 0);
         if (*owner != whose) {
-            return in(place, {"belongs to member '" + owner->name + "' of cluster " +
-                              owner->cluster_id + ", but the log beside it does not"});
+            return in(place, {.what = "belongs to member '" + owner->name + "' of cluster " +
+                                      owner->cluster_id + ", but the log beside it does not",
+                              .is_of_another = true});
         }
         transaction.commit();
         if (auto error = sync_folder(place)) return *error;

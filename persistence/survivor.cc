@@ -160,8 +160,14 @@ Result<Survivor::State, StorageError> Survivor::load_state(
     const auto& [lock, folder, log, store, identity, has_gone_back] = *impl_;
     State state;
     if (store) {
-        auto globals = store->load(row);
+        bool has_data = false;
+        auto globals = store->load([&](statemachine::Row each) {
+            has_data = has_data || each.key.table != statemachine::Table::requests;
+            row(std::move(each));
+        });
         if (!globals) return in(folder, globals.error());
+        if (has_gone_back && !log && !has_data)
+            return in(folder, {"a file of the state is damaged, and those before it hold nothing"});
         state = {std::move(*globals), {store->replaced()}};
     } else if (!store.error().nothing_there) {
         return store.error();

@@ -6,7 +6,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <cerrno>
 #include <system_error>
 
@@ -21,6 +20,14 @@ struct stat facts_of(int file) {
     struct stat facts {};
     if (::fstat(file, &facts) != 0) facts.st_nlink = 1;
     return facts;
+}
+
+bool leads_elsewhere(int folder, const char* name, int file) {
+    struct stat named {};
+    struct stat opened {};
+    if (::fstatat(folder, name, &named, 0) != 0) return errno == ENOENT;
+    return ::fstat(file, &opened) == 0 &&
+           (named.st_ino != opened.st_ino || named.st_dev != opened.st_dev);
 }
 
 }  // namespace
@@ -46,19 +53,21 @@ Space::OfFile space_beside(int file, std::uint64_t file_bytes) {
 Volume::Volume(const std::filesystem::path& folder)
     : journal_(folder / "log/journal"),
       log_(folder / "log/data.mdb"),
-      folder_(::open(folder.c_str(), O_PATH | O_CLOEXEC)) {
+      folder_(::open(folder.c_str(), O_PATH | O_CLOEXEC)),
+      state_folder_(::openat(folder_, "state", O_PATH | O_CLOEXEC)) {
     if (folder_ < 0) throw std::system_error(errno, std::generic_category(), folder.string());
 }
 
-Volume::~Volume() { ::close(folder_); }
+Volume::~Volume() {
+    ::close(state_folder_);
+    ::close(folder_);
+}
 
 // A file that was moved, or has a hard link elsewhere, is lost to the next start, too.
 bool Volume::lacks_a_name() const {
-    return std::ranges::any_of(
-        std::array{"log/journal", "log/data.mdb", "state"}, [this](const char* name) {
-            struct stat facts {};
-            return ::fstatat(folder_, name, &facts, 0) != 0 && errno == ENOENT;
-        });
+    return journal_.has_lost_its_name(folder_, "log/journal") ||
+           log_.has_lost_its_name(folder_, "log/data.mdb") ||
+           leads_elsewhere(folder_, "state", state_folder_);
 }
 
 Space Volume::look(const Space::OfState& state) const {
@@ -81,6 +90,10 @@ VolumeFile::~VolumeFile() { ::close(file_); }
 
 Space::OfFile VolumeFile::space() const {
     return space_beside(file_, std::max(size(), allocated_bytes(file_)));
+}
+
+bool VolumeFile::has_lost_its_name(int folder, const char* name) const {
+    return leads_elsewhere(folder, name, file_);
 }
 
 std::uint64_t VolumeFile::size() const {

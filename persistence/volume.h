@@ -44,6 +44,7 @@ public:
     std::uint64_t size() const;
     std::uint64_t device() const { return device_of(file_); }
     bool is_removed() const { return has_no_name(file_); }
+    bool has_lost_its_name(int folder, const char* name) const;
     // Takes blocks behind its end, but gets no larger than `bytes_max` by that. A file system that
     // cannot reserve is left as it is.
     void reserve(std::uint64_t ahead, std::uint64_t bytes_max);
@@ -74,6 +75,7 @@ private:
     VolumeFile journal_;
     VolumeFile log_;
     int folder_;
+    int state_folder_;
 };
 
 }  // namespace gavel::persistence

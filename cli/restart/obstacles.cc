@@ -34,6 +34,12 @@ std::string trouble_of(const KnownMember& voter, const MemberStatus& view, std::
 
 }  // namespace
 
+std::optional<std::string> damage_at(const Asked& own) {
+    if (std::ranges::none_of(own.status.alarms, doctor::is_alarm_of_damaged_state))
+        return std::nullopt;
+    return own.status.name + " has a damaged file, and might not start again";
+}
+
 std::vector<std::string> obstacles_to_stop(const Asked& view, std::uint64_t stopping,
                                            std::uint64_t since) {
     std::vector<std::string> found;
@@ -46,9 +52,8 @@ std::vector<std::string> obstacles_to_stop(const Asked& view, std::uint64_t stop
     if (view.status.ready && view.status.id != stopping &&
         std::ranges::any_of(view.status.alarms, doctor::is_alarm_of_own_disk))
         found.push_back(view.status.name + " cannot write to its disk");
-    if (view.status.id == stopping &&
-        std::ranges::any_of(view.status.alarms, doctor::is_alarm_of_damaged_state))
-        found.push_back(view.status.name + " has a damaged file, and might not start again");
+    if (auto damage = view.status.id == stopping ? damage_at(view) : std::nullopt)
+        found.push_back(*std::move(damage));
     if (view.has_pending) found.emplace_back("the members are changing");
     return found;
 }

@@ -1,12 +1,16 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "cli/survey.h"
 
 namespace gavel::cli {
+
+// Only the running process has that member's whole state. So not even a lone member should stop.
+std::optional<std::string> damage_at(const Asked& own);
 
 // What speaks against stopping the member `stopping` now, as the member that was asked sees it.
 // Each is a clause, such as "n2 is not heard from". The other voters must have been found to have

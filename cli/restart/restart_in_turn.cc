@@ -61,8 +61,10 @@ private:
         if (!passes(options_.check)) return keep_program("it has not restarted: its check failed");
         const bool has_come_during_check =
             is_rescue && !options_.check.empty() && look() && own_.status.ready;
-        if (is_rescue && !has_come_during_check) return rescue();
-        await_answer();  // The check took its time.
+        const bool is_down = is_rescue && !has_come_during_check;
+        if (!is_down) await_answer();  // The check took its time.
+        if (const auto why = damage_at(own_)) return keep_program("it has not restarted: " + *why);
+        if (is_down) return rescue();
         if (is_alone()) return restart();
 
         if (options_.goes_back) tell_of_going_back();

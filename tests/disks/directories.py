@@ -265,3 +265,16 @@ def test_a_member_takes_no_writes_while_a_part_of_its_directory_is_moved_away(ru
             assert cluster.put('k').status == 503
             aside.rename(member.directory / name)
             cluster.write('k')
+
+
+def test_a_member_takes_no_writes_beside_a_copy_of_its_log(run: Run) -> None:
+    with Cluster(run, 1) as cluster:
+        member, = cluster.members
+        cluster.start()
+        member.send(signal.SIGSTOP)
+
+        shutil.copytree((member.directory / 'log').rename(member.volume / 'aside'), member.directory / 'log')
+
+        member.send(signal.SIGCONT)
+        await_that('it notices', lambda: member.has_alarm('was removed'))
+        assert cluster.put('k').status == 503

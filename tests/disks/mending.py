@@ -95,9 +95,10 @@ def test_a_stop_without_room_for_the_mend_tells_of_the_damage(run: Run) -> None:
         damage_the_front(member.row_files()[-1])
         assert not member.ask('GET', '/v1/backup').ok
 
-        asked = subprocess.run([run.programs / 'gavel', f'--endpoint=http://127.0.0.1:{member.port}',
-                                'member', 'can-stop'], capture_output=True, text=True)
-        assert 'has a damaged file' in asked.stdout + asked.stderr
+        for command in 'member can-stop', 'restart -- false', 'restart --rescue -- false':
+            asked = subprocess.run([run.programs / 'gavel', f'--endpoint=http://127.0.0.1:{member.port}',
+                                    *command.split()], capture_output=True, text=True, timeout=60)
+            assert asked.returncode == 1 and 'has a damaged file' in asked.stdout + asked.stderr, asked
         assert member.stop() == 0 and 'the stored state stays damaged' in member.log()
 
 

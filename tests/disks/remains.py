@@ -49,6 +49,16 @@ def test_a_state_without_a_log_counts_up_to_its_damaged_file(run: Run) -> None:
         expect_recovered(cluster, member)
 
 
+def test_an_empty_state_before_the_damage_is_no_recovery(run: Run) -> None:
+    with Cluster(run, 1) as cluster:
+        member = stopped_with_a_key(cluster)
+        shutil.rmtree(member.directory / 'log')
+
+        os.truncate(next(each for each in member.row_files() if cluster.written['k'] in each.read_bytes()), 9)
+
+        assert cluster.recover([member.directory])[0] == 1
+
+
 def test_a_cluster_is_made_under_a_limit_on_address_space(run: Run) -> None:
     if 'GAVEL_SANITIZED' in os.environ:  # A sanitizer reserves terabytes.
         return
