@@ -63,7 +63,9 @@ private:
             is_rescue && !options_.check.empty() && look() && own_.status.ready;
         const bool is_down = is_rescue && !has_come_during_check;
         if (!is_down) await_answer();  // The check took its time.
-        if (const auto why = damage_at(own_)) return keep_program("it has not restarted: " + *why);
+        // A member that has died meanwhile has nothing left to lose.
+        if (const auto why = damage_at(own_); why && (!is_down || look()))
+            return refuse("it has not restarted: " + *why);
         if (is_down) return rescue();
         if (is_alone()) return restart();
 
@@ -433,9 +435,17 @@ private:
         return exit_not_restarted;
     }
 
-    void tell_of_going_back() {
+    // The others must not go on to a program that this member was to leave.
+    int refuse(const std::string& why) {
+        if (!options_.goes_back || is_alone()) return keep_program(why);
+        context_.say(why, Tone::bad);
+        tell_of_going_back(why);
+        return exit_not_restarted;
+    }
+
+    void tell_of_going_back(const std::string& why = sent_back) {
         if (std::exchange(has_told_, true)) return;
-        if (!leave_note({.why = sent_back, .ends_turn = true})) {
+        if (!leave_note({.why = why, .ends_turn = true})) {
             context_.say("the other members cannot be told, so their restarts go on", Tone::bad);
         }
     }

@@ -67,9 +67,10 @@ def test_a_cluster_is_made_under_a_limit_on_address_space(run: Run) -> None:
         shutil.rmtree(member.directory / 'log')
         cluster_id = cluster.recover([member.directory])[1]['recovery']['cluster_id']
 
-        subprocess.run(['prlimit', f'--as={8 << 30}', member.gaveld, 'recover', f'--data-dir={member.directory}',
-                        f'--make-cluster={fresh.directory}', f'--name={fresh.name}', f'--accept-loss={cluster_id}',
-                        f'--peer-address=127.0.0.1:{fresh.peer_port}'], check=True, stdout=subprocess.DEVNULL)
+        subprocess.run(['prlimit', f'--as={8 << 30}', member.gaveld, 'recover', f'--name={fresh.name}',
+                        f'--data-dir={member.directory}', f'--make-cluster={fresh.directory}',
+                        f'--peer-address=127.0.0.1:{fresh.peer_port}', f'--accept-loss={cluster_id}'],
+                       check=True, stdout=subprocess.DEVNULL)
 
         cluster.members = [fresh]
         cluster.start()
@@ -81,7 +82,8 @@ def test_the_check_of_a_truncated_log_names_the_damage(run: Run) -> None:
         member = stopped_with_a_key(cluster)
         os.truncate(member.directory / 'log/data.mdb', 8192)
 
-        ran = subprocess.run([member.gaveld, '--check-config', f'--data-dir={member.directory}'], capture_output=True)
+        ran = subprocess.run([member.gaveld, '--check-config', f'--data-dir={member.directory}'],
+                             capture_output=True)
 
         assert ran.returncode > 0 and b'damaged' in ran.stderr, ran
 

@@ -103,7 +103,8 @@ def test_a_follower_that_takes_no_more_values_sends_its_clients_on(run: Run) -> 
 
         assert waiter.result(60).status == 504  # Its place stays in the queue, so the outcome is open.
         assert STALLS.encode() in stalled.ask('GET', '/readyz').body
-        assert stalled.ask('GET', '/v1/config/before').status == cluster.put('x', through=stalled).status == 503
+        assert stalled.ask('GET', '/v1/config/before').status == 503
+        assert cluster.put('x', through=stalled).status == 503
         assert stalled.ask('GET', '/v1/config/before?consistency=stale').ok
         stalled.seam.disarm()
         cluster.expect_whole()

@@ -130,7 +130,7 @@ TEST(Progress, DisksThatAreFarSlowerThanTheTimeoutFindALeaderAndKeepIt) {
         for (const auto& voters : {std::vector<Id>{1, 2}, {1, 2, 3}, {1, 2, 3, 4, 5}}) {
             SCOPED_TRACE(testing::Message() << voters.size() << " voters, " << commit_ms << " ms");
             Stage stage({.voters = voters, .elections = true});
-            for (const Id id : voters) stage.slow_disk(id, commit_ms + 30U * id);
+            for (const Id id : voters) stage.slow_disk(id, commit_ms + 30UL * id);
 
             ASSERT_TRUE(stage.run_until([&] { return stage.applied(1) > 0; }, 12 * commit_ms));
 
