@@ -1,17 +1,22 @@
 """usage: in_python.py PORT    What a program does with python3-consul."""
 import sys
 import threading
+import time
 
 import consul  # type: ignore[import]
 
 client = consul.Consul(port=int(sys.argv[1]))
 kv, sessions = client.kv, client.session
 
-index, absent = kv.get('py/a')
-assert absent is None
+index, entry = kv.get('py/a')
+assert entry is None
 other = consul.Consul(port=int(sys.argv[1]))
+began = time.monotonic()
 threading.Timer(0.2, lambda: other.kv.put('py/a', 'ü'.encode(), flags=2**63 + 1)).start()
-index, entry = kv.get('py/a', index=index, wait='30s')
+while entry is None:  # After a change of leader, the query of an absent key may end with a newer index.
+    asked = index
+    index, entry = kv.get('py/a', index=asked, wait='30s')
+    assert int(index) > int(asked) and time.monotonic() - began < 30
 assert (entry['Value'].decode(), entry['Flags']) == ('ü', 2**63 + 1)
 assert not kv.put('py/a', 'late', cas=0) and kv.put('py/a', b'\0\xff', cas=entry['ModifyIndex'])
 assert kv.put('py/folder/', None) and kv.put('py/folder/b', 'b')
