@@ -5,7 +5,7 @@ import subprocess
 
 from files import await_files
 from parts import Run
-from rig import Cluster, Member
+from rig import SANITIZED, Cluster, Member
 
 
 def stopped_with_a_key(cluster: Cluster) -> Member:
@@ -60,7 +60,7 @@ def test_an_empty_state_before_the_damage_is_no_recovery(run: Run) -> None:
 
 
 def test_a_cluster_is_made_under_a_limit_on_address_space(run: Run) -> None:
-    if 'GAVEL_SANITIZED' in os.environ:  # A sanitizer reserves terabytes.
+    if SANITIZED:  # A sanitizer reserves terabytes.
         return
     with Cluster(run, 1) as cluster:
         member, fresh = stopped_with_a_key(cluster), cluster.make_member()
