@@ -213,7 +213,7 @@ public:
 
     // What the state's writer is to make durable next; only when every record of earlier turns is.
     StateBatch take_state_batch();
-    // Instead of that, where the stored state is damaged. It takes time for each row.
+    // Instead of that, to mend the stored state or to spare it a merge. It takes time for each row.
     StateBatch take_whole_state();
     // Of all that was executed since: a start would have to do that again.
     std::uint64_t dirty_weight() const { return dirty_weight_; }

@@ -22,6 +22,14 @@ std::uint64_t MergePlan::stale_bytes() const {
     return file_bytes.size() > 1 ? all - std::min(all, live_bytes) : 0;
 }
 
+// Unlike a merge, such a commit has no steps. So it must not be much larger than the changed rows.
+// The room is for a snapshot that begins meanwhile, which then holds all the old files.
+bool MergePlan::prefers_all_rows(std::uint64_t rows, std::uint64_t commit_bytes) const {
+    if (has_snapshots || rows > rows_collected_max) return false;
+    if (room_bytes < 4 * (live_bytes + stale_bytes())) return false;
+    return commit_bytes >= live_bytes / 2 && stale_bytes() + commit_bytes > stale_bytes_max();
+}
+
 bool MergePlan::is_worth_a_merge() const {
     return stale_bytes() > std::max(not_worth_a_merge, live_bytes / 64);
 }

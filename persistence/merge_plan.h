@@ -11,6 +11,8 @@ struct MergePlan {
     static constexpr std::size_t files_max = 12;
     // A merge ends before so many commits have followed its beginning.
     static constexpr std::uint64_t commits_beside_max = 16;
+    // Clients wait while all rows are collected.
+    static constexpr std::uint64_t rows_collected_max = 64U << 10U;
 
     std::span<const std::uint64_t> file_bytes{};  // The oldest first.
     std::uint64_t live_bytes{};                   // Of the rows that are there.
@@ -21,6 +23,9 @@ struct MergePlan {
     std::uint64_t stale_bytes_max() const;
     std::uint64_t stale_bytes() const;
     bool merges_all() const { return stale_bytes() > stale_bytes_max(); }
+    // A commit of about so many bytes would bring on a merge of all. One of all `rows` does the
+    // work of both, and reads nothing.
+    bool prefers_all_rows(std::uint64_t rows, std::uint64_t commit_bytes) const;
     // The most that a merge may take of the files now. A snapshot keeps the files that it reads,
     // and is cut when they fill half of what the state leaves. So large merges wait for it, for a
     // while.

@@ -26,7 +26,8 @@ public:
     void note(const StoredRow& row) {
         const std::uint64_t hash = hash64(row.name, seed_);
         if (const auto old = counted_.find(hash); old != counted_.end()) {
-            bytes_ -= old->second;
+            bytes_ -= bytes_for(old->second);
+            rows_ -= rows_for(old->second);
             counted_.erase(old);
         }
         note_first(row, hash);
@@ -41,19 +42,29 @@ public:
     void clear() { *this = blank(); }
 
     std::uint64_t bytes() const { return bytes_; }
+    std::uint64_t rows() const { return rows_; }
 
 private:
+    // What a row of that size stands for, once it is drawn.
+    static std::uint64_t bytes_for(std::uint64_t size) { return std::max(size, unit_bytes); }
+    static std::uint64_t rows_for(std::uint64_t size) {
+        return (bytes_for(size) + size / 2) / size;
+    }
+
     void note_first(const StoredRow& row, std::uint64_t hash) {
         if (row.is_gone || row.record.size() <= hash % unit_bytes) return;
-        count(hash, std::max<std::uint64_t>(row.record.size(), unit_bytes));
+        count(hash, row.record.size());
     }
     void count(std::uint64_t hash, std::uint64_t bytes) {
-        if (counted_.emplace(hash, bytes).second) bytes_ += bytes;
+        if (!counted_.emplace(hash, bytes).second) return;
+        bytes_ += bytes_for(bytes);
+        rows_ += rows_for(bytes);
     }
 
     std::uint64_t seed_;
     boost::unordered_flat_map<std::uint64_t, std::uint64_t> counted_;
     std::uint64_t bytes_ = 0;
+    std::uint64_t rows_ = 0;
 };
 
 }  // namespace gavel::persistence

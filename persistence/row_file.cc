@@ -190,20 +190,7 @@ std::string_view RowFile::read(const Block& block, std::vector<char>& room) cons
 
 // A volume that discards what is freed holds up each sync of the log meanwhile, for some 0.6 ms a
 // MiB. What a failure leaves goes when the file is closed.
-void RowFile::free_blocks() const {
-    constexpr std::uint64_t step_bytes_min = 2U << 20U;
-    constexpr std::uint64_t steps_max = 512;  // Each may wait for the disk, however small it is.
-    struct stat facts {};
-    if (::fstat(file_->get(), &facts) != 0 || facts.st_nlink != 0) return;
-    auto left = static_cast<std::uint64_t>(facts.st_size);
-    const std::uint64_t step = std::max(step_bytes_min, left / steps_max);
-    if (left <= step) return;
-    // A start opens its files only to be read.
-    const std::string path = "/proc/self/fd/" + std::to_string(file_->get());
-    const Descriptor writable(::open(path.c_str(), O_WRONLY | O_CLOEXEC));
-    while (left > step && ::ftruncate(writable.get(), static_cast<off_t>(left - step)) == 0)
-        left -= step;
-}
+void RowFile::free_blocks() const { free_in_steps(*file_); }
 
 RowCursor::RowCursor(const RowFile& file, std::string_view after) : file_(&file) {
     after = std::max<std::string_view>(after, file.above());

@@ -42,6 +42,21 @@ std::uint64_t size_of(const Descriptor& file) {
     return static_cast<std::uint64_t>(facts.st_size);
 }
 
+void free_in_steps(const Descriptor& file) {
+    constexpr std::uint64_t step_bytes_min = 2U << 20U;
+    constexpr std::uint64_t steps_max = 512;  // Each may wait for the disk, however small it is.
+    struct stat facts {};
+    if (::fstat(file.get(), &facts) != 0 || facts.st_nlink != 0) return;
+    auto left = static_cast<std::uint64_t>(facts.st_size);
+    const std::uint64_t step = std::max(step_bytes_min, left / steps_max);
+    if (left <= step) return;
+    // A start opens its files only to be read.
+    const std::string path = "/proc/self/fd/" + std::to_string(file.get());
+    const Descriptor writable(::open(path.c_str(), O_WRONLY | O_CLOEXEC));
+    while (left > step && ::ftruncate(writable.get(), static_cast<off_t>(left - step)) == 0)
+        left -= step;
+}
+
 RowFolder::RowFolder(const std::filesystem::path& place)
     : folder_(open_patiently(AT_FDCWD, place.c_str(), O_RDONLY | O_DIRECTORY)) {
     if (folder_.get() < 0) throw DiskError{"open its folder", errno};
@@ -154,6 +169,29 @@ void RowFolder::keep_reserve(std::uint64_t bytes, std::uint64_t bytes_max) {
     wanted_bytes_ = bytes;  // Files that go make room for more than `bytes_max`.
     const std::uint64_t wanted = std::min({bytes, bytes_max, free_bytes() / 2});
     if (reserved_bytes_ < wanted / 4 * 3) grow_reserve(wanted);
+}
+
+// A new file takes its place, for a truncation would put the blocks before the file's end.
+void RowFolder::shed_surplus(std::chrono::steady_clock::time_point now) {
+    std::unique_lock lock(mutex_);
+    const std::uint64_t before = reserved_bytes_;
+    if (before <= wanted_bytes_ / 2 * 3) needed_at_ = now;
+    if (now - needed_at_ < surplus_lasts) return;
+    needed_at_ = now;
+    // The state may still need the surplus where the volume has little else.
+    if (free_bytes() < 2 * before) return;
+    if (::unlinkat(folder_.get(), reserve_name, 0) != 0 && errno != ENOENT) return;
+    Descriptor old = std::move(reserve_);
+    reserved_bytes_ = 0;
+    grow_reserve(wanted_bytes_);
+    if (reserved_bytes_ < wanted_bytes_) {
+        remove(reserve_name);
+        reserve_ = std::move(old);
+        reserved_bytes_ = before;
+        return;
+    }
+    lock.unlock();
+    if (::ftruncate(old.get(), static_cast<off_t>(before)) == 0) free_in_steps(old);
 }
 
 std::uint64_t RowFolder::refill_reserve(std::uint64_t freed_bytes) {

@@ -30,6 +30,8 @@ private:
 };
 
 std::uint64_t size_of(const Descriptor& file);
+// Of a file without a name. A volume that discards would hold up other syncs for the whole file.
+void free_in_steps(const Descriptor& file);
 
 // The folder of the state's files, and the blocks that it keeps for them in the file `reserve`. A
 // call that fails throws a DiskError. One thread writes; another one may look and keep the reserve.
@@ -59,12 +61,16 @@ public:
     // Of the writes that went well, until their draft forgets them.
     std::uint64_t draft_bytes() const { return draft_bytes_; }
     void forget_draft(std::uint64_t bytes) { draft_bytes_ -= bytes; }
+    std::uint64_t reserved_bytes() const { return reserved_bytes_; }
     std::uint64_t room() const;  // Free, or in the reserve.
     // With draft_bytes(). It waits for no change of the reserve, but gives the last figure then.
     std::uint64_t room_with_drafts() const;
 
     // The reserve is to have so much, but grows only to `bytes_max`, and to half of what is free.
     void keep_reserve(std::uint64_t bytes, std::uint64_t bytes_max);
+    // Shrinks a reserve that has long had half as much again as it is to have.
+    void shed_surplus(std::chrono::steady_clock::time_point now);
+    static constexpr std::chrono::minutes surplus_lasts{2};  // Longer than between two commits.
     // So much was freed: the reserve takes what it lacks, before another program does. Gives the
     // rest.
     std::uint64_t refill_reserve(std::uint64_t freed_bytes);
@@ -95,6 +101,7 @@ private:
     Descriptor reserve_;
     std::atomic<std::uint64_t> reserved_bytes_ = 0;
     std::uint64_t wanted_bytes_ = 0;
+    std::chrono::steady_clock::time_point needed_at_ = std::chrono::steady_clock::now();
     // When it first gave some since the last refill. The log may need some of it again.
     std::uint64_t free_before_giving_ = 0;
     bool has_given_ = false;                            // Since the last refill.

@@ -148,6 +148,15 @@ bool StateFiles::wants_all_rows(std::uint64_t unwritten_bytes) const {
            folder_.room_with_drafts() >= plan_for({}).bytes_to_merge_all() + unwritten_bytes;
 }
 
+// The reserve must hold the file, for another program may fill the volume meanwhile.
+bool StateFiles::prefers_all_rows(std::uint64_t changed_rows, std::uint64_t unwritten_bytes) const {
+    if (!is_counted_ || chain_.is_empty() || chain_.files_in_place() != 0) return false;
+    const auto all = sizes();
+    const MergePlan plan = plan_for(all);
+    return plan.prefers_all_rows(std::max(census_.rows(), changed_rows), unwritten_bytes) &&
+           folder_.reserved_bytes() >= plan.bytes_to_merge_all() + unwritten_bytes;
+}
+
 void StateFiles::write_anew(std::span<const statemachine::Row> rows,
                             const statemachine::Globals& globals, const Between& between) try {
     drop_merge();

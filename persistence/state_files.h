@@ -42,6 +42,7 @@ public:
     // The first file. It gives up at a stop.
     std::optional<StorageError> take_over(StateReader& state, statemachine::Revision replaced,
                                           const std::stop_token& stop, const Between& between);
+    bool prefers_all_rows(std::uint64_t changed_rows, std::uint64_t unwritten_bytes) const;
     bool wants_tidying() const;
     void tidy(const Between& between);
     // A step of a merge in place, due or not. No other merge may be under way. False: it failed.

@@ -187,6 +187,10 @@ bool StateStore::wants_all_rows(std::uint64_t unwritten_bytes) const {
     return impl_->files->wants_all_rows(unwritten_bytes);
 }
 
+bool StateStore::prefers_all_rows(std::uint64_t changed_rows, std::uint64_t unwritten_bytes) const {
+    return is_in_files() && impl_->files->prefers_all_rows(changed_rows, unwritten_bytes);
+}
+
 bool StateStore::has_room_for(std::uint64_t rows, std::uint64_t bytes) const {
     const MergePlan plan{.live_bytes = bytes + rows * number_bytes + RowCensus::unit_bytes};
     const RowFolder& folder = impl_->files->folder();
@@ -413,6 +417,7 @@ void StateStore::reserve(std::uint64_t bytes_max, std::uint64_t unwritten_bytes)
     if (is_behind_tables) return tables->reserve(ahead, bytes_max);
     impl_->files->set_room(bytes_max);
     impl_->files->folder().keep_reserve(ahead, bytes_max - std::min(bytes_max, size));
+    impl_->files->folder().shed_surplus(Impl::Clock::now());
 }
 
 }  // namespace gavel::persistence

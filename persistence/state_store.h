@@ -56,6 +56,9 @@ public:
     // There is such damage, and room to mend it by write_anew(), which also writes the
     // `unwritten_bytes`. From any thread.
     bool wants_all_rows(std::uint64_t unwritten_bytes = 0) const;
+    // write_anew() would be cheaper than such a commit and the merge behind it. Only while the
+    // writer is idle.
+    bool prefers_all_rows(std::uint64_t changed_rows, std::uint64_t unwritten_bytes) const;
     // For one more file of so many rows, whose keys and values have `bytes`. From any thread.
     bool has_room_for(std::uint64_t rows, std::uint64_t bytes) const;
     // A commit of all rows there are, which takes the place of all files.

@@ -231,10 +231,12 @@ void Disk::start_state() {
         const std::function<void()> between = [this] { make_way(); };
         const auto rows = in_order(std::move(batch->rows), between);
         if (batch->is_whole) {
-            const std::string damage = state_.damage().value_or("");
+            const auto damage = state_.damage();
             state_.write_anew(rows, batch->globals, between);
-            log::warning("the state was written anew from memory: look at the disk",
-                         {{"reason", damage}});
+            if (damage) {
+                log::warning("the state was written anew from memory: look at the disk",
+                             {{"reason", *damage}});
+            }
         } else {
             state_.commit(rows, batch->globals, between);
         }

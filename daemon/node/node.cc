@@ -268,18 +268,23 @@ void Node::Impl::release(std::vector<core::Outgoing> messages) {
 
 void Node::Impl::hand_state_over(bool now) {
     if (!disk_.state_is_idle()) return;
-    const bool is_whole = disk_.state().wants_all_rows(growth_to_commit());
-    if (core_->machine().applied() == disk_.durable_applied() && !is_whole) return;
+    const bool mends = disk_.state().wants_all_rows(growth_to_commit());
+    if (core_->machine().applied() == disk_.durable_applied() && !mends) return;
     const StateRhythm::Unwritten unwritten{.from = disk_.durable_applied(),
                                            .to = globals().applied,
                                            .rows = core_->dirty_rows(),
                                            .weight = core_->dirty_weight(),
                                            .room_is_tight = room_is_tight()};
-    const bool is_wanted = now || is_whole || state_wanted_ > unwritten.from;
+    const bool is_wanted = now || mends || state_wanted_ > unwritten.from;
     if (!rhythm_.is_due(unwritten, Clock::now()) && !is_wanted) return;
     rhythm_.on_written(Clock::now());
     bound_snapshots();
     growth_committing_ = growth_to_commit();
+    // Only a writer that has fallen behind is worth the pause in which all rows are collected.
+    const bool spares_a_merge = unwritten.weight >= StateRhythm::weight_max &&
+                                volume_ == VolumeIs::roomy &&
+                                disk_.state().prefers_all_rows(unwritten.rows, growth_committing_);
+    const bool is_whole = mends || spares_a_merge;
     disk_.commit_state(is_whole ? core_->take_whole_state() : core_->take_state_batch());
 }
 

@@ -5,6 +5,7 @@ from asking import await_that
 from files import await_files
 from parts import Run
 from rig import MIB, SANITIZED, Cluster, Member
+from volumes import is_quiet
 
 
 def peak_mib(member: Member) -> int:
@@ -39,3 +40,43 @@ def test_a_long_log_needs_no_memory_and_does_not_grow_with_each_start(run: Run) 
         member.seam.disarm()
         await_that('it takes values again', takes_a_mib)
         cluster.expect_whole()
+
+
+def test_a_long_log_of_large_values_becomes_one_file_without_a_merge(run: Run) -> None:
+    with Cluster(run, 1, seam=True) as cluster:
+        member, = cluster.members
+        cluster.start()
+        await_files(member)
+        member.seam.arm(1, 'stall-alone', '.rows.new')
+        cluster.write('first')
+        await_that('its commit stalls', member.seam.fired)
+        for number in range(140):
+            cluster.write(f'k{number % 20}', MIB)
+        cluster.await_log_of(member)
+        member.kill()
+        member.seam.disarm()
+
+        cluster.start()
+
+        await_that('its state is written', lambda: is_quiet(member))
+        assert member.row_files()[0].stat().st_size > 20 * MIB
+        assert 'look at the disk' not in member.log()
+        cluster.lose_power()
+        cluster.start()
+        cluster.expect_whole()
+
+
+def test_a_founding_that_only_the_log_holds_is_committed_though_commands_keep_coming(run: Run) -> None:
+    with Cluster(run, 1, ['--first-revision=1'], seam=True) as cluster:
+        member, = cluster.members
+        member.seam.arm(1, 'stall-alone', '.rows.new')
+        cluster.start()
+        cluster.await_log_of(member)
+        assert member.status()['durable_applied'] == 0
+        member.kill()
+        member.seam.disarm()
+
+        cluster.start()
+
+        # A member that is not quiet would wait for a minute.
+        await_that('it commits', lambda: cluster.put('busy').ok and member.status()['durable_applied'], 20)

@@ -385,6 +385,28 @@ TEST_F(StateInFiles, HoldsTheReserveOfItsLastRunAgainstARemoval) {
         std::ranges::any_of(std::filesystem::directory_iterator("/proc/self/fd"), is_the_reserve));
 }
 
+TEST_F(StateInFiles, PrefersAllRowsToAMergeWhereTheyAreFewAndTheReserveHoldsThem) {
+    constexpr std::uint64_t mib = 1U << 20U;
+    commit(many(40, 100'000));
+    EXPECT_FALSE(store().prefers_all_rows(40, 4 * mib)) << "nothing is reserved";
+    store().reserve(64 * mib, 0);
+    EXPECT_TRUE(store().prefers_all_rows(40, 4 * mib));
+    EXPECT_FALSE(store().prefers_all_rows(30, 3 * mib)) << "no merge would follow";
+
+    commit(many(39, 100'000));
+    EXPECT_TRUE(store().prefers_all_rows(30, 3 * mib));
+    EXPECT_FALSE(store().prefers_all_rows(10, mib)) << "the commit is small";
+    EXPECT_FALSE(store().prefers_all_rows(80'000, 3 * mib));
+    auto snapshot = store().snapshot().value();
+    EXPECT_FALSE(store().prefers_all_rows(30, 3 * mib));
+    snapshot.reset();
+
+    commit(many(80'000, 1));
+    EXPECT_FALSE(store().prefers_all_rows(40, 8 * mib)) << "too many rows are stored";
+    commit(many(30'000, std::nullopt));
+    EXPECT_TRUE(store().prefers_all_rows(40, 8 * mib));
+}
+
 class StateOnItsWayToFiles : public StateInFiles {
 protected:
     void SetUp() override {
