@@ -106,6 +106,8 @@ public:
     // ran, or how far this member had come when the request came. Whoever watches from there misses
     // nothing that the answer does not show.
     std::uint64_t revision{};
+    // Of a request with an Idempotency-Key. It is taken early, for a wait lets go of the body.
+    std::uint64_t fingerprint{};
     // While it waits for a lock: one of the bounded number of waiting requests. Goes with the
     // answer or the connection, unlike the place in the lock's queue.
     std::shared_ptr<void> waiting{};

@@ -156,7 +156,11 @@ PlannedMember planned(const Status& status, const Member& member) {
         planned.last_contact = std::chrono::milliseconds(0);
         planned.lag = 0;
     }
-    planned.reachable = planned.last_contact && *planned.last_contact <= reachable_within;
+    // A broken connection tells of a death seconds before the silence does.
+    const bool is_connected =
+        member.id == status.member_id || (view != status.members.end() && view->is_connected);
+    planned.reachable =
+        is_connected && planned.last_contact && *planned.last_contact <= reachable_within;
     planned.caught_up = planned.lag && *planned.lag <= caught_up_lag_max && !planned.stands_still &&
                         !planned.needs_snapshot;
     return planned;
@@ -180,6 +184,8 @@ Voters voters_of(const std::vector<PlannedMember>& members) {
 
 std::string reason_not_live(const PlannedMember& each) {
     if (!each.last_contact) return called(each.member) + " was never heard from";
+    if (!each.reachable && *each.last_contact <= reachable_within)
+        return called(each.member) + " is not connected to this member";
     if (!each.reachable) {
         return called(each.member) + " was last heard from " + format_duration(*each.last_contact) +
                " ago";

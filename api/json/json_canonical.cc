@@ -59,7 +59,8 @@ Digits digits_of(std::string_view text) {
 // As few digits as tell it from all others.
 std::string shortest(double value) {
     char text[32];
-    return {text, std::to_chars(text, text + sizeof(text), value).ptr};
+    return {text,
+            std::to_chars(text, text + sizeof(text), value, std::chars_format::scientific).ptr};
 }
 
 bool survives(double value, const std::string& literal) {

@@ -42,6 +42,11 @@ std::string_view body_of(const Request& request, const statemachine::Command& co
     return put != nullptr ? put->value.view() : std::string_view(request.body);
 }
 
+void take_fingerprint(Call& call, std::string_view body) {
+    if (call.request.header("idempotency-key") != nullptr)
+        call.fingerprint = fingerprint(call.request, body);
+}
+
 void submit_and_tell(const CallPtr& call, Submission&& submission, FinishFurther finish) {
     submission.timeout = call->services.options.request_timeout;
     if (call->waiting != nullptr) submission.asker = call->waiting;
@@ -114,10 +119,8 @@ void submit(const CallPtr& call, Submission&& submission, Finish finish) {
 
 void submit(const CallPtr& call, statemachine::Command command, Finish finish) {
     Submission submission{.command = std::move(command), .idempotency = {}, .timeout = {}};
-    if (const auto* key = call->request.header("idempotency-key")) {
-        const auto body = body_of(call->request, submission.command);
-        submission.idempotency = {*key, fingerprint(call->request, body)};
-    }
+    if (const auto* key = call->request.header("idempotency-key"))
+        submission.idempotency = {*key, call->fingerprint};
     submit(call, std::move(submission), std::move(finish));
 }
 
@@ -284,6 +287,7 @@ std::optional<Problem> bad_idempotency_key(const Call& call) {
 
 void execute(const CallPtr& call, statemachine::Command command, Finish finish) {
     if (const auto problem = bad_idempotency_key(*call)) return respond(call, *problem);
+    take_fingerprint(*call, body_of(call->request, command));
     if (may_submit_at_once(*call, command))
         return execute_allowed(call, std::move(command), std::move(finish));
     submit_on_second_look(call, command,
@@ -300,6 +304,7 @@ void execute_further(const CallPtr& call, statemachine::Command command, FinishF
 void answer_if_repeated(const CallPtr& call, Finish finish,
                         std::function<void(const CallPtr&)> go_on) {
     if (call->request.header("idempotency-key") == nullptr) return go_on(call);
+    take_fingerprint(*call, call->request.body);
     // It claims to fit no schema, and is refused for that wherever it is executed.
     const statemachine::PutOperation unfit{.key = "unfit", .schema = statemachine::no_schema};
     submit(call, statemachine::Transact{.then = {unfit}},

@@ -307,7 +307,8 @@ Response end_page(JsonWriter& json, const Call& call, std::string_view last) {
     while (!rest.empty()) {
         const auto part = rest.substr(0, rest.find('&'));
         rest.remove_prefix(std::min(part.size() + 1, rest.size()));
-        if (!part.starts_with("cursor=")) append_uri(link, part).append("&");
+        if (percent_decode(part.substr(0, part.find('='))) != "cursor")
+            append_uri(link, part).append("&");
     }
     link.append("cursor=").append(cursor).append(">; rel=\"next\"");
     response.add("Link", link);

@@ -1,4 +1,5 @@
 """No route serves a caller who lacks its right, and no answer tells more than it may."""
+import json
 import re
 import signal
 from concurrent.futures import ThreadPoolExecutor
@@ -55,6 +56,28 @@ def test_a_member_that_has_missed_a_revocation_does_nothing_for_that_token(run: 
                               if each.status not in (401, 503)}), wrong
         assert sum(each.status == 401 for each in answers.values()) > 30
         assert cluster.root.ask('GET', 'config/x').status == 404
+
+
+def test_a_large_acquire_that_waited_for_its_right_can_be_repeated(run: Run) -> None:
+    with Guarded(run) as cluster:
+        cluster.close()
+        app = cluster.enrol('app', APP)
+        for lock in 'a', 'b', 'c':
+            laggard = next(each for each in cluster.members[1:] if cluster.status(each)['role'] != 'leader')
+            assert app.at(laggard).ask('GET', 'config/app/none').status == 404
+            laggard.send(signal.SIGSTOP)
+            cluster.root.call('PUT', 'config/lag', 900_000 * 'x')
+            cluster.root.call('PUT', 'access/policies/app',
+                              {'rules': [APP, {'locks': lock, 'allow': ['acquire']}]})
+            body = json.dumps({'ttl': '1m', 'wait': '9s', 'locks': [{'name': lock}]}).encode().ljust(17_000)
+            fields = {'Authorization': f'Bearer {app.token}', 'Idempotency-Key': lock}
+            connection = laggard.connect()
+            connection.request('POST', '/v1/locks', body, fields)
+            laggard.send(signal.SIGCONT)
+            assert connection.getresponse().status in (201, 503)
+            connection.close()
+
+            assert cluster.members[0].ask('POST', '/v1/locks', body, fields).status == 201
 
 
 def test_a_refusal_is_the_same_whether_the_key_is_there_or_not(run: Run) -> None:

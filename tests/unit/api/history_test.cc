@@ -76,6 +76,8 @@ TEST(PastList, IsReadAtOneRevisionThroughAllItsPages) {
 
     const std::string cursor = first->json()["next_cursor"];
     EXPECT_EQ(first->field("Link"), "</v1/config?limit=2&cursor=" + cursor + ">; rel=\"next\"");
+    EXPECT_EQ(desk.get("/v1/config?limit=1&%63ursor=" + cursor)->field("Link"),
+              desk.get("/v1/config?limit=1&cursor=" + cursor)->field("Link"));
     const auto second = desk.get("/v1/config?limit=2&cursor=" + cursor);
     EXPECT_EQ(second->json()["revision"], 4);
     EXPECT_EQ(second->json()["items"][0]["key"], "c");
@@ -222,6 +224,8 @@ TEST(KeyDifference, StatesBothSidesOfWhatIsNotJson) {
 
 TEST(JsonPatch, IsOfJsonThatIsNotTooLarge) {
     EXPECT_EQ(json_patch("[1,2]", "[1]"), R"([{"op":"remove","path":"/1"}])");
+    EXPECT_TRUE(json_patch("1", "1.234567890123457e18"));
+    EXPECT_EQ(json_patch("1", "18446744073709551616"), std::nullopt) << "it would be rounded";
     EXPECT_EQ(json_patch("[1", "[1]"), std::nullopt);
     EXPECT_EQ(json_patch("1", std::string(json_patch_bytes_max - 1, '1')), std::nullopt)
         << "a number beyond all bounds";

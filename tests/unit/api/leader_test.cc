@@ -18,8 +18,10 @@ using ::testing::IsEmpty;
 class LeaderOverHttp : public ::testing::Test {
 protected:
     LeaderOverHttp() {
-        desk.gateway.views[2] = {.applied = 0, .last_contact = milliseconds(50)};
-        desk.gateway.views[4] = {.applied = 0, .last_contact = milliseconds(50)};
+        desk.gateway.views[2] = {
+            .applied = 0, .last_contact = milliseconds(50), .is_connected = true};
+        desk.gateway.views[4] = {
+            .applied = 0, .last_contact = milliseconds(50), .is_connected = true};
     }
     Desk desk{{}, {}, {a_member(1), a_member(2), a_member(3), a_member(4, Role::learner)}};
 };

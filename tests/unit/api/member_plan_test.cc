@@ -42,6 +42,7 @@ Status cluster(const std::vector<std::string>& members) {
             view.last_contact =
                 state == 'x' ? reachable_within + milliseconds(1) : milliseconds(90);
         }
+        view.is_connected = true;
         status.members.push_back(view);
         epoch.members.push_back(member);
     }
@@ -226,6 +227,14 @@ TEST(MemberPlan, HoldsThoseWhoAreJustNearEnoughForCaughtUp) {
     EXPECT_EQ(plan_members(status, SetRole{2, Role::voter}).verdict, Verdict::safe);
     status.members[1].lag.reset();
     EXPECT_EQ(plan_members(status, SetRole{2, Role::voter}).verdict, Verdict::unsafe);
+}
+
+TEST(MemberPlan, CountsNoVoterWhoseConnectionHasJustBroken) {
+    auto status = cluster({"v", "v", "v"});
+    status.members[1].is_connected = false;
+
+    EXPECT_EQ(plan_members(status, RemoveMember{3}).verdict, Verdict::unsafe);
+    EXPECT_NE(plan_members(status, RemoveMember{2}).verdict, Verdict::unsafe);
 }
 
 TEST(MemberPlan, ReplacesVotersByTheFewestChanges) {

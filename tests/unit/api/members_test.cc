@@ -21,7 +21,8 @@ class MembersOverHttp : public ::testing::Test {
 protected:
     MembersOverHttp() {
         for (std::uint16_t id = 2; id <= 4; ++id) {
-            desk.gateway.views[id] = {.applied = 0, .last_contact = milliseconds(50)};
+            desk.gateway.views[id] = {
+                .applied = 0, .last_contact = milliseconds(50), .is_connected = true};
         }
     }
     const ChangeMembers& submitted() const {
