@@ -141,13 +141,31 @@ Result<Newcomer, ConfigError> newcomer_from(const std::string& body,
     return Newcomer{std::move(identity), std::move(incarnations), has_access_control};
 }
 
+Result<std::string, ConfigError> field_of_token(const Options& options) {
+    const std::string& file = options.access.join_token_file;
+    if (file.empty()) return {};
+    const auto token = tls::read_token_file("--join-token-file", file);
+    if (!token) return token.error();
+    return Result<std::string, ConfigError>(boost::system::in_place_value,
+                                            "Authorization: Bearer " + *token + "\r\n");
+}
+
 // Why the member is none to join for one that has the list of founders. It may be a host that has
 // not yet got that list. A cluster of several that has shrunk remembers whom it removed.
 std::optional<HttpSilence> doubt_of(const Options& options, const Address& member,
                                     net::Turns& turns,
                                     const std::shared_ptr<const tls::Keyring>& keyring) {
     if (!options.initial_cluster) return std::nullopt;
-    const auto answer = http_call(member, "GET /v1/members", "", "", probe_within, turns, keyring);
+    const auto ask = [&](const std::string& fields) {
+        return http_call(member, "GET /v1/members", fields, "", probe_within, turns, keyring);
+    };
+    auto answer = ask("");
+    // A lone host may have the same first token. An invitation reads nothing, but holds only in the
+    // cluster that gave it.
+    if (answer && (answer->status == 401 || answer->status == 403)) {
+        if (const auto field = field_of_token(options); field && !field->empty())
+            answer = ask(*field);
+    }
     if (!answer) return answer.error();
     if (answer->status >= 500) return HttpSilence{reason_in(*answer)};
     const json told = json::parse(answer->body, nullptr, false);
@@ -172,12 +190,9 @@ Result<Newcomer, ConfigError> join_cluster(const Options& options) {
     Result<std::shared_ptr<tls::Keyring>, ConfigError> keyring;
     if (options.joins_by_tls) keyring = keyring_to_join(options.tls);
     if (!keyring) return keyring.error();
-    std::string fields;
-    if (const std::string& file = options.access.join_token_file; !file.empty()) {
-        const auto token = tls::read_token_file("--join-token-file", file);
-        if (!token) return token.error();
-        fields = "Authorization: Bearer " + *token + "\r\n";
-    }
+    const auto shown = field_of_token(options);
+    if (!shown) return shown.error();
+    std::string fields = *shown;
     const bool was_joining = is_joining(options.data_dir);
     const auto incarnation = incarnation_for(options.data_dir);
     if (!incarnation) return incarnation.error();

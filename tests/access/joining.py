@@ -35,6 +35,23 @@ def test_a_cluster_is_born_closed_with_its_first_operator(run: Run) -> None:
         assert Caller(cluster.members[2], token).call('GET', 'access')['operator']
 
 
+def test_nobody_with_the_list_joins_a_lone_host_that_has_the_same_first_token(run: Run) -> None:
+    with Guarded(run) as cluster:
+        file = cluster.folder / 'admin.token'
+        file.write_text(f'gavel_{secrets.token_hex(8)}_{secrets.token_hex(32)}')
+        lone, outsider = cluster.make_member(), cluster.make_member()
+        lone.options += ['--require-access=true', f'--first-token-file={file}']
+        lone.start()
+        assert lone.comes_to('/readyz')
+        founders = ','.join(f'{each.name}=127.0.0.1:{each.peer_port}' for each in (lone, *cluster.members))
+        outsider.options += [f'--initial-cluster={founders}', f'--join=http://127.0.0.1:{lone.port}',
+                             f'--join-token-file={file}']
+
+        outsider.start()
+
+        await_that('it waits', lambda: 'it is a cluster of one' in outsider.log(), 20)
+
+
 def test_only_a_start_that_founds_needs_the_first_token(run: Run) -> None:
     with Guarded(run) as cluster:
         missing = ['--require-access=true', f'--first-token-file={cluster.folder}/missing']
