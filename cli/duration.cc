@@ -8,7 +8,9 @@
 namespace gavel::cli {
 
 Result<std::chrono::milliseconds, Complaint> parse_duration(std::string_view text) {
-    if (const auto duration = read_duration(text, std::chrono::days(365))) return duration->value;
+    // Beyond the limit of every option, so that the option names its own.
+    constexpr std::chrono::years longest{100};
+    if (const auto duration = read_duration(text, longest)) return duration->value;
     return Complaint{"'" + std::string(text) + "' is not a duration such as 250ms, 15s or 2m"};
 }
 

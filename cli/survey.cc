@@ -169,6 +169,8 @@ Asked ask_member(const Endpoint& endpoint, bool given, milliseconds patience, in
         asked.error = status ? "it is no member of a Gavel cluster" : describe(status.error());
         if (!status) asked.mismatch = status.error().mismatch;
         asked.is_misaddressed = status || is_misaddressed(status.error());
+        asked.has_no_listener = !asked.is_misaddressed && status.error().code == "unreachable" &&
+                                !status.error().out_of_patience;
         asked.refuses_caller =
             !status && (status.error().code == "forbidden" || status.error().status == 401);
         return asked;

@@ -38,6 +38,7 @@ struct Asked {
     Failure::Mismatch mismatch{};
     // The address or this tool's files are wrong, so the error says nothing about the member.
     bool is_misaddressed = false;
+    bool has_no_listener = false;  // A member that is only silent may still run.
 
     bool answered() const { return error.empty(); }
     int distinct_code() const { return refuses_caller ? exit_denied : exit_unavailable; }

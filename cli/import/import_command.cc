@@ -104,6 +104,7 @@ int import_keys(const Context& context, ImportOptions options) {
         context.say("copied " + std::to_string(writer.written()) + " of " +
                     std::to_string(plan.keys.size()) +
                     " keys; once the cause is gone, the same command goes on from there");
+        if (writer.written() > 0) return context.fail(describe(*failure), exit_in_doubt);
         return context.fail(*failure);
     }
     print_imported(context, plan, options.is_dry);

@@ -58,20 +58,20 @@ private:
     int restart_member() {
         const bool is_rescue = (options_.rescues || options_.goes_back) && !comes_to_serve();
         if (!is_rescue) await_answer();
-        if (!passes(options_.check)) return keep_program("it has not restarted: its check failed");
+        if (!passes(options_.check)) return refuse("its check failed");
         const bool has_come_during_check =
             is_rescue && !options_.check.empty() && look() && own_.status.ready;
         const bool is_down = is_rescue && !has_come_during_check;
         if (!is_down) await_answer();  // The check took its time.
         // A member that has died meanwhile has nothing left to lose.
-        if (const auto why = damage_at(own_); why && (!is_down || look()))
-            return refuse("it has not restarted: " + *why);
+        const bool has_died = is_down && damage_at(own_) && !look() && has_no_listener_;
+        if (const auto why = damage_at(own_); why && !has_died) return refuse(*why);
         if (is_down) return rescue();
         if (is_alone()) return restart();
 
         if (options_.goes_back) tell_of_going_back();
         enter();
-        if (const auto why = await_turn()) return keep_program("it has not restarted: " + *why);
+        if (const auto why = await_turn()) return refuse(*why);
         const int code = restart();
         if (code != exit_timed_out)
             call_despite_signals(end_restart_call(own_.status.name, session_));
@@ -85,8 +85,11 @@ private:
         context_.say("the member does not serve, so it needs no turn");
         const int code = restart();
         if (code != exit_success || is_alone()) return code;
-        if (!options_.goes_back)
-            static_cast<void>(client_.call(delete_note_call(own_.status.name)));
+        // A note that was left since the member's return is that of a later run.
+        remember_own_note(await_turns());
+        if (!options_.goes_back && own_note_ <= back_.applied)
+            static_cast<void>(
+                client_.call(unless_note_changed(delete_note_call(own_.status.name))));
         clear_turn();
         return code;
     }
@@ -125,6 +128,7 @@ private:
         if (asked.refuses_caller || is_mistaken)
             throw Ended{context_.fail(asked.error, asked.distinct_code())};
         if (asked.answered()) own_ = asked;
+        has_no_listener_ = asked.has_no_listener;
         mistake_ = asked.is_misaddressed
                        ? ": " + asked.error.substr(0, asked.error.find(" (request"))
                        : "";
@@ -263,7 +267,7 @@ private:
         if (options_.goes_back) return std::nullopt;
         for (const auto& [member, note] : turns.notes) {
             // A run that follows a failed one on the same member is its remedy.
-            const bool is_heeded = member != own_.status.name || note.why == sent_back;
+            const bool is_heeded = member != own_.status.name || note.why.starts_with(sent_back);
             if (note.ends_turn && note.revision > entered_at_ && is_heeded)
                 return member + ": " + note.why;
         }
@@ -407,7 +411,7 @@ private:
         };
         if (has_failed && (boot == 0 || is_untouched())) {
             keeps_turn_ = false;
-            return keep_program("it has not restarted: its command failed");
+            return refuse("its command failed");
         }
         if (!comes_back(boot, end)) {
             const int ended = end_turn("it was not ready, with the state of the others, within " +
@@ -429,23 +433,22 @@ private:
         return exit_timed_out;
     }
 
-    int keep_program(const std::string& why) {
-        context_.say(why, Tone::bad);
-        leave_note({.why = why});
-        return exit_not_restarted;
-    }
-
     // The others must not go on to a program that this member was to leave.
     int refuse(const std::string& why) {
-        if (!options_.goes_back || is_alone()) return keep_program(why);
-        context_.say(why, Tone::bad);
-        tell_of_going_back(why);
+        const std::string refusal = "it has not restarted: " + why;
+        context_.say(refusal, Tone::bad);
+        if (options_.goes_back && !is_alone()) {
+            tell_of_going_back(sent_back + (", but " + refusal));
+        } else {
+            leave_note({.why = refusal});
+        }
         return exit_not_restarted;
     }
 
     void tell_of_going_back(const std::string& why = sent_back) {
-        if (std::exchange(has_told_, true)) return;
-        if (!leave_note({.why = why, .ends_turn = true})) {
+        const bool is_news = !std::exchange(has_told_, true);
+        if (!is_news && why == sent_back) return;
+        if (!leave_note({.why = why, .ends_turn = true}) && is_news) {
             context_.say("the other members cannot be told, so their restarts go on", Tone::bad);
         }
     }
@@ -453,8 +456,19 @@ private:
     // A lone member gets none: it would count as used, and could not begin anew.
     bool leave_note(const Turns::Note& note) {
         const Call put = put_note_call(own_.status.name, note);
-        return own_.members.size() > 1 &&
-               client_.call(note.ends_turn ? put : unless_note_changed(put));
+        if (own_.members.size() <= 1) return false;
+        if (note.ends_turn) return client_.call(put).has_value();
+        return (own_note_ || takes_up_a_spent_note()) && client_.call(unless_note_changed(put));
+    }
+
+    // For a run without a place. False: runs that wait may have yet to heed the member's note.
+    bool takes_up_a_spent_note() {
+        const auto turns = read_turns(client_, {.attempt_limit = patience, .patience = patience},
+                                      false, own_.members);
+        if (!turns) return false;
+        remember_own_note(*turns);
+        const auto note = turns->notes.find(own_.status.name);
+        return note == turns->notes.end() || !note->second.ends_turn || !turns->holder;
     }
 
     // Another run's note may have yet to end the others' turn.
@@ -479,6 +493,7 @@ private:
     std::optional<Turns::Place> watched_{};    // Another member that was seen restarting.
     bool has_told_ = false;                    // Of going back.
     bool is_replaced_ = false;
+    bool has_no_listener_ = false;  // At the last look.
     bool keeps_turn_ = false;  // The member may be down, so the lock stays when this run ends.
     Steady::time_point renew_at_{};
     std::string said_{};

@@ -150,6 +150,9 @@ def test_nothing_is_replaced_unseen_or_elsewhere(run: Run) -> None:
         cluster.gavel(f'{command} --overwrite', 117, export_of(w_k=('2', 0), full_k=('', 0)),
                       GAVEL_TOKEN_FILE='token')
         assert cluster.root.call('GET', 'config/w/k') == 1
+        cluster.root.call('PUT', 'quotas/full/', {'keys': 70})
+        too_many = export_of(**{f'full_{number}': ('', 0) for number in range(100)})
+        assert 'copied 64 of 100' in cluster.gavel(command, 118, too_many, GAVEL_TOKEN_FILE='token')
         assert 'takes a token' in cluster.gavel(f'sudo {command}', 117, export_of(a=('', 1)))
 
         (cluster.folder / 'token').write_text(cluster.enrol('bob', ALL_KEYS, rate=2).token)

@@ -102,6 +102,24 @@ def test_a_stop_without_room_for_the_mend_tells_of_the_damage(run: Run) -> None:
         assert member.stop() == 0 and 'the stored state stays damaged' in member.log()
 
 
+def test_a_rescue_restarts_a_damaged_member_that_has_died_and_none_that_is_silent(run: Run) -> None:
+    for signal, is_restarted in ('STOP', False), ('KILL', True):
+        with Cluster(run, 1, volume_mib=160) as cluster:
+            member, = cluster.members
+            start_without_room_for_a_mend(cluster)
+            damage_the_front(member.row_files()[-1])
+            assert member.process and not member.ask('GET', '/v1/backup').ok
+            (member.directory / 'log/journal').unlink()
+            await_that('it is not ready', lambda: not member.ask('GET', '/readyz').ok)
+            gavel = [str(run.programs / 'gavel'), f'--endpoint=127.0.0.1:{member.port}']
+            check = f'--check=kill -{signal} {member.process.pid}'
+
+            asked = subprocess.run([*gavel, 'restart', '--rescue', '--ready-within=5s', check, '--', 'true'],
+                                   capture_output=True, text=True, timeout=60)
+
+            assert ('restarting n1' if is_restarted else 'has a damaged file') in asked.stderr, asked
+
+
 def test_a_member_with_a_damaged_file_answers_while_its_reserve_stalls(run: Run) -> None:
     with Cluster(run, 1, seam=True, volume_mib=160) as cluster:
         member, = cluster.members

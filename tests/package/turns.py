@@ -189,6 +189,38 @@ def test_a_run_that_waits_gives_up_when_its_own_member_goes_back(run: Run) -> No
                 assert (back.code(), waiting.code()) == (0, 1) and not waiting.sign.exists()
 
 
+def test_a_way_back_that_is_refused_ends_the_runs_that_wait(run: Run) -> None:
+    with Cluster(run) as cluster:
+        cluster.start()
+        first, second, _ = cluster.members
+        second.ask('PUT', '/v1/locks/gavel/restart?ttl=10m')
+        with Restart(first) as own, Restart(second) as slow:
+            await_that('both wait', lambda: turn_lock(second)['queue_length'] == 2)
+            slow.process.send_signal(signal.SIGSTOP)
+
+            assert said(first, 'restart', '--going-back', '--check=false', '--', 'true')[0] == 1
+            assert own.code() == 1
+
+            assert said(first, 'restart', '--check=false', '--', 'true')[0] == 1  # It must leave the note.
+            slow.process.send_signal(signal.SIGCONT)
+            assert slow.code() == 1 and not own.sign.exists() and not slow.sign.exists()
+        first.kill()
+        assert 'cannot be told' in said(first, 'restart', '--going-back', '--', 'false')[1]
+
+
+def test_a_rescue_leaves_the_note_of_a_later_way_back(run: Run) -> None:
+    with Cluster(run) as cluster:
+        cluster.start()
+        first = cluster.members[0]
+        first.stop()
+        going_back = ' '.join(gavel(first, 'restart', '--going-back', '--check=false', '--', 'true'))
+        with Restart(first, '--rescue', f'--verify=! {going_back}') as rescue:
+            rescue.stop_member()
+            cluster.start()
+            assert rescue.code() == 0
+        assert first.ask('GET', '/v1/config/gavel/restart/n1').json()['ends_turn']
+
+
 def test_a_rescue_leaves_the_turn_to_a_later_run(run: Run) -> None:
     with Cluster(run) as cluster:
         cluster.start()

@@ -12,6 +12,8 @@ TEST(Duration, IsReadInEveryUnitAndInSums) {
     EXPECT_EQ(*parse_duration("15s"), milliseconds(15'000));
     EXPECT_EQ(*parse_duration("2m"), milliseconds(120'000));
     EXPECT_EQ(*parse_duration("24h"), milliseconds(86'400'000));
+    EXPECT_EQ(*parse_duration("87840h"), std::chrono::hours(87'840))
+        << "the longest life of a token";
     EXPECT_EQ(*parse_duration("1m30s"), milliseconds(90'000));
     EXPECT_EQ(*parse_duration("12.3s"), milliseconds(12'300));
     EXPECT_EQ(*parse_duration("0s"), milliseconds(0));
