@@ -483,8 +483,9 @@ private:
     const RestartOptions& options_;
     SignalQueue signals_{SIGINT, SIGTERM, SIGHUP, SIGQUIT};
     Client client_;
-    Asked own_{};            // Its latest answer.
-    std::string mistake_{};  // Why the last look could not have reached it.
+    Asked own_{};                   // Its latest answer.
+    bool has_no_listener_ = false;  // At the last look.
+    std::string mistake_{};         // Why the last look could not have reached it.
     std::string session_{};
     std::uint64_t entered_at_ = 0;             // A revision.
     std::uint64_t earlier_failure_ = 0;        // The token of a restart that had failed by then.
@@ -493,7 +494,6 @@ private:
     std::optional<Turns::Place> watched_{};    // Another member that was seen restarting.
     bool has_told_ = false;                    // Of going back.
     bool is_replaced_ = false;
-    bool has_no_listener_ = false;  // At the last look.
     bool keeps_turn_ = false;  // The member may be down, so the lock stays when this run ends.
     Steady::time_point renew_at_{};
     std::string said_{};

@@ -41,6 +41,7 @@ public:
         paxos::Options protocol{};
         std::uint64_t log_retain = 100'000;         // Entries kept for members that are behind.
         std::uint64_t peer_queue_bytes = 32 << 20;  // Bulk that waits for one member.
+        std::optional<std::chrono::milliseconds> pace{};  // Instead of the usual one of the peers.
         core::Core::Limits limits{};
         statemachine::Limits state_limits{};
         std::set<paxos::Slot> skipped_slots{};  // As Core::Config::skipped.

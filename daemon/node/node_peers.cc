@@ -68,6 +68,7 @@ void Node::Impl::make_peers() {
         .initial_cluster = identity_.initial_cluster,
         .seed = random_number()};
     options.budget.bulk_bytes = options_.peer_queue_bytes;
+    options.pace = options_.pace.value_or(options.pace);
     options.redial = std::chrono::milliseconds(
         std::min<std::uint64_t>(options_.protocol.election_timeout_ms / 5, 1'000));
     Peers::Callbacks callbacks{
