@@ -15,6 +15,7 @@ namespace gavel::persistence {
 namespace {
 
 constexpr const char* reserve_name = "reserve";
+constexpr const char* next_reserve_name = "reserve.new";
 constexpr std::uint64_t wanted_at_first_bytes = 256U << 20U;
 constexpr std::uint64_t left_to_the_log_bytes = 16U << 20U;
 constexpr std::uint64_t given_for_a_name_bytes = 64U << 10U;
@@ -175,23 +176,26 @@ void RowFolder::keep_reserve(std::uint64_t bytes, std::uint64_t bytes_max) {
 void RowFolder::shed_surplus(std::chrono::steady_clock::time_point now) {
     std::unique_lock lock(mutex_);
     const std::uint64_t before = reserved_bytes_;
-    if (before <= wanted_bytes_ / 2 * 3) needed_at_ = now;
-    if (now - needed_at_ < surplus_lasts) return;
+    if (!needed_at_) remove(next_reserve_name);  // A crash may have left it.
+    if (!needed_at_ || before <= wanted_bytes_ / 2 * 3) needed_at_ = now;
+    if (now - *needed_at_ < surplus_lasts) return;
     needed_at_ = now;
     // The state may still need the surplus where the volume has little else.
     if (free_bytes() < 2 * before) return;
-    if (::unlinkat(folder_.get(), reserve_name, 0) != 0 && errno != ENOENT) return;
-    Descriptor old = std::move(reserve_);
-    reserved_bytes_ = 0;
-    grow_reserve(wanted_bytes_);
-    if (reserved_bytes_ < wanted_bytes_) {
-        remove(reserve_name);
-        reserve_ = std::move(old);
-        reserved_bytes_ = before;
+    const int folder = folder_.get();
+    Descriptor other(
+        ::openat(folder, next_reserve_name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+    if (other.get() < 0 ||
+        ::fallocate(other.get(), FALLOC_FL_KEEP_SIZE, 0, static_cast<off_t>(wanted_bytes_)) != 0 ||
+        ::renameat(folder, next_reserve_name, folder, reserve_name) != 0) {
+        remove(next_reserve_name);
         return;
     }
+    std::swap(reserve_, other);
+    reserved_bytes_ = wanted_bytes_;
     lock.unlock();
-    if (::ftruncate(old.get(), static_cast<off_t>(before)) == 0) free_in_steps(old);
+    if (has_no_name(other.get()) && ::ftruncate(other.get(), static_cast<off_t>(before)) == 0)
+        free_in_steps(other);
 }
 
 std::uint64_t RowFolder::refill_reserve(std::uint64_t freed_bytes) {

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -101,7 +102,7 @@ private:
     Descriptor reserve_;
     std::atomic<std::uint64_t> reserved_bytes_ = 0;
     std::uint64_t wanted_bytes_ = 0;
-    std::chrono::steady_clock::time_point needed_at_ = std::chrono::steady_clock::now();
+    std::optional<std::chrono::steady_clock::time_point> needed_at_;  // Most of the reserve.
     // When it first gave some since the last refill. The log may need some of it again.
     std::uint64_t free_before_giving_ = 0;
     bool has_given_ = false;                            // Since the last refill.

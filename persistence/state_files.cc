@@ -150,7 +150,8 @@ bool StateFiles::wants_all_rows(std::uint64_t unwritten_bytes) const {
 
 // The reserve must hold the file, for another program may fill the volume meanwhile.
 bool StateFiles::prefers_all_rows(std::uint64_t changed_rows, std::uint64_t unwritten_bytes) const {
-    if (!is_counted_ || chain_.is_empty() || chain_.files_in_place() != 0) return false;
+    if (!is_counted_ || stops_merging_ || chain_.is_empty() || chain_.files_in_place() != 0)
+        return false;
     const auto all = sizes();
     const MergePlan plan = plan_for(all);
     return plan.prefers_all_rows(std::max(census_.rows(), changed_rows), unwritten_bytes) &&

@@ -5,6 +5,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <filesystem>
 
 #include "tests/unit/persistence/scratch.h"
 
@@ -41,6 +42,22 @@ TEST_F(ReserveOfRows, ShrinksOnceItsSurplusHasLasted) {
     EXPECT_EQ(size_of(folder.open("reserve")), 0U) << "or a copy of the directory would grow";
 }
 
+TEST_F(ReserveOfRows, LeavesAHardLinkAsItWas) {
+    std::filesystem::create_hard_link(scratch.path() / "reserve", scratch.path() / "copy");
+
+    want(8, 2);
+
+    EXPECT_EQ(size_of(folder.open("copy")), 0U);
+}
+
+TEST_F(ReserveOfRows, LosesTheSuccessorThatACrashHasLeft) {
+    write_file(scratch.path() / "reserve.new", "");
+
+    RowFolder(scratch.path()).shed_surplus(began);
+
+    EXPECT_TRUE(folder.lacks("reserve.new"));
+}
+
 TEST_F(ReserveOfRows, StaysUntilASmallerOneCanBeMade) {
     rlimit usual{};
     ASSERT_EQ(::getrlimit(RLIMIT_NOFILE, &usual), 0);
@@ -50,7 +67,7 @@ TEST_F(ReserveOfRows, StaysUntilASmallerOneCanBeMade) {
     want(8, 2);
     ::setrlimit(RLIMIT_NOFILE, &usual);
 
-    EXPECT_EQ(folder.reserved_bytes(), 32U << 20U);
+    EXPECT_EQ(mib_on_disk(), 32U);
     want(8, 4);
     EXPECT_EQ(mib_on_disk(), 8U);
 }

@@ -405,6 +405,8 @@ TEST_F(StateInFiles, PrefersAllRowsToAMergeWhereTheyAreFewAndTheReserveHoldsThem
     EXPECT_FALSE(store().prefers_all_rows(40, 8 * mib)) << "too many rows are stored";
     commit(many(30'000, std::nullopt));
     EXPECT_TRUE(store().prefers_all_rows(40, 8 * mib));
+    store().stop_merging();
+    EXPECT_FALSE(store().prefers_all_rows(40, 8 * mib)) << "a stop drops the merge anyway";
 }
 
 class StateOnItsWayToFiles : public StateInFiles {
