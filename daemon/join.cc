@@ -144,8 +144,12 @@ Result<Newcomer, ConfigError> newcomer_from(const std::string& body,
 Result<std::string, ConfigError> field_of_token(const Options& options) {
     const std::string& file = options.access.join_token_file;
     if (file.empty()) return {};
-    const auto token = tls::read_token_file("--join-token-file", file);
-    if (!token) return token.error();
+    const auto& token = options.access.join_token;
+    if (token->empty()) {
+        const auto read = tls::read_token_file("--join-token-file", file);
+        if (!read) return read.error();
+        *token = *read;
+    }
     return Result<std::string, ConfigError>(boost::system::in_place_value,
                                             "Authorization: Bearer " + *token + "\r\n");
 }
@@ -167,7 +171,7 @@ std::optional<HttpSilence> doubt_of(const Options& options, const Address& membe
             answer = ask(*field);
     }
     if (!answer) return answer.error();
-    if (answer->status >= 500) return HttpSilence{reason_in(*answer)};
+    if (answer->status >= 500 || answer->status == 429) return HttpSilence{reason_in(*answer)};
     const json told = json::parse(answer->body, nullptr, false);
     if (!told.is_object() || !told.value("removed", json()).empty()) return std::nullopt;
     const json members = told.value("members", json());

@@ -1,4 +1,5 @@
 """A cluster that is born closed, and newcomers with invitations."""
+import os
 import secrets
 
 from asking import await_that
@@ -45,9 +46,11 @@ def test_nobody_with_the_list_joins_a_lone_host_that_has_the_same_first_token(ru
         assert lone.comes_to('/readyz')
         founders = ','.join(f'{each.name}=127.0.0.1:{each.peer_port}' for each in (lone, *cluster.members))
         outsider.options += [f'--initial-cluster={founders}', f'--join=http://127.0.0.1:{lone.port}',
-                             f'--join-token-file={file}']
+                             f'--join-token-file={cluster.folder}/pipe']
+        os.mkfifo(cluster.folder / 'pipe')
 
         outsider.start()
+        (cluster.folder / 'pipe').write_text(file.read_text())  # It can be read only once.
 
         await_that('it waits', lambda: 'it is a cluster of one' in outsider.log(), 20)
 
