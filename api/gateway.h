@@ -127,6 +127,7 @@ struct MemberView {
     std::optional<std::chrono::milliseconds> last_report{};  // Since; it told its levels then.
     std::uint64_t compared{};  // The latest slot at which it was found to have this member's state.
     bool is_connected{};       // This member's connection to it is open, or it is this member.
+    bool has_dialled{};        // Its own connection to this member is open.
     std::optional<Condition> condition{};  // None: it is away, or its program is an older one.
 };
 

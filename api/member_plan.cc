@@ -158,7 +158,8 @@ PlannedMember planned(const Status& status, const Member& member) {
     }
     // A broken connection tells of a death seconds before the silence does.
     const bool is_connected =
-        member.id == status.member_id || (view != status.members.end() && view->is_connected);
+        member.id == status.member_id ||
+        (view != status.members.end() && (view->is_connected || view->has_dialled));
     planned.reachable =
         is_connected && planned.last_contact && *planned.last_contact <= reachable_within;
     planned.caught_up = planned.lag && *planned.lag <= caught_up_lag_max && !planned.stands_still &&

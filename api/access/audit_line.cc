@@ -40,6 +40,11 @@ std::string subject_of(const statemachine::Needs& needs) {
     for (const auto& need : needs) {
         const bool changes =
             (need.verbs & (statemachine::verb::read | statemachine::verb::history)) == 0;
+        const bool is_of_all_keys = need.name.empty() &&
+                                    need.kind == statemachine::Need::Kind::prefix &&
+                                    need.realm == statemachine::Realm::config;
+        // It covers the other names, which must not crowd it out.
+        if (changes && is_of_all_keys) return "all keys";
         if (!changes || need.name.empty() || ++count > names_max) continue;
         subject += (subject.empty() ? "" : ", ") + need.name;
     }

@@ -17,6 +17,13 @@ constexpr std::size_t levels_max = 512;
 struct TooLarge {};
 
 bool are_equal(const json& one, const json& other) {
+    // As they were written: beyond 2^53 a double is not the integer that its digits spell.
+    if (one.is_number() && other.is_number()) {
+        const Decimal first = decimal_of(one);
+        const Decimal second = decimal_of(other);
+        return first.digits == second.digits && first.exponent == second.exponent &&
+               (one.get<double>() < 0) == (other.get<double>() < 0);
+    }
     std::string texts[2];
     write_canonical(one, texts[0]);
     write_canonical(other, texts[1]);

@@ -434,6 +434,7 @@ api::Status Node::Impl::status() const {
     for (api::MemberView& view : status.members) {
         view.is_connected =
             view.member.id == identity_.member || peers_->connected({view.member.id});
+        view.has_dialled = peers_->has_dialled({view.member.id});
         // It cannot have come any further than it said.
         if (!view.is_connected && view.applied)
             view.lag = status.applied - std::min(status.applied, *view.applied);

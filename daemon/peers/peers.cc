@@ -44,6 +44,7 @@ public:
     }
     void on_leader(paxos::Ballot ballot) { leading_ = ballot; }
     bool connected(paxos::MemberId member) const;
+    bool has_dialled(paxos::MemberId member) const { return accepted_.contains(member); }
     void call_on(paxos::MemberId member, const Address& address);
     void hang_up_on(paxos::MemberId member) {
         if (const auto peer = accepted_.extract(member)) peer.mapped()->close();
@@ -375,6 +376,7 @@ void Peers::flush() { impl_->flush(); }
 void Peers::await_all() { impl_->await_all(); }
 void Peers::on_leader(paxos::Ballot ballot) { impl_->on_leader(ballot); }
 bool Peers::connected(paxos::MemberId member) const { return impl_->connected(member); }
+bool Peers::has_dialled(paxos::MemberId member) const { return impl_->has_dialled(member); }
 void Peers::call_on(paxos::MemberId member, const Address& address) {
     impl_->call_on(member, address);
 }

@@ -134,6 +134,7 @@ public:
     void on_leader(paxos::Ballot ballot);
 
     bool connected(paxos::MemberId member) const;
+    bool has_dialled(paxos::MemberId member) const;  // And that connection is still open.
     // The numeric address at which a connected member answered.
     Address reached_at(paxos::MemberId member) const;
     // Logs the members that have long been reached, and do not reach this one.

@@ -226,6 +226,9 @@ TEST(JsonPatch, IsOfJsonThatIsNotTooLarge) {
     EXPECT_EQ(json_patch("[1,2]", "[1]"), R"([{"op":"remove","path":"/1"}])");
     EXPECT_TRUE(json_patch("1", "1.234567890123457e18"));
     EXPECT_EQ(json_patch("1", "18446744073709551616"), std::nullopt) << "it would be rounded";
+    EXPECT_EQ(json_patch("1234567890123456800.0", "1234567890123456800"), "[]");
+    EXPECT_NE(json_patch("1234567890123456800.0", "1234567890123456768"), "[]");
+    EXPECT_NE(json_patch("-1", "1"), "[]");
     EXPECT_EQ(json_patch("[1", "[1]"), std::nullopt);
     EXPECT_EQ(json_patch("1", std::string(json_patch_bytes_max - 1, '1')), std::nullopt)
         << "a number beyond all bounds";

@@ -235,6 +235,8 @@ TEST(MemberPlan, CountsNoVoterWhoseConnectionHasJustBroken) {
 
     EXPECT_EQ(plan_members(status, RemoveMember{3}).verdict, Verdict::unsafe);
     EXPECT_NE(plan_members(status, RemoveMember{2}).verdict, Verdict::unsafe);
+    status.members[1].has_dialled = true;
+    EXPECT_NE(plan_members(status, RemoveMember{3}).verdict, Verdict::unsafe) << "it is back";
 }
 
 TEST(MemberPlan, ReplacesVotersByTheFewestChanges) {
