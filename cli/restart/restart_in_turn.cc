@@ -85,9 +85,10 @@ private:
         context_.say("the member does not serve, so it needs no turn");
         const int code = restart();
         if (code != exit_success || is_alone()) return code;
-        // A note that was left since the member's return is that of a later run.
-        remember_own_note(await_turns());
-        if (!options_.goes_back && own_note_ <= back_.applied)
+        // A note that was left since the member was seen to be back is that of a later run.
+        const Turns turns = await_turns();
+        remember_own_note(turns);
+        if (!options_.goes_back && own_note_ <= back_.applied && !is_own_note_unheeded(turns))
             static_cast<void>(
                 client_.call(unless_note_changed(delete_note_call(own_.status.name))));
         clear_turn();
@@ -266,9 +267,7 @@ private:
     std::optional<std::string> end_of_turn(const Turns& turns) {
         if (options_.goes_back) return std::nullopt;
         for (const auto& [member, note] : turns.notes) {
-            // A run that follows a failed one on the same member is its remedy.
-            const bool is_heeded = member != own_.status.name || note.why.starts_with(sent_back);
-            if (note.ends_turn && note.revision > entered_at_ && is_heeded)
+            if (note.revision > entered_at_ && ends_run(note, member == own_.status.name))
                 return member + ": " + note.why;
         }
         const bool is_news = turns.holder && turns.holder->member() != own_.status.name &&
@@ -458,17 +457,29 @@ private:
         const Call put = put_note_call(own_.status.name, note);
         if (own_.members.size() <= 1) return false;
         if (note.ends_turn) return client_.call(put).has_value();
-        return (own_note_ || takes_up_a_spent_note()) && client_.call(unless_note_changed(put));
-    }
-
-    // For a run without a place. False: runs that wait may have yet to heed the member's note.
-    bool takes_up_a_spent_note() {
         const auto turns = read_turns(client_, {.attempt_limit = patience, .patience = patience},
                                       false, own_.members);
-        if (!turns) return false;
-        remember_own_note(*turns);
-        const auto note = turns->notes.find(own_.status.name);
-        return note == turns->notes.end() || !note->second.ends_turn || !turns->holder;
+        if (!turns || is_own_note_unheeded(*turns)) return false;
+        if (!own_note_) remember_own_note(*turns);
+        return client_.call(unless_note_changed(put)).has_value();
+    }
+
+    // A run that follows a failed one on the same member is its remedy.
+    static bool ends_run(const Turns::Note& note, bool is_of_its_member) {
+        return note.ends_turn && (!is_of_its_member || note.why.starts_with(sent_back));
+    }
+
+    // Another run that the member's note is to end still waits.
+    bool is_own_note_unheeded(const Turns& turns) const {
+        const auto note = turns.notes.find(own_.status.name);
+        if (note == turns.notes.end()) return false;
+        const auto is_to_end = [&](const Turns::Place& run) {
+            return run.session != session_ && !run.member().empty() &&
+                   run.number() < note->second.revision &&
+                   ends_run(note->second, run.member() == note->first);
+        };
+        return std::ranges::any_of(turns.queue, is_to_end) ||
+               (turns.holder && !turns.restart && is_to_end(*turns.holder));
     }
 
     // Another run's note may have yet to end the others' turn.

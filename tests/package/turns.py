@@ -201,11 +201,36 @@ def test_a_way_back_that_is_refused_ends_the_runs_that_wait(run: Run) -> None:
             assert said(first, 'restart', '--going-back', '--check=false', '--', 'true')[0] == 1
             assert own.code() == 1
 
-            assert said(first, 'restart', '--check=false', '--', 'true')[0] == 1  # It must leave the note.
+            # None of the next three runs may take the note away.
+            assert said(first, 'restart', '--check=false', '--', 'true')[0] == 1
+            with Restart(first) as broken_off:
+                broken_off.await_words('it is the turn of')
+                second.ask('DELETE', '/v1/sessions/' + turn_lock(second)['queue'][-1]['session'])
+                assert broken_off.code() == 125
+            first.stop()
+            with Restart(first, '--rescue') as rescue:
+                rescue.stop_member()
+                cluster.start()
+                assert rescue.code() == 0
             slow.process.send_signal(signal.SIGCONT)
             assert slow.code() == 1 and not own.sign.exists() and not slow.sign.exists()
         first.kill()
         assert 'cannot be told' in said(first, 'restart', '--going-back', '--', 'false')[1]
+
+
+def test_no_voter_may_stop_or_go_right_after_another_has_died(run: Run) -> None:
+    with Cluster(run) as cluster:
+        cluster.start()
+        leader = cluster.leader()
+        dead, needed = (each for each in cluster.members if each is not leader)
+        await_that('it may go', lambda: said(leader, 'member', 'rm', '--dry-run', needed.name)[0] == 0)
+
+        dead.kill()
+        cluster.write('meanwhile', through=leader)
+
+        refusal = leader.ask('DELETE', f'/v1/members/{cluster.members.index(needed) + 1}')
+        assert refusal.status == 409 and b'no-live-majority' in refusal.body, refusal
+        assert said(leader, 'member', 'can-stop', needed.name)[0] == 1
 
 
 def test_a_rescue_leaves_the_note_of_a_later_way_back(run: Run) -> None:
