@@ -230,7 +230,7 @@ def test_no_voter_may_stop_or_go_right_after_another_has_died(run: Run) -> None:
 
         refusal = leader.ask('DELETE', f'/v1/members/{cluster.members.index(needed) + 1}')
         assert refusal.status == 409 and b'no-live-majority' in refusal.body, refusal
-        assert said(leader, 'member', 'can-stop', needed.name)[0] == 1
+        assert said(needed, 'member', 'can-stop')[0] == 1
 
 
 def test_a_rescue_leaves_the_note_of_a_later_way_back(run: Run) -> None:
