@@ -144,12 +144,10 @@ Result<Newcomer, ConfigError> newcomer_from(const std::string& body,
 Result<std::string, ConfigError> field_of_token(const Options& options) {
     const std::string& file = options.access.join_token_file;
     if (file.empty()) return {};
-    const auto& token = options.access.join_token;
-    if (token->empty()) {
-        const auto read = tls::read_token_file("--join-token-file", file);
-        if (!read) return read.error();
-        *token = *read;
-    }
+    auto& read = *options.access.join_token;
+    if (!read) read.emplace(tls::read_token_file("--join-token-file", file));
+    const auto& token = *read;
+    if (!token) return token.error();
     return Result<std::string, ConfigError>(boost::system::in_place_value,
                                             "Authorization: Bearer " + *token + "\r\n");
 }

@@ -1,8 +1,12 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
+
+#include "base/address.h"
+#include "base/result.h"
 
 namespace gavel::daemon {
 
@@ -13,8 +17,9 @@ struct AccessSettings {
     bool is_required{};
     std::string first_token_file{};
     std::string join_token_file{};
+    using TokenRead = std::optional<Result<std::string, ConfigError>>;
     // Empty until that file is needed. It is read once, for it may be a pipe.
-    std::shared_ptr<std::string> join_token = std::make_shared<std::string>();
+    std::shared_ptr<TokenRead> join_token = std::make_shared<TokenRead>();
     std::string audit_file{};
     bool audit_is_required{};
 };
