@@ -142,7 +142,11 @@ bool is_as_asked(const statemachine::AddMember& command, const statemachine::Add
            same_address(command.peer_address, wish.peer_address);
 }
 
-PlannedMember planned(const Status& status, const Member& member) {
+// A member that nobody can dial gets no values, so a change of members must not count on it. A
+// transfer that fails does no harm, and the asked member may be just about to dial back.
+enum class Link : std::uint8_t { to_it, either_way };
+
+PlannedMember planned(const Status& status, const Member& member, Link link = Link::to_it) {
     PlannedMember planned{.member = member};
     const auto view = std::ranges::find(status.members, member.id,
                                         [](const MemberView& each) { return each.member.id; });
@@ -159,7 +163,8 @@ PlannedMember planned(const Status& status, const Member& member) {
     // A broken connection tells of a death seconds before the silence does.
     const bool is_connected =
         member.id == status.member_id ||
-        (view != status.members.end() && (view->is_connected || view->has_dialled));
+        (view != status.members.end() &&
+         (view->is_connected || (link == Link::either_way && view->has_dialled)));
     planned.reachable =
         is_connected && planned.last_contact && *planned.last_contact <= reachable_within;
     planned.caught_up = planned.lag && *planned.lag <= caught_up_lag_max && !planned.stands_still &&
@@ -336,7 +341,7 @@ std::string address_now(const Status& status, const Member& member) {
 }
 
 std::optional<std::string> why_not_live(const Status& status, const Member& member) {
-    const auto each = planned(status, member);
+    const auto each = planned(status, member, Link::either_way);
     if (each.reachable && each.caught_up) return std::nullopt;
     return reason_not_live(each);
 }

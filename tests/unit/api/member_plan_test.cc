@@ -235,8 +235,11 @@ TEST(MemberPlan, CountsNoVoterWhoseConnectionHasJustBroken) {
 
     EXPECT_EQ(plan_members(status, RemoveMember{3}).verdict, Verdict::unsafe);
     EXPECT_NE(plan_members(status, RemoveMember{2}).verdict, Verdict::unsafe);
+    EXPECT_TRUE(why_not_live(status, status.members[1].member));
     status.members[1].has_dialled = true;
-    EXPECT_NE(plan_members(status, RemoveMember{3}).verdict, Verdict::unsafe) << "it is back";
+    EXPECT_EQ(plan_members(status, RemoveMember{3}).verdict, Verdict::unsafe)
+        << "it gets no values";
+    EXPECT_FALSE(why_not_live(status, status.members[1].member)) << "it may be asked to lead";
 }
 
 TEST(MemberPlan, ReplacesVotersByTheFewestChanges) {
