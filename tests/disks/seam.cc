@@ -203,10 +203,16 @@ int renameat(int from_folder, const char* from, int to_folder, const char* to) n
             const std::ofstream mark(kept(new_name + ".was"));
         } else {
             ::unlink(kept(new_name + ".was").c_str());
-            for (const char* suffix : {".synced", ".dirty"}) {
+            const auto carry = [&](const char* suffix) {
                 ::renameat2(AT_FDCWD, kept(old_name + suffix).c_str(), AT_FDCWD,
                             kept(new_name + suffix).c_str(), 0);
-            }
+            };
+            // Behind a kill in between, a power failure must not mix pages of the two files.
+            ::unlink(kept(new_name + ".dirty").c_str());
+            carry(".synced");
+            if (::renameat2(from_folder, from, to_folder, to, 0) != 0) return -1;
+            carry(".dirty");
+            return 0;
         }
     }
     return ::renameat2(from_folder, from, to_folder, to, 0);
