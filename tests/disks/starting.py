@@ -14,14 +14,19 @@ def peak_mib(member: Member) -> int:
     return int(status.partition('VmHWM:')[2].split()[0]) // 1024
 
 
+def start_with_a_stalled_commit(cluster: Cluster) -> Member:
+    member, = cluster.members
+    cluster.start()
+    await_files(member)
+    member.seam.arm(1, 'stall-alone', '.rows.new')
+    cluster.write('first')
+    await_that('its commit stalls', member.seam.fired)
+    return member
+
+
 def test_a_long_log_needs_no_memory_and_does_not_grow_with_each_start(run: Run) -> None:
     with Cluster(run, 1, seam=True) as cluster:
-        member, = cluster.members
-        cluster.start()
-        await_files(member)
-        member.seam.arm(1, 'stall-alone', '.rows.new')
-        cluster.write('first')
-        await_that('its commit stalls', member.seam.fired)
+        member = start_with_a_stalled_commit(cluster)
 
         def takes_a_mib() -> bool:
             return member.ask('PUT', '/v1/config/large', bytes(MIB)).ok
@@ -44,12 +49,7 @@ def test_a_long_log_needs_no_memory_and_does_not_grow_with_each_start(run: Run) 
 
 def test_a_long_log_of_large_values_becomes_one_file_without_a_merge(run: Run) -> None:
     with Cluster(run, 1, seam=True) as cluster:
-        member, = cluster.members
-        cluster.start()
-        await_files(member)
-        member.seam.arm(1, 'stall-alone', '.rows.new')
-        cluster.write('first')
-        await_that('its commit stalls', member.seam.fired)
+        member = start_with_a_stalled_commit(cluster)
         for number in range(140):
             cluster.write(f'k{number % 20}', MIB)
         cluster.await_log_of(member)
