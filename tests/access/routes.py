@@ -62,6 +62,7 @@ def test_a_large_acquire_that_waited_for_its_right_can_be_repeated(run: Run) -> 
     with Guarded(run) as cluster:
         cluster.close()
         app = cluster.enrol('app', APP)
+        firsts = set()
         for lock in 'a', 'b', 'c':
             laggard = next(each for each in cluster.members[1:] if cluster.status(each)['role'] != 'leader')
             assert app.at(laggard).ask('GET', 'config/app/none').status == 404
@@ -74,10 +75,11 @@ def test_a_large_acquire_that_waited_for_its_right_can_be_repeated(run: Run) -> 
             connection = laggard.connect()
             connection.request('POST', '/v1/locks', body, fields)
             laggard.send(signal.SIGCONT)
-            assert connection.getresponse().status in (201, 503)
+            firsts.add(connection.getresponse().status)
             connection.close()
 
             assert cluster.members[0].ask('POST', '/v1/locks', body, fields).status == 201
+        assert firsts - {503} == {201}, firsts  # Behind a 503 the second request is no repeat.
 
 
 def test_a_refusal_is_the_same_whether_the_key_is_there_or_not(run: Run) -> None:
