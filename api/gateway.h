@@ -128,6 +128,7 @@ struct MemberView {
     std::uint64_t compared{};  // The latest slot at which it was found to have this member's state.
     bool is_connected{};       // This member's connection to it is open, or it is this member.
     bool has_dialled{};        // Its own connection to this member is open.
+    bool is_cut_off{};         // For seconds it has heard no leader, though there is one.
     std::optional<Condition> condition{};  // None: it is away, or its program is an older one.
 };
 

@@ -155,6 +155,7 @@ PlannedMember planned(const Status& status, const Member& member, Link link = Li
         planned.lag = view->lag;
         planned.stands_still = view->stands_still;
         planned.needs_snapshot = view->needs_snapshot;
+        planned.is_cut_off = view->is_cut_off;
     }
     if (member.id == status.member_id) {
         planned.last_contact = std::chrono::milliseconds(0);
@@ -165,8 +166,8 @@ PlannedMember planned(const Status& status, const Member& member, Link link = Li
         member.id == status.member_id ||
         (view != status.members.end() &&
          (view->is_connected || (link == Link::either_way && view->has_dialled)));
-    planned.reachable =
-        is_connected && planned.last_contact && *planned.last_contact <= reachable_within;
+    planned.reachable = is_connected && !planned.is_cut_off && planned.last_contact &&
+                        *planned.last_contact <= reachable_within;
     planned.caught_up = planned.lag && *planned.lag <= caught_up_lag_max && !planned.stands_still &&
                         !planned.needs_snapshot;
     return planned;
@@ -190,6 +191,7 @@ Voters voters_of(const std::vector<PlannedMember>& members) {
 
 std::string reason_not_live(const PlannedMember& each) {
     if (!each.last_contact) return called(each.member) + " was never heard from";
+    if (each.is_cut_off) return called(each.member) + " does not hear the leader";
     if (!each.reachable && *each.last_contact <= reachable_within)
         return called(each.member) + " is not connected to this member";
     if (!each.reachable) {

@@ -45,6 +45,7 @@ struct PlannedMember {
     std::optional<std::chrono::milliseconds> last_contact{};  // None: never heard from.
     bool stands_still{};
     bool needs_snapshot{};
+    bool is_cut_off{};
 };
 
 struct PlanReason {

@@ -4004,7 +4004,7 @@ components:
               name: {type: string}
               role: {type: string, enum: [voter, learner]}
               wants_vote: {type: boolean}
-              reachable: {description: Connected and heard from within 5 seconds., type: boolean}
+              reachable: {description: Connected and heard from within 5 seconds. It is not cut off from the leader., type: boolean}
               caught_up: {description: At most 4096 slots behind this member., type: boolean}
               lag: {type: [integer, 'null']}
               last_contact: {type: [string, 'null']}

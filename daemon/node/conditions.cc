@@ -1,5 +1,7 @@
 #include "daemon/node/conditions.h"
 
+#include <algorithm>
+
 #include "base/utf8.h"
 #include "base/words.h"
 
@@ -8,6 +10,16 @@ namespace {
 
 constexpr std::chrono::seconds condition_interval{1};
 constexpr std::chrono::seconds condition_lasts{3};
+// After a start or an election, a member needs a moment to hear the leader and to say so.
+constexpr std::chrono::seconds cut_off_after{2};
+
+bool misses_leader(const api::Status& own, const api::MemberView& view) {
+    if (view.member.id != own.member_id)
+        return own.leader_id != 0 && view.condition && view.condition->leader_id == 0;
+    return own.leader_id == 0 && std::ranges::any_of(own.members, [](const api::MemberView& other) {
+               return other.condition && other.condition->leader_id != 0;
+           });
+}
 
 }  // namespace
 
@@ -59,6 +71,19 @@ void Conditions::add_to(api::Status& status, Time now) const {
                           .state_bytes = told.state_bytes,
                           .state_bytes_max = told.state_bytes_max,
                           .alarms = told.alarms};
+    }
+    for (api::MemberView& view : status.members) {
+        const auto since = misses_leader_since_.find(view.member.id);
+        view.is_cut_off = since != misses_leader_since_.end() &&
+                          now - since->second >= cut_off_after && misses_leader(status, view);
+    }
+}
+
+void Conditions::observe(const api::Status& own, Time now) {
+    auto before = std::exchange(misses_leader_since_, {});
+    for (const api::MemberView& view : own.members) {
+        if (misses_leader(own, view))
+            misses_leader_since_.insert(*before.try_emplace(view.member.id, now).first);
     }
 }
 

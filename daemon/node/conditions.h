@@ -22,6 +22,8 @@ public:
 
     void hear(std::uint16_t member, proto::Condition condition, Time now);
     void add_to(api::Status& status, Time now) const;
+    // Notes who hears no leader. `own` has been through add_to().
+    void observe(const api::Status& own, Time now);
     // Each second, and at once when leader or readiness has changed. Says so once.
     bool is_due(const api::Status& own, Time now);
     void tell_soon() { told_at_ = {}; }
@@ -32,6 +34,7 @@ private:
         Time at{};
     };
     std::map<std::uint16_t, Heard> heard_;
+    std::map<std::uint16_t, Time> misses_leader_since_;
     Time told_at_{};
     std::pair<bool, std::uint16_t> told_{};
 };

@@ -84,6 +84,7 @@ void Node::Impl::tick() {
         alive_at_ = Clock::now();
         const api::Status own = status();
         if (options_.alive) options_.alive(own);
+        conditions_.observe(own, alive_at_);
         tell_condition(own);
         tell_diary(own);
     }

@@ -3,6 +3,7 @@ import itertools
 import random
 import time
 
+from asking import await_that
 from fleet import Fleet, Member
 from network import Host
 from parts import Run
@@ -51,3 +52,23 @@ def test_a_candidate_that_was_cut_off_stops_nobody_for_long(run: Run) -> None:
         leader.ask('POST', '/v1/leader', b'{"member_id":5}', 5)
         assert candidate.status()['elections'] > before
         assert fleet.heal_s() <= 1.5
+
+
+def test_no_removal_relies_on_a_voter_that_only_the_leader_cannot_reach(run: Run) -> None:
+    with Fleet(run, election_timeout='2s') as fleet:
+        fleet.start()
+        leader, needed, cut_off = fleet.members
+        fleet.do('leader', 'transfer', leader.name)
+
+        def may_go(asked: Member) -> bool:
+            return fleet.gavel('member', 'rm', '--dry-run', needed.name, urls=[asked.url])[0] == 0
+
+        await_that('it may go', lambda: all(map(may_go, fleet.members)))
+
+        fleet.network.cut([(leader.host, cut_off.host)])
+
+        await_that('it must stay', lambda: not any(map(may_go, fleet.members)), 30)
+        refusal = needed.ask('DELETE', '/v1/members/2')
+        assert refusal.status == 409 and b'no-live-majority' in refusal.body, refusal
+        fleet.network.heal()
+        await_that('it may go again', lambda: all(map(may_go, fleet.members)))

@@ -6,6 +6,9 @@
 namespace gavel::daemon {
 namespace {
 
+using ::testing::ElementsAre;
+using ::testing::IsEmpty;
+
 TEST(Condition, FitsItsMessageAndKeepsTheAlarmsThatOnlyThisMemberHas) {
     api::Status own;
     own.alarms.assign(40, "a quota is used up");
@@ -33,6 +36,51 @@ TEST(Conditions, LastThreeSecondsAndNoLongerThanTheConnection) {
     EXPECT_TRUE(is_known(then + 3s, true));
     EXPECT_FALSE(is_known(then + 4s, true));
     EXPECT_FALSE(is_known(then, false));
+}
+
+class CutOff : public ::testing::Test {
+protected:
+    // Who is cut off a second later, as member 1 sees it.
+    std::vector<int> with_leaders(std::uint16_t own, std::uint16_t of_second) {
+        now_ += std::chrono::seconds(1);
+        conditions_.hear(2, {.leader = of_second}, now_);
+        api::Status status{.member_id = 1, .leader_id = own};
+        status.members = {{.member = {.id = 1}, .is_connected = true},
+                          {.member = {.id = 2}, .is_connected = true},
+                          {.member = {.id = 3}, .is_connected = true}};  // It tells nothing.
+        conditions_.add_to(status, now_);
+        conditions_.observe(status, now_);
+        std::vector<int> cut_off;
+        for (const api::MemberView& view : status.members) {
+            if (view.is_cut_off) cut_off.push_back(view.member.id);
+        }
+        return cut_off;
+    }
+
+private:
+    Conditions conditions_;
+    Conditions::Time now_;
+};
+
+TEST_F(CutOff, IsWhoHasMissedTheLeaderForTwoSecondsOnEnd) {
+    for (int round = 0; round < 2; ++round) {
+        EXPECT_THAT(with_leaders(3, 0), IsEmpty());
+        EXPECT_THAT(with_leaders(3, 0), IsEmpty());
+        EXPECT_THAT(with_leaders(3, 0), ElementsAre(2));
+        EXPECT_THAT(with_leaders(3, 3), IsEmpty());
+    }
+}
+
+TEST_F(CutOff, MayBeThisMember) {
+    EXPECT_THAT(with_leaders(0, 3), IsEmpty());
+    EXPECT_THAT(with_leaders(0, 3), IsEmpty());
+    EXPECT_THAT(with_leaders(0, 3), ElementsAre(1));
+}
+
+TEST_F(CutOff, IsNobodyRightAfterALongElection) {
+    for (int second = 0; second < 5; ++second) EXPECT_THAT(with_leaders(0, 0), IsEmpty());
+
+    EXPECT_THAT(with_leaders(1, 0), IsEmpty());
 }
 
 }  // namespace
