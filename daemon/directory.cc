@@ -15,7 +15,6 @@
 #include "net/names.h"
 #include "persistence/folder.h"
 #include "persistence/glance.h"
-#include "tls/token.h"
 
 namespace gavel::daemon {
 namespace {
@@ -34,7 +33,7 @@ StorageError refusal_of_half_joined(const Options& options) {
 std::optional<StorageError> lack_of_first_token(const Options& options) {
     const std::string& path = options.access.first_token_file;
     if (path.empty()) return std::nullopt;
-    const auto token = tls::read_token_file("--first-token-file", path);
+    const auto& token = options.access.first_token.read(path);
     return token ? std::nullopt : std::optional(StorageError{token.error().what});
 }
 

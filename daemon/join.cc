@@ -24,7 +24,6 @@
 #include "daemon/wires/wires.h"
 #include "persistence/folder.h"
 #include "statemachine/levels.h"
-#include "tls/token.h"
 
 namespace gavel::daemon {
 namespace {
@@ -144,9 +143,7 @@ Result<Newcomer, ConfigError> newcomer_from(const std::string& body,
 Result<std::string, ConfigError> field_of_token(const Options& options) {
     const std::string& file = options.access.join_token_file;
     if (file.empty()) return {};
-    auto& read = *options.access.join_token;
-    if (!read) read.emplace(tls::read_token_file("--join-token-file", file));
-    const auto& token = *read;
+    const auto& token = options.access.join_token.read(file);
     if (!token) return token.error();
     return Result<std::string, ConfigError>(boost::system::in_place_value,
                                             "Authorization: Bearer " + *token + "\r\n");

@@ -168,7 +168,7 @@ Result<std::optional<statemachine::AddToken>, ConfigError> first_operator_of(
     std::error_code unknown;
     const std::string& path = options.access.first_token_file;
     if (!std::filesystem::exists(path, unknown)) return First();
-    const auto token = tls::read_token_file("--first-token-file", path);
+    const auto& token = options.access.first_token.read(path);
     if (!token) return token.error();
     const tls::TokenProof proof = tls::proof_of(*token).value();
     return First({.id = proof.id,

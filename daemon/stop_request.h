@@ -19,6 +19,13 @@ inline bool is_asked_to_stop(std::chrono::nanoseconds patience = {}) {
     return signal > 0 && std::raise(signal) == 0;
 }
 
+// A start blocks SIGTERM and SIGINT, and a check of the options does not.
+inline bool are_stops_blocked() {
+    sigset_t blocked;
+    return pthread_sigmask(SIG_BLOCK, nullptr, &blocked) == 0 &&
+           sigismember(&blocked, SIGTERM) == 1;
+}
+
 // While it lives, SIGTERM and SIGINT end the process at once. Reading a large state takes minutes,
 // nobody is served yet, and a directory is sound whenever its process ends.
 class StopAtOnce {

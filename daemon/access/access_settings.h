@@ -1,12 +1,9 @@
 #pragma once
 
-#include <memory>
-#include <optional>
 #include <string>
 #include <vector>
 
-#include "base/address.h"
-#include "base/result.h"
+#include "daemon/access/token_reader.h"
 
 namespace gavel::daemon {
 
@@ -17,9 +14,8 @@ struct AccessSettings {
     bool is_required{};
     std::string first_token_file{};
     std::string join_token_file{};
-    using TokenRead = std::optional<Result<std::string, ConfigError>>;
-    // Empty until that file is needed. It is read once, for it may be a pipe.
-    std::shared_ptr<TokenRead> join_token = std::make_shared<TokenRead>();
+    TokenReader first_token{"--first-token-file"};
+    TokenReader join_token{"--join-token-file"};
     std::string audit_file{};
     bool audit_is_required{};
 };

@@ -55,6 +55,34 @@ def test_nobody_with_the_list_joins_a_lone_host_that_has_the_same_first_token(ru
         await_that('it waits', lambda: 'it is a cluster of one' in outsider.log(), 20)
 
 
+def test_a_founder_reads_its_first_token_from_a_pipe(run: Run) -> None:
+    with Guarded(run, 1, ['--require-access=true']) as cluster:
+        token, member = f'gavel_{secrets.token_hex(8)}_{secrets.token_hex(32)}', cluster.members[0]
+        os.mkfifo(pipe := cluster.folder / 'pipe')
+        member.options.append(f'--first-token-file={pipe}')
+
+        member.start()
+        pipe.write_text(token)
+
+        assert member.comes_to('/readyz') and Caller(member, token).call('GET', 'access')['operator']
+
+
+def test_a_wait_for_a_token_ends_with_a_stop_or_with_its_pipe(run: Run) -> None:
+    with Guarded(run, 1) as cluster:
+        os.mkfifo(pipe := cluster.folder / 'pipe')
+        for options in (['--require-access=true', f'--first-token-file={pipe}'],
+                        [f'--join=http://127.0.0.1:{cluster.members[0].port}', f'--join-token-file={pipe}']):
+            member = cluster.make_member()
+            member.options += options
+            member.start()
+            with pipe.open('w'):
+                assert member.stop() == 0
+
+            member.start()
+            pipe.write_text('')
+            assert member.wait() != 0 and str(pipe) in member.log()
+
+
 def test_only_a_start_that_founds_needs_the_first_token(run: Run) -> None:
     with Guarded(run) as cluster:
         missing = ['--require-access=true', f'--first-token-file={cluster.folder}/missing']

@@ -1,0 +1,19 @@
+#include "daemon/access/token_reader.h"
+
+#include <filesystem>
+
+#include "daemon/stop_request.h"
+#include "tls/token.h"
+
+namespace gavel::daemon {
+
+const TokenReader::Token& TokenReader::read(const std::string& path) const {
+    std::optional<Token>& token = *token_;
+    if (token) return *token;
+    std::optional<StopAtOnce> stop;
+    std::error_code unknown;
+    if (std::filesystem::is_other(path, unknown) && are_stops_blocked()) stop.emplace();
+    return token.emplace(tls::read_token_file(option_, path));
+}
+
+}  // namespace gavel::daemon
