@@ -91,6 +91,15 @@ bool is_later_minor(std::string_view version) {
            version[7] <= '9';
 }
 
+constexpr const char* bare_line_feed = "a line ends without a carriage return";
+
+bool has_bare_line_feed(std::string_view bytes) {
+    for (auto at = bytes.find('\n'); at != bytes.npos; at = bytes.find('\n', at + 1)) {
+        if (at == 0 || bytes[at - 1] != '\r') return true;
+    }
+    return false;
+}
+
 // Null: the header's lines are well-formed. `bytes` start with one of them, or with its end.
 const char* fault_of_lines(std::string_view bytes) {
     if (bytes.starts_with("\r\n")) return nullptr;
@@ -99,7 +108,7 @@ const char* fault_of_lines(std::string_view bytes) {
         const auto next = bytes.substr(at + 1);
         if (at == 0 || bytes[at - 1] != '\r') {
             // Beast would wait for the CRLF that ends the header.
-            fault = "a line ends without a carriage return";
+            fault = bare_line_feed;
         } else if (next.starts_with(' ') || next.starts_with('\t')) {
             // RFC 9112, section 5.2. Beast joins such lines, others take them for fields.
             return "a field is folded over several lines";
@@ -192,7 +201,10 @@ private:
     }
 
     void note(error_code error, std::string_view seen, bool is_all_that_may_be) {
-        if (error == http::error::need_more) {
+        if (error == http::error::need_more && header_complete && has_bare_line_feed(seen)) {
+            // Beast would wait for the CRLF that ends the header of a chunk, or the trailer.
+            problem = {ProblemCode::malformed_request, bare_line_feed};
+        } else if (error == http::error::need_more) {
             if (!is_all_that_may_be) return;
             const char* what =
                 header_complete ? "the header of a chunk, or the trailer," : "the header";

@@ -283,6 +283,17 @@ TEST(RequestParser, RefusesBareLineFeedsInPiecesToo) {
     EXPECT_EQ(parse("GET /v1/status HTTP/1.1\nHost: a\n\n", 7).state, State::failed);
 }
 
+TEST(RequestParser, TakesBareLineFeedsOnlyInsideOfChunks) {
+    const std::string head = "PUT /a HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n";
+    for (std::size_t piece = 1; piece < 100; ++piece) {
+        for (const char* body : {"1\na\n0\n\n", "1\r\na\r\n0\n\n", "0\r\n\n", "0\r\nA: b\n\n"})
+            EXPECT_EQ(parse(head + body, piece).state, State::failed) << body;
+        const auto sound = parse(head + "2\r\n\n\n\r\n1\r\n\n\r\n0\r\nA: b\r\n\r\n", piece);
+        EXPECT_EQ(sound.state, State::complete) << piece;
+        EXPECT_EQ(sound.request.body, "\n\n\n");
+    }
+}
+
 TEST(RequestParser, NamesTheLimitOfABody) {
     EXPECT_EQ(parse("PUT /a HTTP/1.1\r\nContent-Length: 1001\r\n\r\n").problem.value().detail,
               "the body is longer than 1000 bytes");
