@@ -9,13 +9,14 @@ bool Agent::add(const std::string& id, Service service, const Checks& checks,
     const std::lock_guard guard(mutex_);
     const auto new_checks = std::ranges::count_if(
         checks, [this](const auto& one) { return !checks_.contains(one.first); });
+    const auto is_replaced = [&](const auto& one) {
+        return replaces_checks && one.second.service == id && !checks.contains(one.first);
+    };
+    const auto staying = std::ssize(checks_) - std::ranges::count_if(checks_, is_replaced);
     if (!services_.contains(id) && services_.size() == entries_max) return false;
-    if (checks_.size() + static_cast<std::size_t>(new_checks) > entries_max) return false;
+    if (static_cast<std::size_t>(staying + new_checks) > entries_max) return false;
     services_.insert_or_assign(id, std::move(service));
-    if (replaces_checks)
-        std::erase_if(checks_, [&](const auto& one) {
-            return one.second.service == id && !checks.contains(one.first);
-        });
+    std::erase_if(checks_, is_replaced);
     for (const auto& [check_id, check] : checks) keep(check_id, check);
     return true;
 }

@@ -46,6 +46,11 @@ Agent::Check check_in(GoObject& given) {
                        .notes = text_in(given, "Notes")};
     if (check.status.empty()) check.status = "critical";
     if (!is_check_status(check.status)) given.fail("Status is passing, warning or critical");
+    for (const char* name : {"TTL", "Interval", "Timeout", "DeregisterCriticalServiceAfter"}) {
+        const JsonField* field = given.find(name);
+        if (field == nullptr || field->text.empty()) continue;
+        if (const auto time = parse_go_duration(field->text); !time) given.fail(time.error().why);
+    }
     for (const char* type : {"ttl", "grpc", "tcp", "http", "script"}) {
         const JsonField* field = given.find(type);
         if (field != nullptr && field->raw != "\"\"") check.type = type;
@@ -93,7 +98,11 @@ Agent::Service service_in(GoObject& body) {
     for (const JsonField& tag : body.list("Tags", JsonField::Kind::text, "string"))
         service.tags.push_back(tag.text);
     if (const auto meta = parse_json_object(body.object("Meta"))) {
-        for (const JsonField& field : *meta) service.meta[field.name] = field.text;
+        for (const JsonField& field : *meta) {
+            if (field.kind != JsonField::Kind::text && field.kind != JsonField::Kind::null)
+                body.fail("the values of Meta are strings");
+            service.meta[field.name] = field.text;
+        }
     }
     if (const auto given = body.object("Weights"); !given.empty()) {
         GoObject weights(given, "structs.Weights", "Weights");

@@ -95,6 +95,8 @@ TEST_F(ConsulApi, KeepsOfServicesWhatItCanTellAgain) {
     };
 
     EXPECT_EQ(service(R"("Tags":[")" + std::string(2'000, '<') + R"("])"), 400U);
+    EXPECT_EQ(service(R"("Meta":{"a":1})"), 400U);
+    EXPECT_EQ(service(R"("Check":{"TTL":"soon"})"), 400U);
     EXPECT_EQ(service(R"("Check":{"TTL":"1m"})"), 200U);
     EXPECT_EQ(service(R"("Weights":{"Passing":3})"), 200U);
     EXPECT_EQ(
@@ -103,6 +105,18 @@ TEST_F(ConsulApi, KeepsOfServicesWhatItCanTellAgain) {
     EXPECT_EQ(get("/v1/agent/checks")->json(), nlohmann::json::object());
     EXPECT_EQ(get("/v1/agent/services")->json()["s"]["Weights"]["Passing"], 3);
     EXPECT_EQ(get("/v1/agent/services?filter=Port==1")->status(), 400U);
+}
+
+TEST_F(ConsulApi, ReplacesACheckWhereThereIsNoRoomForAnother) {
+    const auto with_check = [](int id) {
+        return R"({"Name":"s","Check":{"TTL":"1m","CheckID":")" + std::to_string(id) + R"("}})";
+    };
+    for (int id = 0; id < 256; ++id) put("/v1/agent/service/register", with_check(id));
+
+    EXPECT_EQ(put("/v1/agent/service/register", with_check(256))->status(), 500U);
+    EXPECT_EQ(put("/v1/agent/service/register?replace-existing-checks", with_check(256))->status(),
+              200U);
+    EXPECT_EQ(get("/v1/agent/checks")->json().size(), 1U);
 }
 
 TEST_F(ConsulApi, KeepsTheReportOfACheckThatIsRegisteredAgain) {
