@@ -169,6 +169,7 @@ bool Examination::founding() {
                         : "Start " + absent + " with the same --initial-cluster. Then look") +
             " at the logs for a refusal, and whether all reach each other's peer addresses. If "
             "the cluster has run before, that directory is lost: see membership.md.");
+    alarms();  // A full disk may be why it waits.
     return true;
 }
 

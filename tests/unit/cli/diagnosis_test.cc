@@ -205,6 +205,14 @@ TEST(Diagnosis, BelievesAlarmsOfSilenceWhateverTheListsSay) {
     EXPECT_EQ(margin_of(survey).tolerated(), 0);
 }
 
+TEST(Diagnosis, ShowsTheAlarmsOfFoundersThatWait) {
+    auto survey = healthy();
+    for (auto& asked : survey.asked) asked.status.is_founding = true;
+    survey.asked[1].status.alarms = {"its volume is full"};
+
+    EXPECT_THAT(found(survey), ElementsAre("problem not-founded n1, n2, n3", "problem alarm n2"));
+}
+
 TEST(Diagnosis, NamesADamagedLogWhereNobodyLeads) {
     auto survey = healthy();
     for (auto& asked : survey.asked) {
