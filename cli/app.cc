@@ -16,6 +16,7 @@
 #include "cli/exit_code.h"
 #include "cli/manual.h"
 #include "cli/options.h"
+#include "cli/signals.h"
 #include "cli/text.h"
 #include "tls/pem.h"
 #include "tls/token.h"
@@ -186,6 +187,7 @@ Result<CommandWords, Complaint> read_gavel_words(const std::vector<std::string>&
 }
 
 int run_gavel(const std::vector<std::string>& arguments, const Surroundings& surroundings) {
+    forget_ending_signals();
     GlobalOptions options;
     Action action;
     CLI::App app;

@@ -74,6 +74,8 @@ bool is_told_to_end() {
     });
 }
 
+void forget_ending_signals() { took_an_ending_signal = false; }
+
 bool is_ignored(int signal) {
     struct sigaction action {};
     return ::sigaction(signal, nullptr, &action) == 0 && action.sa_handler == SIG_IGN;

@@ -38,6 +38,8 @@ private:
 bool are_signals_held_back();
 // INT, TERM, HUP or QUIT waits in a queue of this thread, or was taken from one.
 bool is_told_to_end();
+// A signal that has ended one command does not end the next one of this thread.
+void forget_ending_signals();
 
 bool is_ignored(int signal);
 // Whoever started us has ignored it, and it does not end us.

@@ -408,6 +408,10 @@ TEST_F(Watch, GoesOnPastAnEndpointWhereAnotherServerAnswers) {
 }
 
 TEST_F(Watch, EndsWhenItsOutputCannotBeWritten) {
+    {
+        const SignalQueue of_an_earlier_command{SIGTERM};
+        ::raise(SIGTERM);
+    }
     int streams = 0;
     FakeServer server([&streams](const FakeRequest&) {
         // One that goes on without a word would come again, and is ended then.
