@@ -188,8 +188,6 @@ std::string_view RowFile::read(const Block& block, std::vector<char>& room) cons
     throw;
 }
 
-// A volume that discards what is freed holds up each sync of the log meanwhile, for some 0.6 ms a
-// MiB. What a failure leaves goes when the file is closed.
 void RowFile::free_blocks() const { free_in_steps(*file_); }
 
 RowCursor::RowCursor(const RowFile& file, std::string_view after) : file_(&file) {

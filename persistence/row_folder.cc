@@ -43,6 +43,7 @@ std::uint64_t size_of(const Descriptor& file) {
     return static_cast<std::uint64_t>(facts.st_size);
 }
 
+// A discard takes some 0.6 ms a MiB. What a failure leaves goes when the file is closed.
 void free_in_steps(const Descriptor& file) {
     constexpr std::uint64_t step_bytes_min = 2U << 20U;
     constexpr std::uint64_t steps_max = 512;  // Each may wait for the disk, however small it is.
