@@ -46,7 +46,8 @@ Agent::Check check_in(GoObject& given) {
                        .notes = text_in(given, "Notes")};
     if (check.status.empty()) check.status = "critical";
     if (!is_check_status(check.status)) given.fail("Status is passing, warning or critical");
-    for (const char* name : {"TTL", "Interval", "Timeout", "DeregisterCriticalServiceAfter"}) {
+    for (const char* name : {"TTL", "Interval", "Timeout", "DeregisterCriticalServiceAfter",
+                             "deregister_critical_service_after"}) {
         const JsonField* field = given.find(name);
         if (field == nullptr || field->text.empty()) continue;
         if (const auto time = parse_go_duration(field->text); !time) given.fail(time.error().why);
