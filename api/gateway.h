@@ -129,6 +129,7 @@ struct MemberView {
     bool is_connected{};       // This member's connection to it is open, or it is this member.
     bool has_dialled{};        // Its own connection to this member is open.
     bool is_cut_off{};         // For seconds it has heard no leader, though there is one.
+    std::vector<std::uint16_t> unheard_by{};  // Those miss it, though this member hears it.
     std::optional<Condition> condition{};  // None: it is away, or its program is an older one.
 };
 

@@ -6,6 +6,7 @@
 #include "api/problem.h"
 #include "base/address.h"
 #include "base/invariant.h"
+#include "doctor/alarms.h"
 #include "statemachine/members.h"
 
 namespace gavel::api {
@@ -156,6 +157,7 @@ PlannedMember planned(const Status& status, const Member& member, Link link = Li
         planned.stands_still = view->stands_still;
         planned.needs_snapshot = view->needs_snapshot;
         planned.is_cut_off = view->is_cut_off;
+        planned.unheard_by = view->unheard_by;
     }
     if (member.id == status.member_id) {
         planned.last_contact = std::chrono::milliseconds(0);
@@ -179,12 +181,27 @@ std::vector<PlannedMember> planned(const Status& status, const MemberList& membe
     return all;
 }
 
+bool is_live_voter(const PlannedMember& each) {
+    return each.member.role == Role::voter && each.reachable && each.caught_up;
+}
+
+bool hears(const PlannedMember& one, const PlannedMember& other) {
+    return std::ranges::count(other.unheard_by, one.member.id) == 0;
+}
+
+// Followers need a link only to their leader. It counts itself.
+std::size_t following_of(const PlannedMember& leader, const std::vector<PlannedMember>& members) {
+    return static_cast<std::size_t>(std::ranges::count_if(members, [&](const PlannedMember& each) {
+        return is_live_voter(each) && hears(leader, each) && hears(each, leader);
+    }));
+}
+
 Voters voters_of(const std::vector<PlannedMember>& members) {
     Voters voters;
     for (const auto& each : members) {
         if (each.member.role != Role::voter) continue;
         voters.ids.push_back(each.member.id);
-        if (each.reachable && each.caught_up) ++voters.live;
+        if (is_live_voter(each)) voters.live = std::max(voters.live, following_of(each, members));
     }
     return voters;
 }
@@ -205,6 +222,20 @@ std::string reason_not_live(const PlannedMember& each) {
            " behind; " + std::to_string(caught_up_lag_max) + " are allowed";
 }
 
+// Each clause begins with "; ".
+std::string troubles_of_voters(const std::vector<PlannedMember>& members) {
+    std::string text;
+    for (const auto& each : members) {
+        if (each.member.role == Role::voter && !is_live_voter(each))
+            text += "; " + reason_not_live(each);
+        for (const auto& other : members) {
+            if (is_live_voter(each) && is_live_voter(other) && !hears(each, other))
+                text += "; " + called(each.member) + " does not hear " + called(other.member);
+        }
+    }
+    return text;
+}
+
 // Says what is to be said of voters that change.
 void judge_voters(const Status& status, const MemberList& present, MemberPlan& plan) {
     auto& reasons = plan.reasons;
@@ -220,7 +251,8 @@ void judge_voters(const Status& status, const MemberList& present, MemberPlan& p
         reasons.push_back({Level::unsafe, "no-live-majority",
                            "of " + count(after.ids.size(), "voter") + " only " +
                                std::to_string(after.live) + " would be reachable and caught up; " +
-                               std::to_string(after.quorum()) + " are needed"});
+                               std::to_string(after.quorum()) + " are needed" +
+                               troubles_of_voters(plan.members)});
     } else if (after.live == after.quorum() && after.ids.size() > 2) {
         reasons.push_back({Level::warning, "no-spare-voter",
                            "if one more voter is lost there is no majority: of " +
@@ -346,6 +378,12 @@ std::optional<std::string> why_not_live(const Status& status, const Member& memb
     const auto each = planned(status, member, Link::either_way);
     if (each.reachable && each.caught_up) return std::nullopt;
     return reason_not_live(each);
+}
+
+bool tells_of_silence(const Condition& told, MemberNumber member) {
+    return std::ranges::any_of(told.alarms, [member](const std::string& alarm) {
+        return doctor::is_alarm_of_silence(alarm, member);
+    });
 }
 
 std::string_view to_string(MemberPlan::Verdict verdict) {

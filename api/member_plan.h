@@ -31,7 +31,7 @@ inline constexpr std::uint64_t caught_up_lag_max = 4'096;
 // The voters of a set, and what they are good for.
 struct Voters {
     std::vector<statemachine::MemberNumber> ids{};
-    std::size_t live{};  // Reachable and caught up.
+    std::size_t live{};  // Reachable, caught up, and in touch with one of them that could lead.
 
     std::size_t quorum() const { return ids.size() / 2 + 1; }
     std::size_t faults_tolerated() const { return ids.empty() ? 0 : (ids.size() - 1) / 2; }
@@ -46,6 +46,7 @@ struct PlannedMember {
     bool stands_still{};
     bool needs_snapshot{};
     bool is_cut_off{};
+    std::vector<statemachine::MemberNumber> unheard_by{};
 };
 
 struct PlanReason {
@@ -86,6 +87,9 @@ std::string address_now(const Status& status, const statemachine::Member& member
 // "member 3 (n3) was never heard from", or else why a voter would be of no use: it is there, as far
 // as this member can tell, and knows what the others know, or not. None: it would be.
 std::optional<std::string> why_not_live(const Status& status, const statemachine::Member& member);
+
+// Whoever told that has an alarm for the silence of the member.
+bool tells_of_silence(const Condition& told, statemachine::MemberNumber member);
 
 std::string_view to_string(MemberPlan::Verdict verdict);
 std::string_view to_string(PlanReason::Level level);

@@ -123,6 +123,11 @@ KnownMember member_from(const json& object) {
     member.newest_level = number(object, "newest_level");
     if (object.contains("compared")) member.compared = number(object, "compared");
     member.is_connected = flag(object, "connected", true);
+    if (const auto ids = object.find("unheard_by"); ids != object.end()) {
+        for (const json& id : *ids) {
+            if (id.is_number_unsigned()) member.unheard_by.push_back(id.get<std::uint64_t>());
+        }
+    }
     return member;
 }
 

@@ -3891,6 +3891,10 @@ components:
         compared: {description: 'The latest slot at which it was found to have this member''s state; 0: none since this member''s start.', type: integer, format: int64}
         connected: {description: 'This member''s connection to it is open, or it is this member.', type: boolean}
         ready: {description: 'What another member has lately told of itself; absent if it has not.', type: boolean}
+        unheard_by:
+          description: The members that have missed it for some 12 seconds, though this member hears it; absent if there are none.
+          type: array
+          items: {type: integer}
     MemberId: {type: integer, minimum: 1, maximum: 65535}
     AddMember:
       type: object
@@ -3982,7 +3986,7 @@ components:
         voters: {type: array, items: {type: integer}}
         quorum: {type: integer}
         faults_tolerated: {description: Voters that may be lost., type: integer}
-        live: {description: Voters that are reachable and caught up., type: integer}
+        live: {description: Voters that are reachable and caught up and in touch with one of them that could lead., type: integer}
     MemberPlan:
       type: object
       required: [verdict, based_on, epoch, from_slot, before, after, members, reasons]
@@ -4004,7 +4008,7 @@ components:
               name: {type: string}
               role: {type: string, enum: [voter, learner]}
               wants_vote: {type: boolean}
-              reachable: {description: Connected and heard from within 5 seconds. It is not cut off from the leader., type: boolean}
+              reachable: {description: Connected and heard from within 5 seconds. It has not lately missed the leader., type: boolean}
               caught_up: {description: At most 4096 slots behind this member., type: boolean}
               lag: {type: [integer, 'null']}
               last_contact: {type: [string, 'null']}

@@ -87,6 +87,7 @@ struct KnownMember {
     std::optional<std::uint64_t> compared{};  // None: the member that was asked does not tell.
     bool is_connected = true;
     bool is_ready = true;  // As it has lately told; an older program does not.
+    std::vector<std::uint64_t> unheard_by{};
 
     // Each member is heard from once a second at least.
     bool is_heard() const {

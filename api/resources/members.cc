@@ -62,6 +62,11 @@ void write_member_view(JsonWriter& json, const MemberView& view, const Status& s
         json.null();
     }
     if (view.condition) json.flag("ready", view.condition->ready);
+    if (!view.unheard_by.empty()) {
+        json.key("unheard_by").open('[');
+        for (const auto id : view.unheard_by) json.number(id);
+        json.close(']');
+    }
     json.number("compared", view.compared).flag("connected", view.is_connected).close('}');
 }
 

@@ -32,6 +32,18 @@ std::string trouble_of(const KnownMember& voter, const MemberStatus& view, std::
     return {};
 }
 
+void add_broken_links(const Asked& view, std::uint64_t stopping, std::vector<std::string>& found) {
+    const auto stopped = std::ranges::find(view.members, stopping, &KnownMember::id);
+    if (stopped != view.members.end() && !stopped->voter) return;
+    const auto stays = [&](const KnownMember& each) { return each.voter && each.id != stopping; };
+    for (const KnownMember& one : view.members) {
+        for (const KnownMember& other : view.members) {
+            if (stays(one) && stays(other) && std::ranges::count(other.unheard_by, one.id) > 0)
+                found.push_back(one.name + " does not hear " + other.name);
+        }
+    }
+}
+
 }  // namespace
 
 std::optional<std::string> damage_at(const Asked& own) {
@@ -48,6 +60,7 @@ std::vector<std::string> obstacles_to_stop(const Asked& view, std::uint64_t stop
         const std::string trouble = trouble_of(member, view.status, since);
         if (!trouble.empty()) found.push_back(member.name + ' ' + trouble);
     }
+    add_broken_links(view, stopping, found);
     if (!view.status.ready) found.push_back(view.status.name + " is not ready");
     if (view.status.ready && view.status.id != stopping &&
         std::ranges::any_of(view.status.alarms, doctor::is_alarm_of_own_disk))

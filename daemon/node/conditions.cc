@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "api/member_plan.h"
 #include "base/utf8.h"
 #include "base/words.h"
 
@@ -10,8 +11,8 @@ namespace {
 
 constexpr std::chrono::seconds condition_interval{1};
 constexpr std::chrono::seconds condition_lasts{3};
-// After a start or an election, a member needs a moment to hear the leader and to say so.
-constexpr std::chrono::seconds cut_off_after{2};
+// After a start or an election, a member needs a moment to hear the others and to say so.
+constexpr std::chrono::seconds miss_counts_after{2};
 
 bool misses_leader(const api::Status& own, const api::MemberView& view) {
     if (view.member.id != own.member_id)
@@ -19,6 +20,12 @@ bool misses_leader(const api::Status& own, const api::MemberView& view) {
     return own.leader_id == 0 && std::ranges::any_of(own.members, [](const api::MemberView& other) {
                return other.condition && other.condition->leader_id != 0;
            });
+}
+
+bool misses_member(const api::MemberView& one, const api::MemberView& other) {
+    const bool is_heard_here =
+        other.is_connected && other.last_contact && *other.last_contact <= condition_lasts;
+    return is_heard_here && one.condition && api::tells_of_silence(*one.condition, other.member.id);
 }
 
 }  // namespace
@@ -72,18 +79,29 @@ void Conditions::add_to(api::Status& status, Time now) const {
                           .state_bytes_max = told.state_bytes_max,
                           .alarms = told.alarms};
     }
+    const auto has_lasted = [&](Miss miss) {
+        const auto since = missed_since_.find(miss);
+        return since != missed_since_.end() && now - since->second >= miss_counts_after;
+    };
     for (api::MemberView& view : status.members) {
-        const auto since = misses_leader_since_.find(view.member.id);
-        view.is_cut_off = since != misses_leader_since_.end() &&
-                          now - since->second >= cut_off_after && misses_leader(status, view);
+        view.is_cut_off = has_lasted({view.member.id, 0}) && misses_leader(status, view);
+        for (const api::MemberView& other : status.members) {
+            if (has_lasted({other.member.id, view.member.id}) && misses_member(other, view))
+                view.unheard_by.push_back(other.member.id);
+        }
     }
 }
 
 void Conditions::observe(const api::Status& own, Time now) {
-    auto before = std::exchange(misses_leader_since_, {});
+    auto before = std::exchange(missed_since_, {});
+    const auto note = [&](Miss miss) {
+        missed_since_.insert(*before.try_emplace(miss, now).first);
+    };
     for (const api::MemberView& view : own.members) {
-        if (misses_leader(own, view))
-            misses_leader_since_.insert(*before.try_emplace(view.member.id, now).first);
+        if (misses_leader(own, view)) note({view.member.id, 0});
+        for (const api::MemberView& other : own.members) {
+            if (misses_member(view, other)) note({view.member.id, other.member.id});
+        }
     }
 }
 

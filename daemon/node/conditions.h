@@ -19,10 +19,11 @@ proto::Condition condition_of(const api::Status& own, const std::vector<std::str
 class Conditions {
 public:
     using Time = std::chrono::steady_clock::time_point;
+    using Miss = std::pair<std::uint16_t, std::uint16_t>;  // Who misses whom; 0: any leader.
 
     void hear(std::uint16_t member, proto::Condition condition, Time now);
     void add_to(api::Status& status, Time now) const;
-    // Notes who hears no leader. `own` has been through add_to().
+    // Notes who misses whom. `own` has been through add_to().
     void observe(const api::Status& own, Time now);
     // Each second, and at once when leader or readiness has changed. Says so once.
     bool is_due(const api::Status& own, Time now);
@@ -34,7 +35,7 @@ private:
         Time at{};
     };
     std::map<std::uint16_t, Heard> heard_;
-    std::map<std::uint16_t, Time> misses_leader_since_;
+    std::map<Miss, Time> missed_since_;
     Time told_at_{};
     std::pair<bool, std::uint16_t> told_{};
 };

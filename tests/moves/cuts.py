@@ -72,3 +72,20 @@ def test_no_removal_relies_on_a_voter_that_only_the_leader_cannot_reach(run: Run
         assert refusal.status == 409 and b'no-live-majority' in refusal.body, refusal
         fleet.network.heal()
         await_that('it may go again', lambda: all(map(may_go, fleet.members)))
+
+
+def test_a_leader_may_neither_stop_nor_go_while_its_followers_are_apart(run: Run) -> None:
+    with Fleet(run, election_timeout='2s') as fleet:
+        fleet.start()
+        leader, second, third = fleet.members
+        fleet.do('leader', 'transfer', leader.name)
+
+        fleet.network.cut([(second.host, third.host)])
+
+        await_that('it is known', lambda: b'unheard_by' in leader.ask('GET', '/v1/members').body, 40)
+        for words in ['can-stop'], ['rm', '--dry-run', leader.name]:
+            code, said = fleet.gavel('member', *words, urls=[leader.url])
+            assert code != 0 and 'does not hear' in said, said
+        fleet.do('member', 'rm', '--dry-run', third.name, urls=[leader.url])
+        fleet.network.heal()
+        await_that('it may stop', lambda: fleet.gavel('member', 'can-stop', urls=[leader.url])[0] == 0)

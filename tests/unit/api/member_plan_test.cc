@@ -242,6 +242,19 @@ TEST(MemberPlan, CountsNoVoterWhoseConnectionHasJustBroken) {
     EXPECT_FALSE(why_not_live(status, status.members[1].member)) << "it may be asked to lead";
 }
 
+TEST(MemberPlan, CountsVotersThatAreApartOnlyBesideOneThatCouldLeadBoth) {
+    auto status = cluster({"v", "v", "v"});
+    status.members[2].unheard_by = {2};
+
+    const auto plan = plan_members(status, RemoveMember{1});
+
+    EXPECT_EQ(plan.before.live, 3U);
+    EXPECT_EQ(plan.verdict, Verdict::unsafe);
+    EXPECT_THAT(plan.reasons.at(0).detail, ::testing::HasSubstr(") does not hear member 3"));
+    EXPECT_EQ(plan_members(status, RemoveMember{2}).verdict, Verdict::safe);
+    EXPECT_EQ(plan_members(status, RemoveMember{3}).verdict, Verdict::safe);
+}
+
 TEST(MemberPlan, ReplacesVotersByTheFewestChanges) {
     const auto plan = plan_members(cluster({"v", "v", "v", "l", "l"}), ReplaceVoters{{4, 1}});
 

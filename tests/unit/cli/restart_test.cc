@@ -67,6 +67,17 @@ TEST(ObstaclesToStop, NameTheDiskOfTheMemberThatWasAskedUnlessThatOneStops) {
     EXPECT_THAT(obstacles_to_stop(view, 1, 100), IsEmpty());
 }
 
+TEST(ObstaclesToStop, IncludeABrokenLinkOnlyForAThirdVoter) {
+    Asked view = compared_view();
+    view.members[2].unheard_by = {2};
+
+    EXPECT_THAT(obstacles_to_stop(view, 1, 100), ElementsAre("n2 does not hear n3"));
+    EXPECT_THAT(obstacles_to_stop(view, 2, 100), IsEmpty());
+    EXPECT_THAT(obstacles_to_stop(view, 3, 100), IsEmpty());
+    view.members[0].voter = false;
+    EXPECT_THAT(obstacles_to_stop(view, 1, 100), IsEmpty());
+}
+
 TEST(ObstaclesToStayAway, IncludeTheLackOfAMajorityWithoutTheMember) {
     const auto lack = ElementsAre("there is no majority without n1");
 

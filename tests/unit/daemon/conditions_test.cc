@@ -38,6 +38,26 @@ TEST(Conditions, LastThreeSecondsAndNoLongerThanTheConnection) {
     EXPECT_FALSE(is_known(then, false));
 }
 
+TEST(Conditions, TakeAnOldAlarmForNoBrokenLinkWhenAMemberComesBack) {
+    using namespace std::chrono_literals;
+    Conditions conditions;
+    Conditions::Time now;
+    const auto missing_third = [&](std::chrono::milliseconds last_contact) {
+        conditions.hear(2, {.alarms = {"member 3 (n3) was never heard from"}}, now += 1s);
+        api::Status status{.member_id = 1};
+        status.members = {
+            {.member = {.id = 2}, .is_connected = true},
+            {.member = {.id = 3}, .last_contact = last_contact, .is_connected = true}};
+        conditions.add_to(status, now);
+        conditions.observe(status, now);
+        return status.members.back().unheard_by;
+    };
+
+    for (const auto silence : {11s, 12s, 13s, 0s, 0s})
+        EXPECT_THAT(missing_third(silence), IsEmpty());
+    EXPECT_THAT(missing_third(0s), ElementsAre(2));
+}
+
 class CutOff : public ::testing::Test {
 protected:
     // Who is cut off a second later, as member 1 sees it.
