@@ -130,7 +130,7 @@ struct MemberView {
     bool has_dialled{};        // Its own connection to this member is open.
     bool is_cut_off{};         // For seconds it has heard no leader, though there is one.
     std::vector<std::uint16_t> unheard_by{};  // Those miss it, though this member hears it.
-    std::optional<Condition> condition{};  // None: it is away, or its program is an older one.
+    std::optional<Condition> condition{};     // None: it is away, or its program is an older one.
 };
 
 // A snapshot of what the member knows of itself and the others.
