@@ -109,6 +109,7 @@ struct Condition {
     std::uint64_t state_bytes{};
     std::uint64_t state_bytes_max{};
     std::vector<std::string> alarms{};
+    std::vector<std::uint16_t> missed{};  // The members that it does not hear.
 };
 
 struct MemberView {

@@ -1,6 +1,7 @@
 #include "api/member_plan.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "api/durations.h"
 #include "api/problem.h"
@@ -143,6 +144,12 @@ bool is_as_asked(const statemachine::AddMember& command, const statemachine::Add
            same_address(command.peer_address, wish.peer_address);
 }
 
+bool has_yet_to_tell(const Status& status, const MemberView& view) {
+    if (view.member.id == status.member_id) return false;
+    if (!view.condition) return view.newest_level >= statemachine::signature_level;
+    return status.leader_id != 0 && view.condition->leader_id == 0;
+}
+
 // A member that nobody can dial gets no values, so a change of members must not count on it. A
 // transfer that fails does no harm, and the asked member may be just about to dial back.
 enum class Link : std::uint8_t { to_it, either_way };
@@ -158,6 +165,7 @@ PlannedMember planned(const Status& status, const Member& member, Link link = Li
         planned.needs_snapshot = view->needs_snapshot;
         planned.is_cut_off = view->is_cut_off;
         planned.unheard_by = view->unheard_by;
+        planned.has_yet_to_tell = has_yet_to_tell(status, *view);
     }
     if (member.id == status.member_id) {
         planned.last_contact = std::chrono::milliseconds(0);
@@ -206,6 +214,16 @@ Voters voters_of(const std::vector<PlannedMember>& members) {
     return voters;
 }
 
+bool has_majority_but_for_links(const MemberPlan& plan) {
+    return std::cmp_greater_equal(std::ranges::count_if(plan.members, is_live_voter),
+                                  plan.after.quorum());
+}
+
+std::size_t live_as_told(std::vector<PlannedMember> members) {
+    std::erase_if(members, [](const PlannedMember& each) { return each.has_yet_to_tell; });
+    return voters_of(members).live;
+}
+
 std::string reason_not_live(const PlannedMember& each) {
     if (!each.last_contact) return called(each.member) + " was never heard from";
     if (each.is_cut_off) return called(each.member) + " does not hear the leader";
@@ -228,6 +246,8 @@ std::string troubles_of_voters(const std::vector<PlannedMember>& members) {
     for (const auto& each : members) {
         if (each.member.role == Role::voter && !is_live_voter(each))
             text += "; " + reason_not_live(each);
+        if (is_live_voter(each) && each.has_yet_to_tell)
+            text += "; " + called(each.member) + " has yet to tell that it hears the others";
         for (const auto& other : members) {
             if (is_live_voter(each) && is_live_voter(other) && !hears(each, other))
                 text += "; " + called(each.member) + " does not hear " + called(other.member);
@@ -247,10 +267,14 @@ void judge_voters(const Status& status, const MemberList& present, MemberPlan& p
         }
     }
     const auto& after = plan.after;
+    const std::size_t certain = live_as_told(plan.members);
+    plan.is_in_doubt = certain < after.quorum() && has_majority_but_for_links(plan);
+    if (plan.is_in_doubt) plan.after.live = certain;
     if (after.live < after.quorum()) {
+        const char* fit = plan.is_in_doubt ? "in touch" : "reachable and caught up";
         reasons.push_back({Level::unsafe, "no-live-majority",
                            "of " + count(after.ids.size(), "voter") + " only " +
-                               std::to_string(after.live) + " would be reachable and caught up; " +
+                               std::to_string(after.live) + " would be " + fit + "; " +
                                std::to_string(after.quorum()) + " are needed" +
                                troubles_of_voters(plan.members)});
     } else if (after.live == after.quorum() && after.ids.size() > 2) {
@@ -380,10 +404,8 @@ std::optional<std::string> why_not_live(const Status& status, const Member& memb
     return reason_not_live(each);
 }
 
-bool tells_of_silence(const Condition& told, MemberNumber member) {
-    return std::ranges::any_of(told.alarms, [member](const std::string& alarm) {
-        return doctor::is_alarm_of_silence(alarm, member);
-    });
+bool tells_of_silence(const std::string& alarm, MemberNumber member) {
+    return doctor::is_alarm_of_silence(alarm, member);
 }
 
 std::string_view to_string(MemberPlan::Verdict verdict) {

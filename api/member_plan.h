@@ -47,6 +47,7 @@ struct PlannedMember {
     bool needs_snapshot{};
     bool is_cut_off{};
     std::vector<statemachine::MemberNumber> unheard_by{};
+    bool has_yet_to_tell{};  // Of its links, or that it hears a leader.
 };
 
 struct PlanReason {
@@ -70,6 +71,7 @@ struct MemberPlan {
     Voters after{};
     std::vector<PlannedMember> members{};  // Of the set after.
     std::vector<PlanReason> reasons{};
+    bool is_in_doubt{};  // Unsafe, but only by what voters may soon tell otherwise.
 
     bool has(std::string_view code) const;
 };
@@ -88,8 +90,8 @@ std::string address_now(const Status& status, const statemachine::Member& member
 // as this member can tell, and knows what the others know, or not. None: it would be.
 std::optional<std::string> why_not_live(const Status& status, const statemachine::Member& member);
 
-// Whoever told that has an alarm for the silence of the member.
-bool tells_of_silence(const Condition& told, statemachine::MemberNumber member);
+// The alarm says that this member is not heard from.
+bool tells_of_silence(const std::string& alarm, statemachine::MemberNumber member);
 
 std::string_view to_string(MemberPlan::Verdict verdict);
 std::string_view to_string(PlanReason::Level level);

@@ -3892,7 +3892,7 @@ components:
         connected: {description: 'This member''s connection to it is open, or it is this member.', type: boolean}
         ready: {description: 'What another member has lately told of itself; absent if it has not.', type: boolean}
         unheard_by:
-          description: The members that have missed it for some 12 seconds, though this member hears it; absent if there are none.
+          description: The members that do not hear it, though this member has just heard it; absent if there are none. A start may show here for a moment.
           type: array
           items: {type: integer}
     MemberId: {type: integer, minimum: 1, maximum: 65535}

@@ -18,6 +18,9 @@ using statemachine::Machine;
 using statemachine::MembersChanged;
 using statemachine::Role;
 
+// Long enough for a redial, and for a member that hears no leader to count as cut off.
+constexpr std::chrono::milliseconds doubt_lasts{3'000};
+constexpr std::chrono::milliseconds doubt_interval{50};
 constexpr std::uint64_t named_level_max = 99'999;
 constexpr std::size_t voters_listed_max = statemachine::Limits{}.members;
 
@@ -415,6 +418,23 @@ MemberWish with_registered_role(const Call& call, const Status& status, MemberWi
     return wish;
 }
 
+// Just after a start, a link that is broken looks like one that is about to come up.
+void await_verdict(const CallPtr& call, const Status& status, const MemberWish& wish,
+                   const Terms& terms, std::chrono::steady_clock::time_point until) {
+    const MemberPlan plan = plan_members(status, wish, terms.epoch);
+    const bool waits = plan.is_in_doubt && !terms.force && !status.is_stopping &&
+                       std::chrono::steady_clock::now() < until;
+    if (!waits && terms.dry_run) return show_plan(call, status, plan);
+    if (!waits) return carry_out(call, status, wish, terms);
+    const auto judge = [=](const CallPtr& back, const Status& newer) {
+        await_verdict(back, newer, wish, terms, until);
+    };
+    call->watching =
+        call->services.mailbox.after(doubt_interval, [judge, weak = std::weak_ptr(call)] {
+            if (const auto again = weak.lock()) look_at_status(again, judge);
+        });
+}
+
 void change(const CallPtr& call, const Result<MemberWish, Problem>& parsed) {
     if (!parsed) return respond(call, parsed.error());
     const auto terms = terms_of(*call);
@@ -424,8 +444,8 @@ void change(const CallPtr& call, const Result<MemberWish, Problem>& parsed) {
                                                          const Status& status) {
         const MemberWish wish = with_registered_role(*back, status, asked);
         if (const auto problem = check_level(status, wish)) return respond(back, *problem);
-        if (terms.dry_run) return show_plan(back, status, plan_members(status, wish, terms.epoch));
-        carry_out(back, status, wish, terms);
+        const auto patience = std::min(doubt_lasts, back->services.options.request_timeout);
+        await_verdict(back, status, wish, terms, std::chrono::steady_clock::now() + patience);
     };
     if (terms->dry_run) return look_at_status(call, go_on);
     look_at_members_again(call, *parsed, *terms, go_on);

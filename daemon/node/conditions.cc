@@ -1,6 +1,8 @@
 #include "daemon/node/conditions.h"
 
 #include <algorithm>
+#include <string_view>
+#include <utility>
 
 #include "api/member_plan.h"
 #include "base/utf8.h"
@@ -11,8 +13,11 @@ namespace {
 
 constexpr std::chrono::seconds condition_interval{1};
 constexpr std::chrono::seconds condition_lasts{3};
-// After a start or an election, a member needs a moment to hear the others and to say so.
+// After a start or an election, a member needs a moment to hear the leader and to say so.
 constexpr std::chrono::seconds miss_counts_after{2};
+// A silence that is too short for an alarm travels among the alarms all the same. Older programs
+// refuse a message with a field that they do not know.
+constexpr std::string_view short_silence = ") is not heard from at the moment";
 
 bool misses_leader(const api::Status& own, const api::MemberView& view) {
     if (view.member.id != own.member_id)
@@ -22,10 +27,40 @@ bool misses_leader(const api::Status& own, const api::MemberView& view) {
            });
 }
 
-bool misses_member(const api::MemberView& one, const api::MemberView& other) {
-    const bool is_heard_here =
-        other.is_connected && other.last_contact && *other.last_contact <= condition_lasts;
-    return is_heard_here && one.condition && api::tells_of_silence(*one.condition, other.member.id);
+// Messages come only by the connection that their sender has dialled.
+bool is_heard(const api::Status& own, const api::MemberView& view) {
+    return view.member.id == own.member_id ||
+           (view.has_dialled && view.last_contact && *view.last_contact <= api::reachable_within);
+}
+
+bool misses_member(const api::Status& own, const api::MemberView& one,
+                   const api::MemberView& other) {
+    if (!other.is_connected || !other.last_contact || *other.last_contact > api::reachable_within)
+        return false;
+    if (one.member.id == own.member_id) return !is_heard(own, other);
+    return one.condition && std::ranges::count(one.condition->missed, other.member.id) > 0;
+}
+
+bool names_silence(const std::vector<std::string>& alarms, const api::MemberView& view) {
+    return std::ranges::any_of(alarms, [&view](const std::string& alarm) {
+        return api::tells_of_silence(alarm, view.member.id);
+    });
+}
+
+void add_short_silences(const api::Status& own, std::vector<std::string>& alarms) {
+    for (const api::MemberView& view : own.members) {
+        if (is_heard(own, view) || names_silence(alarms, view)) continue;
+        alarms.push_back("member " + std::to_string(view.member.id) + " (" + view.member.name);
+        alarms.back() += short_silence;
+    }
+}
+
+void read_silences(const api::Status& own, api::Condition& told) {
+    for (const api::MemberView& view : own.members) {
+        if (names_silence(told.alarms, view)) told.missed.push_back(view.member.id);
+    }
+    std::erase_if(told.alarms,
+                  [](const std::string& alarm) { return alarm.ends_with(short_silence); });
 }
 
 }  // namespace
@@ -44,6 +79,7 @@ proto::Condition condition_of(const api::Status& own,
     // Those of quotas come early, and every member has them anyway. So the last ones stay.
     std::vector<std::string>& alarms = condition.alarms = own.alarms;
     alarms.insert(alarms.end(), other_alarms.begin(), other_alarms.end());
+    add_short_silences(own, alarms);
     if (alarms.size() > proto::told_alarms_max) {
         alarms.erase(alarms.begin(), alarms.end() - proto::told_alarms_max);
         alarms.front() = "it has more alarms, which its own status shows";
@@ -78,35 +114,32 @@ void Conditions::add_to(api::Status& status, Time now) const {
                           .state_bytes = told.state_bytes,
                           .state_bytes_max = told.state_bytes_max,
                           .alarms = told.alarms};
+        read_silences(status, *view.condition);
     }
-    const auto has_lasted = [&](Miss miss) {
-        const auto since = missed_since_.find(miss);
-        return since != missed_since_.end() && now - since->second >= miss_counts_after;
-    };
     for (api::MemberView& view : status.members) {
-        view.is_cut_off = has_lasted({view.member.id, 0}) && misses_leader(status, view);
+        const auto since = leaderless_since_.find(view.member.id);
+        view.is_cut_off = since != leaderless_since_.end() &&
+                          now - since->second >= miss_counts_after && misses_leader(status, view);
         for (const api::MemberView& other : status.members) {
-            if (has_lasted({other.member.id, view.member.id}) && misses_member(other, view))
-                view.unheard_by.push_back(other.member.id);
+            if (misses_member(status, other, view)) view.unheard_by.push_back(other.member.id);
         }
     }
 }
 
 void Conditions::observe(const api::Status& own, Time now) {
-    auto before = std::exchange(missed_since_, {});
-    const auto note = [&](Miss miss) {
-        missed_since_.insert(*before.try_emplace(miss, now).first);
-    };
+    auto before = std::exchange(leaderless_since_, {});
     for (const api::MemberView& view : own.members) {
-        if (misses_leader(own, view)) note({view.member.id, 0});
-        for (const api::MemberView& other : own.members) {
-            if (misses_member(view, other)) note({view.member.id, other.member.id});
-        }
+        if (misses_leader(own, view))
+            leaderless_since_.insert(*before.try_emplace(view.member.id, now).first);
     }
 }
 
 bool Conditions::is_due(const api::Status& own, Time now) {
-    const std::pair news{own.ready, own.leader_id};
+    std::vector<std::uint16_t> missed;
+    for (const api::MemberView& view : own.members) {
+        if (!is_heard(own, view)) missed.push_back(view.member.id);
+    }
+    const std::tuple news{own.ready, own.leader_id, std::move(missed)};
     if (std::exchange(told_, news) == news && now - told_at_ < condition_interval) return false;
     told_at_ = now;
     return true;

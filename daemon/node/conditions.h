@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <string>
-#include <utility>
+#include <tuple>
 #include <vector>
 
 #include "api/gateway.h"
@@ -19,13 +19,14 @@ proto::Condition condition_of(const api::Status& own, const std::vector<std::str
 class Conditions {
 public:
     using Time = std::chrono::steady_clock::time_point;
-    using Miss = std::pair<std::uint16_t, std::uint16_t>;  // Who misses whom; 0: any leader.
 
     void hear(std::uint16_t member, proto::Condition condition, Time now);
+    // It may come back as another run, with other links.
+    void forget(std::uint16_t member) { heard_.erase(member); }
     void add_to(api::Status& status, Time now) const;
-    // Notes who misses whom. `own` has been through add_to().
+    // Notes who misses the leader. `own` has been through add_to().
     void observe(const api::Status& own, Time now);
-    // Each second, and at once when leader or readiness has changed. Says so once.
+    // Each second, and at once when leader, readiness or links have changed. Says so once.
     bool is_due(const api::Status& own, Time now);
     void tell_soon() { told_at_ = {}; }
 
@@ -35,9 +36,9 @@ private:
         Time at{};
     };
     std::map<std::uint16_t, Heard> heard_;
-    std::map<Miss, Time> missed_since_;
+    std::map<std::uint16_t, Time> leaderless_since_;
     Time told_at_{};
-    std::pair<bool, std::uint16_t> told_{};
+    std::tuple<bool, std::uint16_t, std::vector<std::uint16_t>> told_{};
 };
 
 }  // namespace gavel::daemon

@@ -194,6 +194,7 @@ void Node::Impl::on_connected(const proto::Hello& hello) {
 void Node::Impl::on_down(paxos::MemberId member, bool refused) {
     log::info(refused ? "member is gone" : "connection to member broke",
               {{"member", member.number}});
+    conditions_.forget(member.number);
     if (!core_ || !refused) return;
     core_->peer_died(member);
     schedule_turn();

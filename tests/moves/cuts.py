@@ -89,3 +89,25 @@ def test_a_leader_may_neither_stop_nor_go_while_its_followers_are_apart(run: Run
         fleet.do('member', 'rm', '--dry-run', third.name, urls=[leader.url])
         fleet.network.heal()
         await_that('it may stop', lambda: fleet.gavel('member', 'can-stop', urls=[leader.url])[0] == 0)
+
+
+def test_no_restart_hides_a_broken_link_from_a_removal(run: Run) -> None:
+    with Fleet(run) as fleet:
+        fleet.start()
+        first, second, third = fleet.members
+        fleet.do('leader', 'transfer', first.name)
+        fleet.network.cut([(second.host, third.host)])
+
+        def is_refused_for_the_link() -> bool:
+            plan = first.ask('DELETE', '/v1/members/1?dry_run=true')
+            assert b'"verdict":"safe"' not in plan.body, plan
+            return b'does not hear' in plan.body  # The other one, or the leader, if that one has taken over.
+
+        for restarted in [second, third], [first]:
+            for each in restarted:
+                each.kill()
+            if first.runs():
+                await_that('they are gone', lambda: sum(first.listed('connected').values()) == 1)
+            for each in restarted:
+                each.start()
+            await_that('the link is named', is_refused_for_the_link, 40)

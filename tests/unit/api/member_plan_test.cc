@@ -255,6 +255,26 @@ TEST(MemberPlan, CountsVotersThatAreApartOnlyBesideOneThatCouldLeadBoth) {
     EXPECT_EQ(plan_members(status, RemoveMember{3}).verdict, Verdict::safe);
 }
 
+TEST(MemberPlan, IsInDoubtUntilANeededVoterHasToldOfItsLinksAndItsLeader) {
+    auto status = cluster({"v", "v", "v"});
+    const auto is_in_doubt = [&] { return plan_members(status, RemoveMember{1}).is_in_doubt; };
+    MemberView& third = status.members[2];
+    EXPECT_FALSE(is_in_doubt()) << "an older program never tells";
+
+    third.newest_level = statemachine::signature_level;
+    EXPECT_TRUE(is_in_doubt());
+    EXPECT_EQ(plan_members(status, RemoveMember{1}).verdict, Verdict::unsafe);
+    EXPECT_FALSE(plan_members(status, RemoveMember{3}).is_in_doubt) << "it is not needed";
+    third.condition = {.leader_id = 0};
+    EXPECT_TRUE(is_in_doubt());
+    third.condition = {.leader_id = 1};
+    EXPECT_FALSE(is_in_doubt());
+    third.unheard_by = {2};
+    EXPECT_TRUE(is_in_doubt()) << "the link may come up";
+    third.is_connected = false;
+    EXPECT_FALSE(is_in_doubt()) << "nobody waits for a voter that is away";
+}
+
 TEST(MemberPlan, ReplacesVotersByTheFewestChanges) {
     const auto plan = plan_members(cluster({"v", "v", "v", "l", "l"}), ReplaceVoters{{4, 1}});
 

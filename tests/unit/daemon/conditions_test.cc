@@ -38,24 +38,67 @@ TEST(Conditions, LastThreeSecondsAndNoLongerThanTheConnection) {
     EXPECT_FALSE(is_known(then, false));
 }
 
-TEST(Conditions, TakeAnOldAlarmForNoBrokenLinkWhenAMemberComesBack) {
-    using namespace std::chrono_literals;
-    Conditions conditions;
-    Conditions::Time now;
-    const auto missing_third = [&](std::chrono::milliseconds last_contact) {
-        conditions.hear(2, {.alarms = {"member 3 (n3) was never heard from"}}, now += 1s);
-        api::Status status{.member_id = 1};
-        status.members = {
-            {.member = {.id = 2}, .is_connected = true},
-            {.member = {.id = 3}, .last_contact = last_contact, .is_connected = true}};
-        conditions.add_to(status, now);
-        conditions.observe(status, now);
-        return status.members.back().unheard_by;
-    };
+// Three members that all hear each other, as one of them sees it.
+api::Status linked(std::uint16_t own) {
+    api::Status status{.member_id = own};
+    for (std::uint16_t id = 1; id <= 3; ++id) {
+        status.members.push_back({.member = {.id = id, .name = "n"},
+                                  .last_contact = std::chrono::seconds(0),
+                                  .is_connected = true,
+                                  .has_dialled = true});
+    }
+    return status;
+}
 
-    for (const auto silence : {11s, 12s, 13s, 0s, 0s})
-        EXPECT_THAT(missing_third(silence), IsEmpty());
-    EXPECT_THAT(missing_third(0s), ElementsAre(2));
+api::Status told_by(const api::Status& teller, api::Status status = linked(1)) {
+    Conditions conditions;
+    conditions.hear(teller.member_id, condition_of(teller, {}), {});
+    conditions.add_to(status, {});
+    return status;
+}
+
+TEST(Conditions, TellOfABrokenLinkAtOnceAndWithoutAnAlarm) {
+    std::vector tellers(3, linked(2));
+    tellers[0].members[2].has_dialled = false;
+    tellers[1].members[2].last_contact.reset();
+    tellers[2].members[2].last_contact = std::chrono::seconds(6);
+
+    for (const api::Status& teller : tellers) {
+        const api::Status status = told_by(teller);
+        EXPECT_THAT(status.members[2].unheard_by, ElementsAre(2));
+        EXPECT_THAT(status.members[1].condition.value().alarms, IsEmpty());
+    }
+    EXPECT_THAT(told_by(linked(2)).members[2].unheard_by, IsEmpty());
+}
+
+TEST(Conditions, TakeAMemberThatIsAwayForNoBrokenLink) {
+    api::Status teller = linked(2);
+    teller.alarms = {"member 3 (n) was never heard from"};
+    api::Status own = linked(1);
+    own.members[2].is_connected = false;
+
+    EXPECT_THAT(told_by(teller).members[2].unheard_by, ElementsAre(2));
+    EXPECT_THAT(told_by(teller, own).members[2].unheard_by, IsEmpty());
+}
+
+TEST(Conditions, KnowWhomThisMemberNoLongerHears) {
+    api::Status own = linked(1);
+    own.members[2].has_dialled = false;
+    own.members[2].last_contact = api::reachable_within;  // So long the plan would count it.
+
+    EXPECT_THAT(told_by(linked(2), own).members[2].unheard_by, ElementsAre(1));
+}
+
+TEST(Conditions, AreDueWhenALinkChanges) {
+    Conditions conditions;
+    api::Status own = linked(1);
+    EXPECT_FALSE(conditions.is_due(own, {}));
+
+    for (const bool has_dialled : {false, true}) {
+        own.members[2].has_dialled = has_dialled;
+        EXPECT_TRUE(conditions.is_due(own, {}));
+        EXPECT_FALSE(conditions.is_due(own, {}));
+    }
 }
 
 class CutOff : public ::testing::Test {
