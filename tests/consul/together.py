@@ -11,6 +11,7 @@ from agents import Agents, index_of
 from asking import ask, await_that
 from guarded import next_event
 from parts import Run
+from rig import SANITIZED
 
 
 def test_a_key_is_the_same_through_both(run: Run) -> None:
@@ -175,8 +176,9 @@ def test_all_that_wait_for_a_large_tree_are_told(run: Run) -> None:
         assert all(pool.map(lambda _: agent.ask('GET', 'kv/big/heavy/?recurse').ok, range(12)))
 
         index = index_of(agent.ask('GET', 'kv/big/?keys'))
-        waits = [pool.submit(agent.ask, 'GET', f'kv/big/?keys&index={index}') for _ in range(400)]
-        await_that('all wait', lambda: cluster.members[0].metric('gavel_http_waiting') == 400)
+        waiting = 40 if SANITIZED else 400  # A stop has five seconds for all their lists.
+        waits = [pool.submit(agent.ask, 'GET', f'kv/big/?keys&index={index}') for _ in range(waiting)]
+        await_that('all wait', lambda: cluster.members[0].metric('gavel_http_waiting') == waiting)
         assert cluster.members[0].stop() == 0 and all(wait.result().ok for wait in waits)
 
 
