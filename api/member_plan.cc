@@ -247,7 +247,7 @@ std::string troubles_of_voters(const std::vector<PlannedMember>& members) {
         if (each.member.role == Role::voter && !is_live_voter(each))
             text += "; " + reason_not_live(each);
         if (is_live_voter(each) && each.has_yet_to_tell)
-            text += "; " + called(each.member) + " has yet to tell that it hears the others";
+            text += "; " + called(each.member) + " has not lately told that it hears the others";
         for (const auto& other : members) {
             if (is_live_voter(each) && is_live_voter(other) && !hears(each, other))
                 text += "; " + called(each.member) + " does not hear " + called(other.member);

@@ -426,8 +426,14 @@ void await_verdict(const CallPtr& call, const Status& status, const MemberWish& 
                        std::chrono::steady_clock::now() < until;
     if (!waits && terms.dry_run) return show_plan(call, status, plan);
     if (!waits) return carry_out(call, status, wish, terms);
+    const auto epoch = status.epochs.back().number;
     const auto judge = [=](const CallPtr& back, const Status& newer) {
-        await_verdict(back, newer, wish, terms, until);
+        // The wish was about the members of its time. An earlier try may have fulfilled it.
+        Terms now = terms;
+        if (newer.epochs.back().number != epoch && !terms.dry_run &&
+            !fulfilled_in(newer, wish, terms))
+            now.epoch = epoch;
+        await_verdict(back, newer, wish, now, until);
     };
     call->watching =
         call->services.mailbox.after(doubt_interval, [judge, weak = std::weak_ptr(call)] {

@@ -103,6 +103,43 @@ TEST_F(MembersOverHttp, PromotesDemotesAndRemovesOnceItGoverns) {
     EXPECT_EQ(desk.get("/v1/members/3")->code(), "member-not-found");
 }
 
+class RemovalThatAwaitsALink : public MembersOverHttp {
+protected:
+    void SetUp() override {
+        desk.options.request_timeout = milliseconds(10'000);
+        desk.gateway.views[3].unheard_by = {2};
+        call = desk.remove("/v1/members/1");
+        ASSERT_FALSE(call->answer);
+    }
+    unsigned status_soon() {
+        desk.pass(milliseconds(100));
+        return call->status();
+    }
+
+    std::shared_ptr<testing::FakeCall> call;
+};
+
+TEST_F(RemovalThatAwaitsALink, GoesOnWhenItComesUp) {
+    desk.gateway.views[3].unheard_by.clear();
+
+    EXPECT_EQ(status_soon(), 200U);
+    EXPECT_EQ(voters(), (json{2, 3}));
+}
+
+TEST_F(RemovalThatAwaitsALink, IsRefusedBehindAnotherChange) {
+    desk.remove("/v1/members/2");
+
+    EXPECT_EQ(status_soon(), 409U);
+    EXPECT_EQ(call->code(), "epoch-mismatch");
+    EXPECT_EQ(voters(), (json{1, 3}));
+}
+
+TEST_F(RemovalThatAwaitsALink, IsFulfilledByTheSameChange) {
+    desk.remove("/v1/members/1?force=true");
+
+    EXPECT_EQ(status_soon(), 200U);
+}
+
 TEST_F(MembersOverHttp, ReplacesTheVoters) {
     const auto call = desk.put("/v1/members", R"({"voters":[ 4 , 1,2]})");
 
