@@ -107,8 +107,8 @@ class RemovalThatAwaitsALink : public MembersOverHttp {
 protected:
     void SetUp() override {
         desk.options.request_timeout = milliseconds(10'000);
-        desk.gateway.views[3].unheard_by = {2};
-        call = desk.remove("/v1/members/1");
+        desk.gateway.views[3].unheard_by = {1};
+        call = desk.remove("/v1/members/2");
         ASSERT_FALSE(call->answer);
     }
     unsigned status_soon() {
@@ -123,19 +123,19 @@ TEST_F(RemovalThatAwaitsALink, GoesOnWhenItComesUp) {
     desk.gateway.views[3].unheard_by.clear();
 
     EXPECT_EQ(status_soon(), 200U);
-    EXPECT_EQ(voters(), (json{2, 3}));
-}
-
-TEST_F(RemovalThatAwaitsALink, IsRefusedBehindAnotherChange) {
-    desk.remove("/v1/members/2");
-
-    EXPECT_EQ(status_soon(), 409U);
-    EXPECT_EQ(call->code(), "epoch-mismatch");
     EXPECT_EQ(voters(), (json{1, 3}));
 }
 
+TEST_F(RemovalThatAwaitsALink, IsRefusedBehindAnotherChange) {
+    desk.remove("/v1/members/3");
+
+    EXPECT_EQ(status_soon(), 409U);
+    EXPECT_EQ(call->code(), "epoch-mismatch");
+    EXPECT_EQ(voters(), (json{1, 2}));
+}
+
 TEST_F(RemovalThatAwaitsALink, IsFulfilledByTheSameChange) {
-    desk.remove("/v1/members/1?force=true");
+    desk.remove("/v1/members/2?force=true");
 
     EXPECT_EQ(status_soon(), 200U);
 }
