@@ -3,6 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "api/member_plan.h"
+
 namespace gavel::daemon {
 namespace {
 
