@@ -81,6 +81,9 @@ add_subdirectory(releases)
 add_subdirectory(wires)
 
 add_test(NAME install COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/install/check ${CMAKE_BINARY_DIR})
+if(gavel_profile STREQUAL use)
+  add_test(NAME install-profile COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/install/profile ${CMAKE_BINARY_DIR})
+endif()
 add_test(NAME systemd-unit COMMAND ${CMAKE_SOURCE_DIR}/scripts/check-unit $<TARGET_FILE:gaveld>)
 # That the sources have not drifted away from the mutations; tests/mutations/run itself takes minutes.
 add_test(NAME mutations-apply COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/mutations/run --check)
