@@ -7,13 +7,20 @@ if(NOT GAVEL_PROFILE MATCHES "^(use|record|ignore)$")
 endif()
 
 set(gavel_profile ${GAVEL_PROFILE})
-# The format is that of one compiler. Only Ninja runs every compilation in the build's top folder.
+# g++ knows a private function by the path of its file, too. So the sources must be at ../.., also
+# behind links. Only Ninja runs every compilation in the build's top folder.
+cmake_path(GET CMAKE_BINARY_DIR PARENT_PATH builds)
+cmake_path(GET builds PARENT_PATH two_up)
+execute_process(COMMAND test ${CMAKE_BINARY_DIR}/../.. -ef ${CMAKE_SOURCE_DIR} RESULT_VARIABLE leads_elsewhere)
+# The format is that of one compiler.
 if(NOT (CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION MATCHES "^12\\.2\\."
-    AND CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64 AND CMAKE_GENERATOR STREQUAL Ninja
-    AND CMAKE_BUILD_TYPE STREQUAL Release AND GAVEL_UNITS))
+    AND CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64 AND CMAKE_BUILD_TYPE STREQUAL Release AND GAVEL_UNITS
+    AND CMAKE_GENERATOR STREQUAL Ninja AND two_up STREQUAL CMAKE_SOURCE_DIR AND NOT leads_elsewhere))
+  set(needs "a release build with g++ 12.2 and Ninja on x86-64, in a folder like build/release that is no link")
   if(GAVEL_PROFILE STREQUAL record)
-    message(FATAL_ERROR "A profile is recorded by a release build with g++ 12.2 and Ninja on x86-64")
+    message(FATAL_ERROR "A profile is recorded by ${needs}")
   endif()
+  message(STATUS "The daemon is built without its profile, which needs ${needs}")
   set(gavel_profile ignore)
 endif()
 
@@ -29,11 +36,8 @@ function(gavel_profiled target)
   if(gavel_profile STREQUAL ignore)
     return()
   endif()
-  # g++ knows a function in an anonymous namespace by the path of its file, too.
-  file(RELATIVE_PATH sources ${CMAKE_BINARY_DIR} ${CMAKE_SOURCE_DIR}/cmake)
-  cmake_path(GET sources PARENT_PATH sources)
   set_property(TARGET ${target} PROPERTY CXX_COMPILER_LAUNCHER ${CMAKE_SOURCE_DIR}/cmake/relative-paths
-    ${CMAKE_BINARY_DIR} ${CMAKE_SOURCE_DIR} ${sources} ${CMAKE_CXX_COMPILER_LAUNCHER})
+    ${CMAKE_BINARY_DIR} ${CMAKE_SOURCE_DIR} ${CMAKE_CXX_COMPILER_LAUNCHER})
   if(gavel_profile STREQUAL record)
     target_compile_options(${target} PRIVATE -fprofile-generate -fprofile-update=atomic)
     target_link_options(${target} INTERFACE -fprofile-generate)
@@ -43,7 +47,7 @@ function(gavel_profiled target)
   endif()
   # Only the counts of branches are used. -fprofile-use would also unroll the code that never ran.
   target_compile_options(${target} PRIVATE -fbranch-probabilities -fprofile-correction)
-  # A function that has changed or never ran is optimised as without a profile, and not for size.
+  # A function whose counts no longer fit, or that never ran, is not optimised for size.
   # ccache would refuse the last flag in its usual spelling, -fprofile-partial-training.
   target_compile_options(${target} PRIVATE -Wno-coverage-mismatch -Wno-missing-profile
     --profile-partial-training)

@@ -82,6 +82,7 @@ add_subdirectory(wires)
 
 add_test(NAME install COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/install/check ${CMAKE_BINARY_DIR})
 if(gavel_profile STREQUAL use)
+  add_test(NAME install-places COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/install/places)
   add_test(NAME install-profile COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/install/profile ${CMAKE_BINARY_DIR})
 endif()
 add_test(NAME systemd-unit COMMAND ${CMAKE_SOURCE_DIR}/scripts/check-unit $<TARGET_FILE:gaveld>)
