@@ -14,13 +14,16 @@ COMMITS = {1: '705a2b5cf90c5fa4f82aabcfa76594997e2759d2',
            3: 'ca575f4a78c06de16f2c58ca7069dba600d7e998',
            4: '127f7b27c34d1841b254738d4c636ac563c32fd9',
            5: 'f6a78507c0f758561b8f8f9985f16b972d1ea269',
-           6: 'e1d40c1801279883bdab90ce89da18c2fd7d10f1'}
+           6: 'e1d40c1801279883bdab90ce89da18c2fd7d10f1',
+           7: 'e931245d49da325d3f4270ae36463f2f0a82ef7d'}
 # A level has no commit while it may still change.
-LEVELS = [1, 2, 3, 4, 5, 6, 7]
+LEVELS = [1, 2, 3, 4, 5, 6, 7, 8]
 NEWEST = LEVELS[-1]
+# The newest level of each release: 0.1.0 and 0.2.0.
+RELEASES = [1, 7]
 LAST_LEVEL_IN_TABLES = 6
 # Each program takes minutes to build, so only long runs have those of the other levels.
-USUALLY_BUILT = sorted({1, LAST_LEVEL_IN_TABLES, NEWEST - 1})
+USUALLY_BUILT = sorted({*RELEASES, LAST_LEVEL_IN_TABLES, NEWEST - 1})
 GIT = ['git', '-C', str(ROOT)]
 
 
@@ -59,7 +62,7 @@ def unpack(commit: str, source: Path) -> None:
 
 
 def tools_for(level: int, program: str) -> tuple[str, str]:
-    """The compiler and its flags. A gaveld between the releases gets little load, and clang builds it in
+    """The compiler and its flags. A gaveld after level 1 gets little load, and clang builds it in
     half the time without optimising."""
     return ('clang++', '-O0') if level > 1 and program == 'gaveld' else ('c++', '-O1')
 

@@ -40,7 +40,7 @@ TEST(MembersResource, TellsWhatIsKnownAndWhatIsNot) {
         "members":[
         {"member_id":1,"name":"n1","role":"voter","wants_vote":false,"peer_address":"127.0.0.1:7500",
          "client_address":"127.0.0.1:7400","applied":3,"lag":2,"last_contact":"120ms",
-         "version":"0.1.0","newest_level":7,"compared":0,"connected":false,"recorded_address":"127.0.0.1:7500"},
+         "version":"0.1.0","newest_level":8,"compared":0,"connected":false,"recorded_address":"127.0.0.1:7500"},
         {"member_id":2,"name":"n2","role":"voter","wants_vote":false,"peer_address":"127.0.0.1:7501",
          "client_address":null,"applied":null,"lag":null,"last_contact":null,"version":null,
          "newest_level":null,"compared":0,"connected":false,"recorded_address":"127.0.0.1:7501"}],

@@ -131,8 +131,8 @@ TEST_F(DataDirectory, OfANewerFormatIsRefusedAndLeftAlone) {
     }
     const std::string before = file_bytes(log_file);
 
-    EXPECT_THAT(refusal(), HasSubstr("format level 8, but this gaveld knows level 7"));
-    EXPECT_THAT(refusal(std::nullopt), HasSubstr("format level 8"));
+    EXPECT_THAT(refusal(), HasSubstr("format level 9, but this gaveld knows level 8"));
+    EXPECT_THAT(refusal(std::nullopt), HasSubstr("format level 9"));
     EXPECT_EQ(file_bytes(log_file), before);
 }
 
