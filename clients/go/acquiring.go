@@ -14,6 +14,9 @@ const leastPatience = 2 * time.Second
 
 const leaveAfter = "60s"
 
+// A queued request that stays open for this long was not rejected.
+const rejectionTime = time.Second
+
 // errLateness stands for the timeout until the queue is left. Only then is there time to look up the holder.
 var errLateness = errors.New("gavel: the time is up")
 
@@ -24,6 +27,7 @@ type acquiring struct {
 	names   []string
 	end     time.Time
 	refusal error    // The latest.
+	held    error    // The latest lock-held.
 	try     *request // The one that does not wait.
 	// A request may be executed after it was taken back, and a shared session does not end.
 	leaves bool
@@ -42,7 +46,7 @@ func (c *Client) acquire(ctx context.Context, names []string, w wish) (lock *Loc
 		lock, err = a.inOwn(ctx)
 	}
 	if err == errLateness || errors.Is(err, context.DeadlineExceeded) {
-		late := failure(ErrTimeout, "timed-out", "waiting for %s: %s", strings.Join(names, ", "), a.obstacle())
+		late := a.failure()
 		if err != errLateness {
 			late.cause = err
 		}
@@ -54,11 +58,15 @@ func (c *Client) acquire(ctx context.Context, names []string, w wish) (lock *Loc
 func (a *acquiring) inOwn(ctx context.Context) (*Lock, error) {
 	// A wrong address must not look like a queue. Later a cluster that is away is waited for.
 	for patience := usualPatience; ; patience = forever {
-		s, err := a.client.open(ctx, a.terms, true, a.patience(patience))
-		if errors.Is(err, ErrUnavailable) && a.left() <= 0 {
-			a.refusal = err
-			return nil, errLateness
-		} else if err != nil {
+		r, err := a.terms.request(true)
+		if err != nil {
+			return nil, err
+		}
+		s, err := a.client.open(ctx, r, a.terms, true, a.patience(patience))
+		if err != nil {
+			if r.failure != nil {
+				a.refusal = r.failure
+			}
 			return nil, err
 		}
 		claim, _ := s.claim(a.names) // A new session has no other claims.
@@ -118,25 +126,49 @@ func (a *acquiring) in(ctx context.Context, s *Session, claim *claim) (*Lock, er
 		case code == "needs-level" && a.leaves:
 			a.leaves = false
 		case errors.Is(err, ErrUnavailable) || code == "lock-held" || code == "stale-token":
-			if a.refusal == nil || partsOf(err).Status != 0 {
-				a.refusal = err
-			}
 			if queues {
 				pause(ctx, shorter(rest, a.left()), nil)
 				rest = shorter(2*rest, longestPause)
 			}
+		case errors.Is(err, context.DeadlineExceeded) && queues && a.needsLastTry():
+			a.end = time.Now()
+			if _, last := a.ask(context.Background(), s, claim, false); last == nil {
+				a.refusal = a.held // The grant is too late, and the caller releases it.
+			}
+			return nil, err
 		default:
 			return nil, err
 		}
-		if a.left() <= 0 {
+		switch {
+		case a.left() > 0:
+			if !queues && a.hasLeftATryBehind() && s.isOfOneLock {
+				return nil, nil
+			}
+			queues = true
+		case queues && a.needsLastTry():
+			queues = false
+		default:
 			return nil, errLateness
 		}
-		if !queues && a.hasLeftATryBehind() && s.isOfOneLock {
-			break
-		}
-		queues = true
 	}
 	return nil, nil
+}
+
+// needsLastTry is for the end of a queued wait. A queue and an outage are equally silent, so a last try
+// finds out which one this was.
+func (a *acquiring) needsLastTry() bool { return a.refusal != nil && !a.isAtLimit() }
+
+func (a *acquiring) isAtLimit() bool { return partsOf(a.refusal).Code == "limit-reached" }
+
+// record keeps the outcome of a request for the error at the deadline.
+func (a *acquiring) record(r *request, err error) {
+	a.refusal = err
+	if errors.Is(err, context.DeadlineExceeded) && r.failure != nil {
+		a.refusal = r.failure
+	}
+	if partsOf(err).Code == "lock-held" {
+		a.held = err
+	}
 }
 
 // hasLeftATryBehind matters because a member that thaws executes it, which takes the session's place away.
@@ -181,13 +213,21 @@ func (a *acquiring) ask(ctx context.Context, s *Session, claim *claim, queues bo
 		return 0, err
 	}
 	r.interrupt = claim.interrupt
+	deadline, hasDeadline := ctx.Deadline()
+	keepsLimit := a.isAtLimit() && (a.left() < rejectionTime || hasDeadline && time.Until(deadline) < rejectionTime)
 	var got *answer
 	if queues {
 		got, err = members.attempt(ctx, r, longer(shorter(longestWait, a.left()), 10*time.Millisecond))
 	} else {
 		a.try = r
 		patience := a.patience(usualPatience)
+		if a.left() <= 0 {
+			patience = 3 * s.tidyLimit()
+		}
 		got, err = members.call(ctx, r, patience, shorter(usualAttempt, members.shareOf(patience)))
+	}
+	if err == nil || partsOf(err).Status != 0 || !keepsLimit {
+		a.record(r, err)
 	}
 	var granted grant
 	if err == nil {
@@ -248,6 +288,19 @@ func (a *acquiring) patience(most time.Duration) time.Duration {
 	return shorter(most, longer(a.left(), leastPatience))
 }
 
+// failure is the error at the deadline. It is a timeout only if a member reported that the lock is held.
+func (a *acquiring) failure() *Error {
+	refusal, names := *partsOf(a.refusal), strings.Join(a.names, ", ")
+	switch {
+	case errors.Is(&refusal, ErrUnavailable):
+		return &refusal
+	case refusal.Code == "lock-held":
+		return failure(ErrTimeout, "timed-out", "waiting for %s: %s", names, a.obstacle())
+	}
+	why := either(refusal.Detail, "no member has granted it and confirmed a keep-alive")
+	return failure(ErrUnavailable, "unconfirmed", "waiting for %s: %s", names, why)
+}
+
 // obstacle names who holds the lock, or else what stood in the way.
 func (a *acquiring) obstacle() string {
 	name, holders := a.holders()
@@ -255,11 +308,8 @@ func (a *acquiring) obstacle() string {
 	for i := 0; i < len(holders) && i < 3; i++ {
 		shown = append(shown, fmt.Sprintf("%s (%s)", holders[i].Session, holders[i].SessionName))
 	}
-	switch {
-	case len(shown) > 0:
+	if len(shown) > 0 {
 		return name + " is held by " + strings.Join(shown, ", ")
-	case a.refusal == nil:
-		return "no member has granted it and confirmed a keep-alive"
 	}
 	return partsOf(a.refusal).Code + ": " + partsOf(a.refusal).Detail
 }

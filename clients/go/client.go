@@ -135,7 +135,11 @@ func (c *Client) OpenSession(ctx context.Context, options ...SessionOption) (*Se
 	for _, option := range options {
 		option(&terms)
 	}
-	return c.open(ctx, terms, false, usualPatience)
+	r, err := terms.request(false)
+	if err != nil {
+		return nil, err
+	}
+	return c.open(ctx, r, terms, false, usualPatience)
 }
 
 func do(outer context.Context, lock *Lock, work Work) (err error) {

@@ -9,7 +9,7 @@ import (
 var (
 	// ErrLost says that another may hold the lock, now or soon.
 	ErrLost = errors.New("gavel: the lock is lost")
-	// ErrTimeout says that the lock was not got in time. The message names who holds it.
+	// ErrTimeout says that the time is up, and a member reported that the lock is held. The message names the holder.
 	ErrTimeout = errors.New("gavel: the lock was not got in time")
 	// ErrUnavailable says that no member could serve in time. A write may have been done.
 	ErrUnavailable = errors.New("gavel: no member could serve")

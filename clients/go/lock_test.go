@@ -90,6 +90,27 @@ func TestADeadlineOfTheContextNamesTheHolder(t *testing.T) {
 	}
 }
 
+func TestADeadlineOfTheContextIsNoTimeoutUnlessTheLockIsHeld(t *testing.T) {
+	held, full := says(409, `{"code":"lock-held"}`), says(429, `{"code":"limit-reached"}`)
+	for _, each := range []struct {
+		code    string
+		answers []http.HandlerFunc
+	}{
+		{"limit-reached", []http.HandlerFunc{full}},
+		{"limit-reached", []http.HandlerFunc{held, full}},
+		{"unreachable", []http.HandlerFunc{held, breaksOff}},
+	} {
+		m := newMock(t)
+		m.on(granting, each.answers...)
+		ctx, cancel := context.WithTimeout(background, time.Second)
+		_, err := m.Acquire(ctx, "deploy")
+		cancel()
+		if !errors.Is(err, ErrUnavailable) || !errors.Is(err, context.DeadlineExceeded) || partsOf(err).Code != each.code {
+			t.Errorf("got %v, want %s", err, each.code)
+		}
+	}
+}
+
 func TestARefusedGuardLosesTheLock(t *testing.T) {
 	m := newMock(t)
 	m.on("PUT /v1/config/k", says(409, `{"code":"stale-token"}`))

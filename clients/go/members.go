@@ -53,7 +53,6 @@ func (m *members) shareOf(patience time.Duration) time.Duration {
 // call repeats what may pass, until the patience is used up. The limit is that of one attempt.
 func (m *members) call(ctx context.Context, r *request, patience, limit time.Duration) (*answer, error) {
 	end := time.Now().Add(patience)
-	var told error
 	for rest := firstPause; ; rest = shorter(2*rest, longestPause) {
 		for range m.endpoints {
 			got, err := m.attempt(ctx, r, longer(shorter(limit, time.Until(end)), firstPause))
@@ -61,11 +60,11 @@ func (m *members) call(ctx context.Context, r *request, patience, limit time.Dur
 				return got, err
 			}
 			// A member's word says more than a closed port.
-			if partsOf(err).Status != 0 || partsOf(told).Status == 0 {
-				told = err
+			if partsOf(err).Status != 0 || partsOf(r.failure).Status == 0 {
+				r.failure = err
 			}
 			if time.Until(end) <= 0 {
-				return nil, told
+				return nil, r.failure
 			}
 		}
 		if err := pause(ctx, shorter(rest, time.Until(end)), nil); err != nil {

@@ -20,6 +20,7 @@ type request struct {
 	header         http.Header
 	interrupt      <-chan struct{} // It ends the attempt under way, as a broken connection would.
 	timesSent      int
+	failure        error         // Of the attempts so far, in case the context ends the call.
 	took           time.Duration // The attempt that was answered.
 }
 

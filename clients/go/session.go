@@ -45,12 +45,10 @@ type claim struct {
 	doomed map[string]int64
 }
 
-func (c *Client) open(ctx context.Context, t terms, isOfOneLock bool, patience time.Duration) (*Session, error) {
+// request builds the request that opens a session on these terms.
+func (t terms) request(isOfOneLock bool) (*request, error) {
 	if t.ttl <= 0 {
 		return nil, misuse("a TTL of %v is too short", t.ttl)
-	}
-	if t.ttl < 5*time.Second && !c.hasWarnedOfTTL.Swap(true) {
-		c.log.Printf("gavel: a TTL of %v may not outlast the election of a leader", t.ttl)
 	}
 	host, _ := os.Hostname()
 	r, err := withJSON("POST", "/v1/sessions", object{"name": fmt.Sprintf("%.200s:%d", host, os.Getpid()),
@@ -58,8 +56,12 @@ func (c *Client) open(ctx context.Context, t terms, isOfOneLock bool, patience t
 	if err == nil {
 		err = r.once()
 	}
-	if err != nil {
-		return nil, err
+	return r, err
+}
+
+func (c *Client) open(ctx context.Context, r *request, t terms, isOfOneLock bool, patience time.Duration) (*Session, error) {
+	if t.ttl < 5*time.Second && !c.hasWarnedOfTTL.Swap(true) {
+		c.log.Printf("gavel: a TTL of %v may not outlast the election of a leader", t.ttl)
 	}
 	// The lease counts from now, because a repeat gets the session of the first attempt.
 	s := &Session{client: c, ttl: t.ttl, isOfOneLock: isOfOneLock, over: make(chan struct{}), confirmed: c.now(),

@@ -200,7 +200,7 @@ export class GavelError extends Error {
 export class Unavailable extends GavelError { name: 'Unavailable'; }
 /** The condition of a write does not hold. */
 export class Conflict extends GavelError { name: 'Conflict'; }
-/** The lock was not got in time. The message names who holds it. */
+/** The timeout expired, and a member reported that the lock is held. The message names the holder. */
 export class LockTimeout extends GavelError { name: 'LockTimeout'; }
 /** Another may hold the lock, now or soon. */
 export class LockLost extends GavelError { name: 'LockLost'; }

@@ -1,11 +1,13 @@
 """A client's way to one member, on which the test decides what becomes of each request."""
 import contextlib
+import json
 import re
 import select
 import socket
 import socketserver
 import threading
 from collections.abc import Callable
+from dataclasses import dataclass, field
 from enum import Enum, auto
 
 
@@ -17,12 +19,26 @@ class Fate(Enum):
     IS_HELD_BACK = auto()  # The connection breaks, and deliver() sends it later.
 
 
+@dataclass
+class Rejection:
+    """The gate responds with this problem itself, and the member does not see the request."""
+    status: int
+    code: str
+    fields: dict[str, object] = field(default_factory=dict)
+    revision: int = 0
+
+    def response(self) -> bytes:
+        body = json.dumps({'code': self.code, 'status': self.status, **self.fields})
+        return (f'HTTP/1.1 {self.status} Rejected\r\nGavel-Revision: {self.revision}\r\n'
+                f'Content-Length: {len(body)}\r\n\r\n{body}').encode()
+
+
 class Way:
     """What the gates of one client have in common."""
 
     def __init__(self) -> None:
         self.is_cut = False  # Nothing gets through, and nothing says so.
-        self.judge: Callable[[bytes], Fate] = lambda _: Fate.PASSES
+        self.judge: Callable[[bytes], Fate | Rejection] = lambda _: Fate.PASSES
         self.held_back: list[tuple[int, bytes]] = []
         self.has_answer, self.lets_answers_go = threading.Event(), threading.Event()
 
@@ -61,7 +77,7 @@ class Gate(socketserver.ThreadingTCPServer):
             self.relay(request, member)
 
     def relay(self, client: socket.socket, member: socket.socket) -> None:
-        fate = Fate.PASSES
+        fate: Fate | Rejection = Fate.PASSES
         while True:
             source = select.select([client, member], [], [])[0][0]
             if not (piece := source.recv(1 << 20)):
@@ -81,4 +97,7 @@ class Gate(socketserver.ThreadingTCPServer):
                 if fate is Fate.IS_HELD_BACK:
                     self.way.held_back.append((self.port, piece))
                     return
-                member.sendall(piece)
+                if isinstance(fate, Rejection):
+                    client.sendall(fate.response())
+                else:
+                    member.sendall(piece)

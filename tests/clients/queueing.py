@@ -5,7 +5,7 @@ import signal
 import time
 
 from asking import await_that
-from gate import Fate
+from gate import Fate, Rejection
 from puppet import Stage, in_each_language
 
 
@@ -34,6 +34,42 @@ def test_4_a_timeout_of_several_names_who_is_in_the_way_at_its_end(stage: Stage)
     assert stage.lock()['queue'][0]['leave_after'] in ('60s', '1m')
     stage.ask('DELETE', f'/v1/sessions/{early}')
     assert f'other is held by {late}' in puppet.take('ended')['message']
+
+
+@in_each_language
+def test_4_an_outage_is_no_timeout(stage: Stage) -> None:
+    stage.ask('PUT', '/v1/locks/deploy?ttl=5m')
+    cut_off, abandoned = stage.puppet(), stage.puppet()
+    for puppet in (cut_off, abandoned):
+        puppet.ask('session', 'shared', ttl=60)
+    for puppet in (cut_off, abandoned):
+        puppet.tell('hold', 'own', names=['deploy'], timeout=4)
+        puppet.tell('hold', 'in shared', names=['deploy'], timeout=4, session='shared')
+    stage.await_queue(4)
+    cut_off.way.is_cut = True
+    stage.cluster.stop(signal.SIGKILL)
+    for puppet in (cut_off, abandoned):
+        puppet.tell('hold', 'try', names=['free'], timeout=0)
+    for puppet, id in itertools.product((cut_off, abandoned), ('own', 'in shared', 'try')):
+        ended = puppet.take('ended', id)
+        assert ended['error'] == 'unavailable', ended
+
+
+@in_each_language
+def test_4_a_limit_is_no_timeout(stage: Stage) -> None:
+    stage.ask('PUT', '/v1/locks/deploy?ttl=5m')
+    puppet, full = stage.puppet(), Rejection(429, 'limit-reached')
+    for rejected in (b'/v1/', b'wait=10m'):
+        puppet.way.judge = lambda request: full if rejected in request else Fate.PASSES
+        puppet.tell('hold', names=['deploy'], timeout=1)
+        ended = puppet.take('ended')
+        assert ended['error'] == 'unavailable' and 'limit-reached' in ended['message'], ended
+
+    # A failure that the wait has overcome does not count.
+    fates: list[Fate | Rejection] = [Fate.IS_HELD_BACK, full]
+    puppet.way.judge = lambda request: fates.pop() if b'wait=10m' in request and fates else Fate.PASSES
+    puppet.tell('hold', names=['deploy'], timeout=3)
+    assert puppet.take('ended')['error'] == 'timeout' and not fates
 
 
 @in_each_language

@@ -12,6 +12,8 @@ import {after, pause} from './waiting.js';
 // Even a timeout of 0 has to leave time for an answer.
 const LEAST_PATIENCE = 2000;
 const LEAVE_AFTER = '60s';
+// A queued request that stays open for this long was not rejected.
+const REJECTION_TIME = 1000;
 
 // One acquire. Whatever ends it without a lock takes its place in the queue away.
 export class Acquire {
@@ -43,7 +45,7 @@ export class Acquire {
         if (this.#options.session) return this.#inShared(this.#options.session);
         // A wrong address must not look like a queue. Later a cluster that is away is waited for.
         for (let patience = PATIENCE; ; patience = Infinity) {
-            const session = await this.#open(patience);
+            const session = await openSession(this.#context, this.#options, true, this.#patience(patience));
             let lock;
             try {
                 session.claim(this.#names, () => this.#interrupt.abort());
@@ -52,7 +54,7 @@ export class Acquire {
             } finally {
                 if (!lock) await session.close();
             }
-            if (this.#left() <= 0) throw await this.#timeout();
+            if (this.#left() <= 0) throw await this.#failure();
         }
     }
 
@@ -74,24 +76,15 @@ export class Acquire {
         return lock;
     }
 
-    /** @param {number} patience */
-    async #open(patience) {
-        try {
-            return await openSession(this.#context, this.#options, true, this.#patience(patience));
-        } catch (failure) {
-            if (!(failure instanceof Unavailable) || this.#left() > 0) throw failure;
-            this.#refusal = failure;
-            throw await this.#timeout();
-        }
-    }
-
     /** Undefined: the session is over, or of no more use. @param {Session} session */
     async #in(session) {
         const {signal} = this.#options;
         let queues = this.#hasLeftATryBehind(), rest = 50;
         while (!session.isOver) {
+            const keepsLimit = this.#isAtLimit() && this.#left() < REJECTION_TIME;
             try {
                 const token = await this.#ask(session, queues);
+                this.#refusal = undefined;
                 if (this.#names.some((name) => session.wasReleased(name, token))) {
                     await session.release(this.#names, token);  // Its last release may yet arrive.
                     if (this.#left() > -LEAST_PATIENCE) continue;
@@ -103,23 +96,33 @@ export class Acquire {
                 }
             } catch (refusal) {
                 signal?.throwIfAborted();
+                if (refusal instanceof GavelError && (refusal.status || !keepsLimit)) this.#refusal = refusal;
                 if (codeOf(refusal) === 'session-not-found') return undefined;
                 if (codeOf(refusal) === 'needs-level' && this.#leaves) {
                     this.#leaves = false;
                     continue;
                 }
                 if (!isPassing(refusal)) throw refusal;
-                if (!this.#refusal || refusal.status) this.#refusal = refusal;
                 if (queues && !this.#interrupt.signal.aborted) {
                     await pause(Math.min(rest, this.#left()), signal);
                     rest = Math.min(2 * rest, 1000);
                 }
             }
-            if (this.#left() <= 0) throw await this.#timeout();
-            if (!queues && this.#hasLeftATryBehind() && !this.#options.session) break;
-            queues = true;
+            if (this.#left() > 0) {
+                if (!queues && this.#hasLeftATryBehind() && !this.#options.session) break;
+                queues = true;
+            } else if (queues && this.#refusal && !this.#isAtLimit()) {
+                // A queue and an outage are equally silent, so a last try finds out which one this was.
+                queues = false;
+            } else {
+                throw await this.#failure();
+            }
         }
         return undefined;
+    }
+
+    #isAtLimit() {
+        return this.#refusal?.code === 'limit-reached';
     }
 
     // A member that thaws executes it, which would take the place of its session away.
@@ -137,7 +140,8 @@ export class Acquire {
         const request = this.#request(session, queues ? '10m' : '0s');
         if (!queues) {
             this.#try = request;
-            const patience = this.#patience(PATIENCE), limit = Math.min(ATTEMPT, patience / members.count);
+            const patience = this.#left() > 0 ? this.#patience(PATIENCE) : session.tidying().patience;
+            const limit = Math.min(ATTEMPT, patience / members.count);
             return (await members.call(request, {patience, limit, signal})).json().token;
         }
         request.waits = true;
@@ -186,9 +190,14 @@ export class Acquire {
         return Math.min(most, Math.max(this.#left(), LEAST_PATIENCE));
     }
 
-    async #timeout() {
-        const why = await this.#holders() || (this.#refusal?.message ?? 'no keep-alive was confirmed');
-        return new LockTimeout('timed-out', `waiting for ${this.#names.join(', ')}: ${why}`);
+    // The error at the deadline. It is a timeout only if a member reported that the lock is held.
+    async #failure() {
+        const refusal = this.#refusal, waiting = `waiting for ${this.#names.join(', ')}`;
+        const why = refusal?.message ?? 'no keep-alive was confirmed';
+        if (codeOf(refusal) === 'lock-held') {
+            return new LockTimeout('timed-out', `${waiting}: ${await this.#holders() || why}`);
+        }
+        return refusal instanceof Unavailable ? refusal : new Unavailable('unconfirmed', `${waiting}: ${why}`);
     }
 
     // Of the first lock that is held now; of the last refusal if the cluster does not tell.

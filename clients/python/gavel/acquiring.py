@@ -14,6 +14,8 @@ from .session import TTL, Clock, Session, opened
 # Even a timeout of 0 has to leave time for an answer.
 LEAST_PATIENCE = 2.0
 LEAVE_AFTER = '60s'
+# A queued request that stays open for this long was not rejected.
+REJECTION_TIME = 1.0
 
 
 class Acquire:
@@ -45,7 +47,7 @@ class Acquire:
                 raise
             session.close()
             if self._left() <= 0:
-                raise self._timeout()
+                raise self._failure()
             patience = math.inf
 
     def _in_shared(self, session: Session) -> Lock:
@@ -61,22 +63,19 @@ class Acquire:
             raise GavelError('session-not-found', f'session {session.id} has ended')
 
     def _open(self, patience: float) -> Session:
-        try:
-            return opened(self._members, self._clock, TTL if self._options.ttl is None else self._options.ttl,
-                          self._options.lock_delay, True, self._patience(patience), self._stop)
-        except Unavailable as failure:
-            if self._left() > 0:
-                raise
-            self._refusal = failure
-            raise self._timeout() from None
+        return opened(self._members, self._clock, TTL if self._options.ttl is None else self._options.ttl,
+                      self._options.lock_delay, True, self._patience(patience), self._stop)
 
     def _in(self, session: Session) -> Lock | None:
         """None: the session is over, or of no more use."""
         queues, pause = self._has_left_a_try_behind(), 0.05
         while not session.is_over:
+            keeps_limit = self._is_at_limit() and self._left() < REJECTION_TIME
             try:
                 token = self._ask(session, queues)
             except GavelError as refusal:
+                if refusal.status or not keeps_limit:
+                    self._refusal = refusal
                 if refusal.code == 'session-not-found':
                     return None
                 if refusal.code == 'needs-level' and self._leaves:
@@ -84,24 +83,30 @@ class Acquire:
                     continue
                 if not isinstance(refusal, Unavailable) and refusal.code not in ('lock-held', 'stale-token'):
                     raise
-                if not self._refusal or refusal.status:
-                    self._refusal = refusal
                 if queues:
                     self._stop.pause(min(pause, self._left()))
                     pause = min(2 * pause, 1)
             else:
+                self._refusal = None
                 if any(session.was_released(name, token) for name in self._names):
                     session.release(self._names, token)  # An earlier hold, whose release may yet arrive.
                     if self._left() > -LEAST_PATIENCE:
                         continue
                 elif lock := self._take(session, token):
                     return lock
-            if self._left() <= 0:
-                raise self._timeout()
-            if not queues and self._has_left_a_try_behind() and not self._options.session:
-                return None
-            queues = True
+            if self._left() > 0:
+                if not queues and self._has_left_a_try_behind() and not self._options.session:
+                    return None
+                queues = True
+            elif queues and self._refusal and not self._is_at_limit():
+                # A queue and an outage are equally silent, so a last try finds out which one this was.
+                queues = False
+            else:
+                raise self._failure()
         return None
+
+    def _is_at_limit(self) -> bool:
+        return self._refusal is not None and self._refusal.code == 'limit-reached'
 
     def _has_left_a_try_behind(self) -> bool:
         """A member that thaws executes it, which would take the place of its session away."""
@@ -123,7 +128,7 @@ class Acquire:
             answer = self._members.attempt(request, max(min(LONGEST_WAIT, self._left()), 0.01), self._stop)
         else:
             self._try = request
-            patience = self._patience(PATIENCE)
+            patience = self._patience(PATIENCE) if self._left() > 0 else session.tidying()[0]
             limit = min(ATTEMPT, patience / len(self._members.endpoints))
             answer = self._members.call(request, patience, limit, self._stop)
         return int(answer.json()['token'])
@@ -152,9 +157,14 @@ class Acquire:
     def _patience(self, most: float) -> float:
         return min(most, max(self._left(), LEAST_PATIENCE))
 
-    def _timeout(self) -> LockTimeout:
-        why = self._holders() or str(self._refusal or 'no keep-alive was confirmed')
-        return LockTimeout('timed-out', f'waiting for {", ".join(self._names)}: {why}')
+    def _failure(self) -> GavelError:
+        """The error at the deadline. It is a timeout only if a member reported that the lock is held."""
+        refusal, waiting = self._refusal, f'waiting for {", ".join(self._names)}'
+        if isinstance(refusal, Unavailable):
+            return refusal
+        if refusal and refusal.code == 'lock-held':
+            return LockTimeout('timed-out', f'{waiting}: {self._holders() or refusal}')
+        return Unavailable('unconfirmed', f'{waiting}: {refusal or "no keep-alive was confirmed"}')
 
     def _holders(self) -> str:
         """Of the first lock that is held now; of the last refusal if the cluster does not tell."""

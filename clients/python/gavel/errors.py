@@ -22,7 +22,7 @@ class Conflict(GavelError):
 
 
 class LockTimeout(GavelError, TimeoutError):
-    """The lock was not got in time. The message names who holds it."""
+    """The timeout expired, and a member reported that the lock is held. The message names the holder."""
 
 
 class LockLost(GavelError):
