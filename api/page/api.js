@@ -1,20 +1,23 @@
 // Requests to the member that serves the page. Addresses are relative, so a proxy may put it under a path.
 
 import {escaped, queryOf} from './places.js';
+import {sequencer} from './sequencer.js';
 import {sentence} from './words.js';
 
 /** @typedef {Record<string, string | number | boolean | undefined>} Parameters */
 
 const readMs = 8000;
-const writeMs = 15000;  // A member gives up after ten seconds.
+export const writeMs = 15000;  // A member gives up after ten seconds.
 
 export class Problem extends Error {
-    /** @param {{status?: number, code?: string, detail?: string, title?: string, violations?: {pointer: string, reason: string}[]}} body */
-    constructor({status = 0, code = 'no-answer', detail, title, violations = []}) {
+    /** @param {{status?: number, code?: string, detail?: string, title?: string, violations?: {pointer: string, reason: string}[], revision?: number, retained_ms?: number}} body */
+    constructor({status = 0, code = 'no-answer', detail, title, violations = [], revision = 0, retained_ms: retainedMs = 0}) {
         super(detail || title || `${location.host} does not answer`);
         this.status = status;
         this.code = code;
         this.violations = violations;
+        this.revision = revision;
+        this.retainedMs = retainedMs;
     }
 
     // A refusal begins with the identity's name, whose case counts.
@@ -79,10 +82,12 @@ export async function ask(path, parameters, request) {
     const query = queryOf(parameters);
     const answer = await fetch(`v1/${path}${query && '?'}${query}`,
         {...request, headers, cache: 'no-store', redirect: 'error'}).catch(unanswered);
+    const revision = Number(answer.headers.get('Gavel-Revision')) || 0;
+    sequencer.observe(revision);
     if (answer.ok) return answer;
     // What is no problem of the API comes from a proxy.
     const told = await answer.json().catch(() => ({detail: `the answer is HTTP ${answer.status}`}));
-    throw new Problem({...told, status: answer.status});
+    throw new Problem({...told, status: answer.status, revision});
 }
 
 /**

@@ -1,15 +1,18 @@
 // One write, however often its button is pressed.
 
-import {asProblem, token} from './api.js';
+import {asProblem, token, writeMs} from './api.js';
 import {h} from './dom.js';
 import {noLeader} from './pulse.js';
+import {sequencer} from './sequencer.js';
 
 /** @import {Problem} from './api.js' */
+/** @import {Key} from './sequencer.js' */
 
-const freshKey = () => [...crypto.getRandomValues(new Uint8Array(12))].map((byte) => byte.toString(16).padStart(2, '0')).join('');
+const expired = 'idempotency-key-expired';
 
 export class Attempt {
-    key = freshKey();
+    /** @type {Key | null} Null while no write is open. */
+    key = null;
     isBusy = false;
     // An answer did not come. From then on only the same request may be sent, until one tells its end.
     isUnsure = false;
@@ -29,16 +32,37 @@ export class Attempt {
         if (!this.isUnsure) this.firstToken = token.get();
         this.problem = null;
         try {
-            return await write({'Idempotency-Key': this.key});
+            const result = await this.send(write);
+            this.isUnsure = false;
+            return result;
         } catch (error) {
             const {status, code, mayPass} = this.problem = asProblem(error);
-            const isUnknown = code === 'no-answer' ? mayPass : status === 500 || status === 504;
+            const isUnknown = code === 'no-answer' ? mayPass : status === 500 || status === 504 || code === expired;
             const tellsNothing = mayPass || status === 401 || status === 403 || code === 'no-answer' || this.firstToken !== token.get();
             this.isUnsure = isUnknown || (this.isUnsure && tellsNothing);
-            if (!this.isUnsure) this.key = freshKey();
             return null;
         } finally {
             this.isBusy = false;
+            if (this.key && !this.isUnsure) {
+                sequencer.close(this.key);
+                this.key = null;
+            }
+        }
+    }
+
+    /** @template T @param {(fields: Record<string, string>) => Promise<T>} write */
+    async send(write) {
+        const end = performance.now() + writeMs;
+        for (;;) {
+            const key = this.key ??= sequencer.open();
+            try {
+                return await write({'Idempotency-Key': key.text});
+            } catch (error) {
+                const problem = asProblem(error);
+                const renewed = problem.code === expired && performance.now() < end && sequencer.renew(key, problem);
+                if (!renewed) throw problem;
+                this.key = renewed;
+            }
         }
     }
 
@@ -46,6 +70,7 @@ export class Attempt {
         const problem = this.problem;
         if (!problem) return null;
         if (this.isUnsure && this.firstToken !== token.get()) return h('p', null, 'It may have been written with the earlier token. Look at how it is now.');
+        if (problem.code === expired) return h('p', null, 'It may have been written, but the cluster no longer remembers. Check the current state.');
         if (this.isUnsure) return h('p', null, 'No answer came, and it may have been written. Press again: it is never written twice.');
         /** @type {Record<string, string>} */
         const own = {'no-leader': noLeader, 'precondition-failed': 'Somebody else was faster.'};

@@ -32,9 +32,10 @@ type Settings struct {
 
 // A Client is for any number of goroutines, so one for a process is enough.
 type Client struct {
-	members *members
-	clock   func() time.Duration
-	log     *log.Logger
+	members   *members
+	sequencer *sequencer
+	clock     func() time.Duration
+	log       *log.Logger
 
 	hasWarnedOfTTL atomic.Bool
 }
@@ -46,6 +47,7 @@ func New(settings Settings) (*Client, error) {
 		return nil, err
 	}
 	c := &Client{members: members, clock: settings.Clock, log: settings.Log}
+	c.sequencer = &sequencer{client: c}
 	if c.clock == nil {
 		c.clock = clockOfSleep()
 	}

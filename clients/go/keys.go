@@ -158,10 +158,10 @@ func (c *Client) write(ctx context.Context, r *request, w writing, into any) err
 		}
 		r.header.Set("Gavel-Lock", w.guard.Guard())
 	}
-	if err := r.once(); err != nil {
-		return err
+	got, err := c.sequencer.write(ctx, r, usualPatience, usualAttempt, nil)
+	if err == nil {
+		return got.decode(into)
 	}
-	err := c.members.ask(ctx, r, usualPatience, usualAttempt, into)
 	if w.guard != nil && errors.Is(err, ErrLost) {
 		w.guard.hearOfLoss(w.guard.names[0]) // Check must not pass once the program has been told of the loss.
 	}

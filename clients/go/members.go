@@ -20,6 +20,7 @@ type members struct {
 	endpoints []endpoint
 	files     credentials
 	present   atomic.Int32
+	revision  atomic.Int64 // The highest Gavel-Revision received. A race may leave it lower, which is safe.
 	idle      pool
 }
 
@@ -98,6 +99,9 @@ func (m *members) attempt(ctx context.Context, r *request, limit time.Duration) 
 	got, err := m.exchange(ctx, at, r, limit)
 	switch {
 	case err == nil:
+		if revision := got.revision(); revision > m.revision.Load() {
+			m.revision.Store(revision)
+		}
 		err = got.refusal(m.endpoints[at])
 	case partsOf(err).Code == "bad-file":
 		return nil, err

@@ -1,12 +1,11 @@
 package gavel
 
 import (
-	"crypto/rand"
-	"encoding/hex"
 	"encoding/json"
 	"fmt"
 	"net/http"
 	"net/url"
+	"strconv"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -45,16 +44,6 @@ func withJSON(method, target string, document object) (*request, error) {
 	return r, nil
 }
 
-// once lets the cluster know a repeat of the request, and give the first answer.
-func (r *request) once() error {
-	var key [16]byte
-	if _, err := rand.Read(key[:]); err != nil {
-		return &Error{Code: "no-randomness", Detail: err.Error(), cause: err}
-	}
-	r.header.Set("Idempotency-Key", hex.EncodeToString(key[:]))
-	return nil
-}
-
 var unescaping = strings.NewReplacer("+", "%20", "%2F", "/")
 
 // quote makes a name fit for a path, a query and the field Gavel-Lock alike.
@@ -68,6 +57,12 @@ func checkNames(names ...any) error {
 		}
 	}
 	return nil
+}
+
+// revision is 0 if the response has none.
+func (a *answer) revision() int64 {
+	revision, _ := strconv.ParseInt(a.header.Get("Gavel-Revision"), 10, 64)
+	return revision
 }
 
 func (a *answer) decode(into any) error {

@@ -51,12 +51,8 @@ func (t terms) request(isOfOneLock bool) (*request, error) {
 		return nil, misuse("a TTL of %v is too short", t.ttl)
 	}
 	host, _ := os.Hostname()
-	r, err := withJSON("POST", "/v1/sessions", object{"name": fmt.Sprintf("%.200s:%d", host, os.Getpid()),
+	return withJSON("POST", "/v1/sessions", object{"name": fmt.Sprintf("%.200s:%d", host, os.Getpid()),
 		"ttl": milliseconds(t.ttl), "lock_delay": milliseconds(t.lockDelay), "ends_with_locks": isOfOneLock})
-	if err == nil {
-		err = r.once()
-	}
-	return r, err
 }
 
 func (c *Client) open(ctx context.Context, r *request, t terms, isOfOneLock bool, patience time.Duration) (*Session, error) {
@@ -68,7 +64,11 @@ func (c *Client) open(ctx context.Context, r *request, t terms, isOfOneLock bool
 		changed: make(chan struct{}), claims: map[string]*claim{}, released: map[string]int64{}}
 	var opened struct{ ID string }
 	limit := shorter(s.attemptLimit(), c.members.shareOf(patience))
-	if err := c.members.ask(ctx, r, patience, limit, &opened); err != nil {
+	got, err := c.sequencer.write(ctx, r, patience, limit, nil)
+	if err == nil {
+		err = got.decode(&opened)
+	}
+	if err != nil {
 		return nil, err
 	}
 	s.id = opened.ID

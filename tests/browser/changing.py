@@ -1,4 +1,5 @@
 """docs/page.md: somebody changes a value."""
+from asking import await_that
 from clients import call, hold, open_session, put, value_of, wait_for
 from losing_proxy import LosingProxy
 from parts import Run
@@ -145,6 +146,43 @@ def test_an_answer_that_did_not_come_is_asked_for_again(run: Run) -> None:
             tab.sees('was put as version 2')
         proxy.shutdown()
         assert len(call(member, 'GET', 'history?key=a')['changes']) == 2
+
+
+def test_a_write_with_an_expired_key_is_sent_again_only_if_it_was_not_executed(run: Run) -> None:
+    with Cluster(run, 1) as cluster, Tab(cluster.members[0]) as tab:
+        cluster.start()
+        member = cluster.members[0]
+        revision = put(member, 'a', b'one')
+        tab.go('config/a', 'one')
+        # Each number in `retained` rejects one write.
+        tab.script('''
+            const fetchPlainly = fetch, headers = {'Gavel-Revision': arguments[0]};
+            Object.assign(window, {keys: [], retained: [600000]});
+            window.fetch = async (url, request) => {
+                if (request.method === 'PUT') window.keys.push(request.headers['Idempotency-Key']);
+                if (request.method !== 'PUT' || retained.length === 0) return fetchPlainly(url, request);
+                const problem = {code: 'idempotency-key-expired', retained_ms: retained.pop()};
+                return new Response(JSON.stringify(problem), {status: 409, headers});
+            };''', revision - 1)
+
+        def change(text: str, version: int) -> None:
+            tab.press('Change…')
+            tab.type_over(text)
+            tab.press('See what changes')
+            tab.press(f'Put version {version}')
+
+        change('two', 2)
+        tab.sees('was put as version 2')
+        tab.script('retained.push(0, 0)')
+        change('three', 3)
+        tab.sees('the cluster no longer remembers')
+        tab.press('Put version 3')
+        await_that('it is sent again', lambda: tab.script('return retained.length') == 0)
+        rejected, renewed, unknown, repeat = (key.split('.') for key in tab.script('return window.keys'))
+        client = rejected[1]
+        assert rejected[:3] == ['gavel-seq', client, '1'] and int(rejected[3]) >= revision
+        assert renewed == ['gavel-seq', client, '2', str(revision - 1)]
+        assert unknown == repeat and unknown[1:3] == [client, '3'] and value_of(member, 'a') == b'two'
 
 
 def test_users_text_is_text_on_every_view(run: Run) -> None:

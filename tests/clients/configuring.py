@@ -2,12 +2,13 @@
 import base64
 import itertools
 import json
+import re
 import ssl
 import subprocess
 from typing import Any
 
 from asking import await_that
-from gate import Fate
+from gate import Fate, Rejection
 from puppet import Puppet, Stage, in_each_language
 
 VALUES = [(bytes(range(256)), 'application/octet-stream'), (b'', 'application/octet-stream'),
@@ -17,6 +18,13 @@ VALUES = [(bytes(range(256)), 'application/octet-stream'), (b'', 'application/oc
 
 def b64(value: bytes) -> str:
     return base64.b64encode(value).decode()
+
+
+def key_of(request: bytes) -> tuple[bytes, int, int]:
+    """The client id, sequence number and revision of a write."""
+    key = re.search(rb'\r\n(?i:idempotency-key): gavel-seq\.([\w-]{16,64})\.(\d+)\.(\d+)\r\n', request)
+    assert key, request
+    return key[1], int(key[2]), int(key[3])
 
 
 def snapshot_of(puppet: Puppet, id: str) -> tuple[dict[str, str], Any]:
@@ -60,6 +68,51 @@ def test_a_write_whose_answer_is_lost_is_done_once_and_says_so(stage: Stage) -> 
     session = puppet.ask('session', 's', ttl=60)['session']
     puppet.ask('put', key='here', value='', session='s')
     assert stage.ask('GET', '/v1/config/here?meta=true')['session'] == session
+
+
+@in_each_language
+def test_writes_share_a_client_id_unless_they_overlap(stage: Stage) -> None:
+    puppet = stage.puppet()
+    sent = puppet.way.script(Fate.PASSES, Fate.LOSES_ANSWER, Fate.PASSES, Fate.ANSWER_WAITS)
+    revision = puppet.ask('put', key='k', value='')['revision']
+    puppet.ask('delete', key='k')
+    puppet.tell('put', 'slow', key='slow', value='')
+    assert puppet.way.has_answer.wait(20)
+    puppet.ask('session', ttl=60)
+    puppet.way.lets_answers_go.set()
+    assert 'error' not in puppet.take('done', 'slow')
+    first, lost, repeat, slow, overlapping = map(key_of, sent[:5])
+    client = first[0]
+    assert first == (client, 1, 0) and lost == repeat and lost[:2] == (client, 2) and lost[2] >= revision
+    assert slow[:2] == (client, 3) and overlapping[0] != client and overlapping[1] == 1
+
+
+@in_each_language
+def test_a_write_with_an_expired_key_is_sent_again_only_if_it_was_not_executed(stage: Stage) -> None:
+    puppet = stage.puppet()
+    revision = puppet.ask('put', key='k', value='')['revision']
+    # After a restore, the cluster's revision can be lower than the client's.
+    expired = Rejection(409, 'idempotency-key-expired', {'retained_ms': 100_000}, revision - 1)
+    sent = puppet.way.script(expired)
+    assert 'error' not in puppet.ask('put', key='k', value='')
+    rejected, renewed = map(key_of, sent)
+    assert renewed == (rejected[0], rejected[1] + 1, revision - 1)
+
+    # The machine sleeps for more than half of the retained time before the client hears of the rejection.
+    def reject_after_a_sleep(request: bytes) -> Rejection:
+        sent.append(request)
+        puppet.ask('sleep', 'clock', seconds=51)
+        return expired
+
+    sent.clear()
+    puppet.way.judge = reject_after_a_sleep
+    done = puppet.ask('put', key='k', value='')
+    assert done['error'] == 'unavailable' and 'outcome-unknown' in done['message'] and len(sent) == 1, done
+    assert stage.ask('GET', '/v1/config/k?meta=true')['version'] == 2
+
+    puppet.way.judge = lambda _: expired
+    puppet.tell('hold', names=['deploy'], timeout=0)
+    assert puppet.take('ended', seconds=10)['error'] == 'unavailable'
 
 
 @in_each_language

@@ -42,6 +42,22 @@ class Way:
         self.held_back: list[tuple[int, bytes]] = []
         self.has_answer, self.lets_answers_go = threading.Event(), threading.Event()
 
+    def script(self, *fates: Fate | Rejection) -> list[bytes]:
+        """The next requests meet these fates, and later ones pass. Returns the list that collects them all.
+
+        Keep-alives pass, and are not collected."""
+        sent: list[bytes] = []
+        remaining = iter(fates)
+
+        def judge(request: bytes) -> Fate | Rejection:
+            if b'/keepalive' in request:
+                return Fate.PASSES
+            sent.append(request)
+            return next(remaining, Fate.PASSES)
+
+        self.judge = judge
+        return sent
+
     def deliver(self) -> None:
         """Returns when all were answered."""
         while self.held_back:

@@ -44,6 +44,21 @@ def test_11_a_forked_child_holds_nothing_and_releases_nothing(run: Run) -> None:
         pass
 
 
+def test_a_forked_child_writes_under_its_own_client_id(run: Run) -> None:
+    with stage_for(run, 'python') as stage:
+        with program(stage, '''
+            gavel = Gavel()
+            gavel.put('key', 'value')
+            if (child := os.fork()) == 0:
+                gavel.put('key', 'value')
+                os._exit(0)
+            assert os.waitpid(child, 0)[1] == 0
+            gavel.put('key', 'value')
+                '''):
+            pass
+        assert stage.ask('GET', '/v1/config/key?meta=true')['version'] == 3
+
+
 def test_9_threads_exclude_each_other_and_any_may_release(run: Run) -> None:
     with stage_for(run, 'python') as stage, program(stage, '''
         from concurrent.futures import ThreadPoolExecutor

@@ -5,11 +5,20 @@ import {Config} from './config.js';
 import {isToken} from './endpoints.js';
 import {refuseUnknown} from './errors.js';
 import {Members, PATIENCE} from './members.js';
+import {Sequencer} from './sequencer.js';
 import {openSession} from './session.js';
 
 /** @import * as Api from '../index.js' */
 /** @import {Platform} from './platform.js' */
-/** @typedef {{platform: Platform, members: Members, clock?: () => number, warn(message: string): void}} Context */
+/**
+ * What all calls of one client share.
+ * @typedef {object} Context
+ * @property {Platform} platform
+ * @property {Members} members
+ * @property {Sequencer} sequencer
+ * @property {() => number} [clock]
+ * @property {(message: string) => void} warn
+ */
 
 const OF_SESSIONS = ['signal', 'ttl', 'lockDelay'];
 const OF_LEADERS = [...OF_SESSIONS, 'timeout', 'metadata', 'holdAtMost', 'onLost'];
@@ -23,8 +32,10 @@ export class Client extends Config {
         refuseUnknown(options, ['endpoints', 'token', 'tokenFile', 'ca', 'cert', 'certKey', 'clock', 'warn']);
         if (!isToken(options.token ?? '')) throw new TypeError('a token is one line of ASCII');
         const settings = platform.settings(options);
+        const members = new Members(settings, platform.transport(settings));
+        const sequencer = new Sequencer(members, platform.randomId, options.clock ?? platform.clock);
         /** @type {Context} */
-        const context = {platform, members: new Members(settings, platform.transport(settings)),
+        const context = {platform, members, sequencer,
                          clock: options.clock, warn: options.warn ?? ((message) => console.warn(`gavel: ${message}`))};
         super(context);
         this.#context = context;

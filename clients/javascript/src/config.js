@@ -12,12 +12,12 @@ import {pages, watch} from './watching.js';
 
 export class Config {
     #members;
-    #platform;
+    #sequencer;
 
     /** @param {Context} context */
-    constructor({members, platform}) {
+    constructor({members, sequencer}) {
         this.#members = members;
-        this.#platform = platform;
+        this.#sequencer = sequencer;
     }
 
     /** @param {string} key @param {Api.Cancellable} options */
@@ -99,9 +99,8 @@ export class Config {
             if (!(guard instanceof Lock)) throw new TypeError('a guard is a lock');
             request.headers['Gavel-Lock'] = await guard.guard();
         }
-        request.headers['Idempotency-Key'] = this.#platform.randomKey();
         try {
-            return (await this.#members.call(request, {signal})).json();
+            return (await this.#sequencer.write(request, {signal})).json();
         } catch (error) {
             if (error instanceof LockLost && guard instanceof Lock) guard.lose(TAKEN);
             throw error;

@@ -18,6 +18,7 @@ const NEVER_SENT = ['ECONNREFUSED', 'ENOENT', 'ENOTFOUND', 'EAI_AGAIN'];
 export class Request {
     attempts = 0;  // That may have reached a member.
     took = 0;  // The attempt that was answered.
+    revision = 0;  // The Gavel-Revision of the latest response.
     waits = false;  // The member keeps it open until something happens.
     isUrgent = false;  // What it waits for has happened.
 
@@ -71,6 +72,7 @@ export function duration(ms) {
 
 export class Members {
     present = 0;
+    revision = 0;  // The highest Gavel-Revision received.
     #transport;
 
     /** @param {Settings} settings @param {Transport} transport */
@@ -169,11 +171,14 @@ export class Members {
         const began = performance.now();
         try {
             // An answer that has begun is read to its end, however slow the line is.
-            return judged(endpoint, await this.#transport.exchange(endpoint, request, stop.signal, () => {
+            const answer = await this.#transport.exchange(endpoint, request, stop.signal, () => {
                 forgetTurn();
                 clearTimeout(timer);
                 if (!stop.signal.aborted) timer = after(limit, giveUp);
-            }));
+            });
+            request.revision = Number(answer.header('gavel-revision')) || 0;
+            this.revision = Math.max(this.revision, request.revision);
+            return judged(endpoint, answer);
         } finally {
             request.took = performance.now() - began;
             clearTimeout(timer);

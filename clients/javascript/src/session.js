@@ -29,10 +29,9 @@ export async function openSession(context, {ttl, lockDelay = 0, signal}, isOfOne
     const request = withJson('POST', '/v1/sessions', {
         name: platform.name().slice(-200), ttl: duration(ttl), lock_delay: duration(lockDelay),
         ends_with_locks: isOfOneLock});
-    request.headers['Idempotency-Key'] = platform.randomKey();
     lease.confirm(lease.now());  // A repeat gets the session of the first attempt.
     const limit = Math.max(Math.min(lease.attemptLimit, patience / members.count), 100);
-    const {id} = (await members.call(request, {patience, limit, signal})).json();
+    const {id} = (await context.sequencer.write(request, {patience, limit, signal})).json();
     return new Session(context, keepers, id, lease, isOfOneLock, request.took);
 }
 

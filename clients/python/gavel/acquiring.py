@@ -6,10 +6,11 @@ from collections.abc import Sequence
 from typing import Any
 from urllib.parse import quote, urlencode
 
+from .context import Context
 from .errors import GavelError, LockTimeout, Unavailable
 from .lock import Lock, LockOptions
-from .members import ATTEMPT, LONGEST_WAIT, PATIENCE, Members, Request, Stop, with_json
-from .session import TTL, Clock, Session, opened
+from .members import ATTEMPT, LONGEST_WAIT, PATIENCE, Request, Stop, with_json
+from .session import TTL, Session, opened
 
 # Even a timeout of 0 has to leave time for an answer.
 LEAST_PATIENCE = 2.0
@@ -21,9 +22,10 @@ REJECTION_TIME = 1.0
 class Acquire:
     """One acquire. Whatever ends it without a lock takes its place in the queue away."""
 
-    def __init__(self, members: Members, clock: Clock, names: str | Sequence[str], options: LockOptions,
+    def __init__(self, context: Context, names: str | Sequence[str], options: LockOptions,
                  stop: Stop) -> None:
-        self._members, self._clock, self._options, self._stop = members, clock, options, stop
+        self._context, self._members, self._options, self._stop = context, context.members, options, stop
+        self._ttl = TTL if options.ttl is None else options.ttl
         self._names = [names] if isinstance(names, str) else list(names)
         self._end = time.monotonic() + (math.inf if options.timeout is None else options.timeout)
         self._refusal: GavelError | None = None  # The latest.
@@ -63,8 +65,8 @@ class Acquire:
             raise GavelError('session-not-found', f'session {session.id} has ended')
 
     def _open(self, patience: float) -> Session:
-        return opened(self._members, self._clock, TTL if self._options.ttl is None else self._options.ttl,
-                      self._options.lock_delay, True, self._patience(patience), self._stop)
+        return opened(self._context, self._ttl, self._options.lock_delay, True,
+                      self._patience(patience), self._stop)
 
     def _in(self, session: Session) -> Lock | None:
         """None: the session is over, or of no more use."""

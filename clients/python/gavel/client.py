@@ -6,9 +6,10 @@ from typing import Any, Self
 
 from .acquiring import Acquire
 from .config import Config
+from .context import Clock, Context
 from .lock import Lock, LockOptions, OnLost
 from .members import PATIENCE, Members, Stop
-from .session import TTL, Clock, Session, clock_of_sleep, opened
+from .session import TTL, Session, clock_of_sleep, opened
 
 
 class Gavel(Config):
@@ -21,7 +22,7 @@ class Gavel(Config):
                  ca: str | None = None, cert: str | None = None, cert_key: str | None = None,
                  clock: Clock = clock_of_sleep) -> None:
         self._members = Members(endpoints, token_file, ca, cert, cert_key)
-        self._clock = clock
+        self._context = Context(self._members, clock)
 
     def __enter__(self) -> Self:
         return self
@@ -59,7 +60,7 @@ class Gavel(Config):
 
     def session(self, ttl: float = TTL, *, lock_delay: float = 0) -> Session:
         """For keys that go with this process, and for hundreds of locks. Use it in `with`."""
-        return opened(self._members, self._clock, ttl, lock_delay, False, PATIENCE, self._stop or Stop())
+        return opened(self._context, ttl, lock_delay, False, PATIENCE, self._stop or Stop())
 
     def _until(self, stop: Stop) -> Self:
         """The same client, which sends nothing more once that is set."""
@@ -68,7 +69,7 @@ class Gavel(Config):
         return stopping
 
     def _acquire(self, names: str | Sequence[str], options: LockOptions, stop: Stop) -> Lock:
-        return Acquire(self._members, self._clock, names, options, stop).run()
+        return Acquire(self._context, names, options, stop).run()
 
     def _lead(self, name: str, value: object, options: LockOptions, stop: Stop) -> Lock:
         if options.session or options.shared or options.limit:

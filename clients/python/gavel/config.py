@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from typing import Any
 from urllib.parse import quote
 
+from .context import Context
 from .errors import GavelError
 from .lock import Lock
 from .members import ATTEMPT, LONGEST_WAIT, PATIENCE, Members, Request, Stop, with_json
@@ -86,6 +87,7 @@ def _sent(part: Mapping[str, Any]) -> dict[str, Any]:
 class Config:
     """Each write is done once, however often it has to be sent. With `guard` only while that is held."""
 
+    _context: Context
     _members: Members
     _stop: Stop | None = None
 
@@ -156,7 +158,7 @@ class Config:
             guard.check()
             request.headers['Gavel-Lock'] = guard.guard()
         with guard.heeding_refusals() if guard else contextlib.nullcontext():
-            return self._members.call(request.once(), stop=self._stop).json()
+            return self._context.sequencer.write(request, stop=self._stop).json()
 
     def _pages(self, prefix: str, stop: Stop, patience: float = PATIENCE) -> Iterator[Any]:
         first = target = f'/v1/config?prefix={quote(prefix)}&values=base64&limit=500'

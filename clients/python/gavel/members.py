@@ -5,7 +5,6 @@ import http.client
 import ipaddress
 import json
 import os
-import secrets
 import selectors
 import socket
 import ssl
@@ -84,11 +83,7 @@ class Request:
     attempts: int = 0  # That may have reached a member.
     took: float = 0  # The attempt that was answered.
     is_taken_back: bool = False  # If it is cancelled. Through another member that could come first.
-
-    def once(self) -> 'Request':
-        """The cluster knows a repeat of it, and gives the first answer."""
-        self.headers['Idempotency-Key'] = secrets.token_hex(16)
-        return self
+    revision: int = 0  # The Gavel-Revision of the latest response.
 
 
 def with_json(method: str, target: str, document: object) -> Request:
@@ -154,6 +149,7 @@ class Members:
             raise ValueError('there is no endpoint')
         if self._token_file and not all(each.is_private() for each in self.endpoints):
             raise ValueError('a token goes only over TLS, or to this machine')
+        self.revision = 0  # The highest Gavel-Revision received. A race may leave it lower, which is safe.
         self._present = 0
         self._idle: list[list[tuple[http.client.HTTPConnection, float]]] = [[] for _ in self.endpoints]
 
@@ -186,7 +182,11 @@ class Members:
         at = self._present
         headers = {**request.headers, **self._authorization()}
         try:
-            answer = _judged(self._exchange(at, request, headers, limit, stop), self.endpoints[at])
+            answer = self._exchange(at, request, headers, limit, stop)
+            with contextlib.suppress(ValueError):
+                request.revision = int(answer.headers.get('Gavel-Revision', ''))
+                self.revision = max(self.revision, request.revision)
+            answer = _judged(answer, self.endpoints[at])
             if answer.headers['Gavel-Leader'] == 'none':  # If it is cut off, it tells a watch of nothing.
                 self._present = (at + 1) % len(self.endpoints)
             return answer

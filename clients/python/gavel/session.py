@@ -6,11 +6,12 @@ import os
 import socket
 import threading
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from types import TracebackType
 from typing import TYPE_CHECKING, Any, Self
 from urllib.parse import quote
 
+from .context import Clock, Context
 from .errors import Cancelled, GavelError
 from .members import ATTEMPT, Members, Request, Stop, with_json
 
@@ -18,7 +19,6 @@ if TYPE_CHECKING:
     from .lock import Lock
 
 log = logging.getLogger('gavel')
-Clock = Callable[[], float]
 Stamp = tuple[float, float]
 # Parts of the TTL, counted from when the last confirmed keep-alive was sent.
 DUE, JEOPARDY, LOST, EXIT = 1 / 3, 1 / 2, 3 / 4, 9 / 10
@@ -35,28 +35,36 @@ def duration(seconds: float) -> str:
     return f'{round(seconds * 1000)}ms'
 
 
+def session_name() -> str:
+    return f'{socket.gethostname()}:{os.getpid()}'[-200:]
+
+
+def _stamp(clock: Clock) -> Stamp:
+    return time.monotonic(), clock()
+
+
+def _attempt_limit(ttl: float) -> float:
+    return min(ttl / 6, 5)
+
+
 class Session:
     """Kept alive by a thread of its own until close(). A second thread tells its locks of their loss."""
 
-    def __init__(self, members: Members, clock: Clock, ttl: float, lock_delay: float, is_of_one_lock: bool,
-                 patience: float, stop: Stop) -> None:
+    def __init__(self, context: Context, id: str, ttl: float, is_of_one_lock: bool, confirmed: Stamp,
+                 round_trip: float) -> None:
         if ttl < 5:
             log.warning('a TTL of %g s may not outlast the election of a leader', ttl)
-        self.ttl, self._members, self._clock, self._pid = ttl, members, clock, os.getpid()
+        self.id, self.ttl, self._pid = id, ttl, os.getpid()
+        self._members, self._clock = context.members, context.clock
         self.is_of_one_lock = is_of_one_lock
         self.changed = threading.Condition()  # Guards all that follows.
-        self._confirmed = self._now()  # A repeat gets the session of the first attempt.
+        self._confirmed = confirmed
         self.is_over = False  # The cluster has said so.
         self._is_closed = False
         self._claims: dict[str, Lock | Stop] = {}  # A Stop: its acquire is under way.
         self._released: dict[str, int] = {}  # An acquire may still be answered with these tokens.
         self._keeping = Stop()
-        wish = {'name': f'{socket.gethostname()}:{self._pid}'[-200:], 'ttl': duration(ttl),
-                'lock_delay': duration(lock_delay), 'ends_with_locks': is_of_one_lock}
-        request = with_json('POST', '/v1/sessions', wish).once()
-        limit = min(self.attempt_limit(), patience / len(members.endpoints))
-        self.id: str = members.call(request, patience, limit, stop).json()['id']
-        self._round_trip = request.took  # Later that of the last keep-alive.
+        self._round_trip = round_trip  # Of its opening, and then of the last keep-alive.
 
     def start(self) -> None:
         for work in (self._keep_alive, self._watch):
@@ -166,10 +174,10 @@ class Session:
         return True
 
     def _now(self) -> Stamp:
-        return time.monotonic(), self._clock()
+        return _stamp(self._clock)
 
     def attempt_limit(self) -> float:
-        return min(self.ttl / 6, 5)
+        return _attempt_limit(self.ttl)
 
     def _locks(self) -> list['Lock']:
         return [claim for claim in self._claims.values() if not isinstance(claim, Stop)]
@@ -243,9 +251,21 @@ class Session:
                 self.changed.wait(min([1.0, *ahead, *(lock.tend() for lock in self._locks())]))
 
 
-def opened(members: Members, clock: Clock, ttl: float, lock_delay: float, is_of_one_lock: bool,
-           patience: float, stop: Stop) -> Session:
-    session = Session(members, clock, ttl, lock_delay, is_of_one_lock, patience, stop)
+def opened(context: Context, ttl: float, lock_delay: float, is_of_one_lock: bool, patience: float,
+           stop: Stop) -> Session:
+    wish = {'name': session_name(), 'ttl': duration(ttl), 'lock_delay': duration(lock_delay),
+            'ends_with_locks': is_of_one_lock}
+    request = with_json('POST', '/v1/sessions', wish)
+    began = _stamp(context.clock)  # A repeat gets the session of the first attempt.
+    answer = context.sequencer.write(request, patience, _opening_limit(context, ttl, patience), stop)
+    return _started(Session(context, answer.json()['id'], ttl, is_of_one_lock, began, request.took))
+
+
+def _opening_limit(context: Context, ttl: float, patience: float) -> float:
+    return min(_attempt_limit(ttl), patience / len(context.members.endpoints))
+
+
+def _started(session: Session) -> Session:
     try:
         session.start()
     except BaseException:

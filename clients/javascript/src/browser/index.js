@@ -93,7 +93,7 @@ const platform = {
     settings,
     name: () => `page of ${globalThis.location?.host}`,
     // randomUUID() is missing from pages that come without TLS.
-    randomKey: () => crypto.getRandomValues(new Uint32Array(4)).join('-'),
+    randomId: () => [...crypto.getRandomValues(new Uint32Array(4))].map((each) => each.toString(16).padStart(8, '0')).join(''),
     async keepers() {
         await shown;
         return started ??= startWorker().catch(withoutWorker);

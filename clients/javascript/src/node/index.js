@@ -62,7 +62,7 @@ const platform = {
     ...basics,
     settings,
     name: () => `${hostname()}:${process.pid}`,
-    randomKey: () => randomUUID(),
+    randomId: () => randomUUID(),
     keepers: () => started ??= startWorker(),
     exit: isMainThread ? (code) => process.exit(code) : undefined,
 };
