@@ -68,6 +68,11 @@ bool may_see_schema_of(const Call& call, std::string_view key) {
     return rights != nullptr && rights->allows(Realm::config, verb::read | verb::schema, key);
 }
 
+bool may_list_own_sessions(const statemachine::Rights& rights) {
+    return rights.id() != statemachine::anonymous_id ||
+           rights.allows({.kind = statemachine::Need::Kind::sessions});
+}
+
 Response partial_if(bool is_partial, Response response) {
     if (is_partial) response.fields += partial_field;
     return response;

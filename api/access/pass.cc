@@ -105,6 +105,11 @@ Identified identify(const statemachine::AccessBook& book, const Shown& shown) {
     return {std::move(caller), std::move(rights)};
 }
 
+bool are_of_an_outsider(const statemachine::Rights* rights) {
+    return rights == nullptr ||
+           (rights->id() == statemachine::anonymous_id && rights->identity().policies.empty());
+}
+
 void Pass::count_as_socket() {
     who.caller = {.by = statemachine::Caller::By::socket};
     book.reset();  // The connection's next request is identified anew.
@@ -116,10 +121,7 @@ void Pass::count_as(statemachine::Ptr<statemachine::Rights> rights) {
     book.reset();
 }
 
-bool Pass::is_outsider() const {
-    return is_judged && (who.rights == nullptr || (who.rights->id() == statemachine::anonymous_id &&
-                                                   who.rights->identity().policies.empty()));
-}
+bool Pass::is_outsider() const { return is_judged && are_of_an_outsider(who.rights.get()); }
 
 std::optional<Problem> objection(const statemachine::Ptr<statemachine::AccessBook>& book,
                                  statemachine::Revision history_floor, const Pass& pass) {

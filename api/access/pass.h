@@ -39,6 +39,9 @@ struct Identified {
 };
 Identified identify(const statemachine::AccessBook& book, const Shown& shown);
 
+// Whether these are the rights of a caller that has proved nothing and may do nothing.
+bool are_of_an_outsider(const statemachine::Rights* rights);
+
 // Who sends one request, and what that needs.
 struct Pass {
     // The core thread reads these six, so they rest while a query is under way.

@@ -45,6 +45,7 @@ private:
     static constexpr std::chrono::milliseconds glance_interval{250};
     static constexpr std::chrono::milliseconds retry_interval{100};
     static constexpr int failures_max = 50;
+    static constexpr statemachine::Revision outsider_index = 1;  // Consul's clients reject 0.
 
     // The call keeps these until it is answered or gone: a read itself may end on the core thread.
     struct Bound {
@@ -123,11 +124,21 @@ private:
             return {.takes_long = true};
         Indexes indexes = question_.indexes(state);
         if (question_.is_a_list) {
-            const auto rights = rights_in(state, call_->pass)->revision();
-            indexes = {std::max(indexes.told, rights), std::max(indexes.changed, rights)};
+            const auto rights = rights_in(state, call_->pass);
+            if (state.access()->is_on() && are_of_an_outsider(rights.get()))
+                return see_as_outsider(state, way);
+            indexes = {std::max(indexes.told, rights->revision()),
+                       std::max(indexes.changed, rights->revision())};
         }
         if (!way.is_last && indexes.changed <= wish_.index) return {};
         return {.index = indexes.told, .answer = question_.take(state)};
+    }
+
+    // Session IDs derive from revisions, so neither the index nor whether the query blocks may
+    // depend on the revision.
+    Seen see_as_outsider(const statemachine::Machine& state, const Way& way) const {
+        if (!way.is_last && wish_.index == outsider_index) return {};
+        return {.index = outsider_index, .answer = question_.take(state)};
     }
 
     void on_seen(Way way, const Seen& seen, statemachine::Revision applied) {

@@ -26,10 +26,12 @@ Response sessions_answer(const Call& call, const SessionList& sessions) {
 }
 
 // As in Gavel's own API: the caller's own sessions, or all with the right to read all locks.
-Answering take_visible(const statemachine::Machine& state, const Call& call, SessionList sessions) {
+Answering take_visible(const statemachine::Machine& state, const Call& call, SessionList sessions,
+                       bool is_listing) {
     const Identified who = identify(*state.access(), call.pass.shown);
     const bool is_partial =
         !who.rights->allows_all(statemachine::Realm::locks, statemachine::verb::read, {});
+    if (is_listing && is_partial && !may_list_own_sessions(*who.rights)) sessions.clear();
     std::erase_if(sessions, [&](const auto& session) {
         return !session || !session->consul ||
                (is_partial && state.denial_of_keep_alive(who.caller, session->id));
@@ -57,8 +59,8 @@ void answer_sessions(const CallPtr& call, const ReadWish& wish, bool walks_all,
                  return Indexes{state.globals().sessions_changed, state.globals().sessions_changed};
              },
          .take =
-             [call, find](const statemachine::Machine& state) {
-                 return take_visible(state, *call, find(state));
+             [call, find, walks_all](const statemachine::Machine& state) {
+                 return take_visible(state, *call, find(state), walks_all);
              }});
 }
 

@@ -109,9 +109,7 @@ SessionList take_sessions(const Machine& state, const Call& call, SessionId afte
         list.views.push_back(view_for(*rights, state, id, names_shown_in_a_list));
     };
     if (list.is_partial) {
-        if (rights->id() == statemachine::anonymous_id &&
-            !rights->allows({.kind = statemachine::Need::Kind::sessions}))
-            return list;
+        if (!may_list_own_sessions(*rights)) return list;
         std::ranges::for_each(state.sessions_of(rights->id(), after, limit + 1), add);
         return list;
     }

@@ -80,6 +80,55 @@ TEST_F(ConsulApi, WakesAQueryOfSessions) {
     EXPECT_EQ(call->json().size(), 1U);
 }
 
+// Anonymous has opened a session, and has then lost its policies.
+class ConsulApiAfterNarrowing : public ConsulApi {
+protected:
+    ConsulApiAfterNarrowing() {
+        session = put("/v1/session/create")->json().at("ID");
+        node = get("/v1/session/list")->json().at(0).at("Node");
+        put("/v1/kv/leader?acquire=" + session);
+        change_access(statemachine::EnableAccess{});
+        admin = enrol("admin", {.is_operator = true});
+        change_access(statemachine::SetIdentity{{.name = "anonymous"}});
+    }
+
+    std::string session{};
+    std::string node{};
+    Header admin{};
+};
+
+TEST_F(ConsulApiAfterNarrowing, ListsNoSessionToACallerWithoutAToken) {
+    for (const std::string& target :
+         {std::string("/v1/session/list"), "/v1/session/node/" + node}) {
+        EXPECT_EQ(get(target)->json(), nlohmann::json::array()) << target;
+        EXPECT_EQ(get(target, {admin})->json().size(), 1U) << target;
+    }
+}
+
+TEST_F(ConsulApiAfterNarrowing, LetsTheClientThatKnowsTheSessionKeepIt) {
+    EXPECT_EQ(get("/v1/session/info/" + session)->json().size(), 1U);
+    EXPECT_EQ(put("/v1/session/renew/" + session)->status(), 200U);
+}
+
+TEST_F(ConsulApiAfterNarrowing, HidesTheRevisionFromACallerWithoutAToken) {
+    for (const std::string& target :
+         {std::string("/v1/session/list?"), "/v1/session/info/" + session + '?',
+          std::string("/v1/kv/?recurse&"), std::string("/v1/kv/?keys&"),
+          std::string("/v1/catalog/nodes?"), "/v1/health/node/" + node + '?'}) {
+        EXPECT_EQ(get(target)->field("X-Consul-Index"), "1") << target;
+        EXPECT_NE(get(target, {admin})->field("X-Consul-Index"), "1") << target;
+        for (const char* guess : {"index=2", "index=999999"})
+            EXPECT_EQ(get(target + guess)->field("X-Consul-Index"), "1") << target << guess;
+
+        const auto held = wait_for(target);
+        put("/v1/session/create", "", {admin});
+        pass(std::chrono::seconds(9));
+        EXPECT_FALSE(held->answer) << target;
+        pass(std::chrono::seconds(1));
+        EXPECT_EQ(held->field("X-Consul-Index"), "1") << target;
+    }
+}
+
 TEST_F(ConsulApi, CountsNamesAsTheyAreWritten) {
     for (int i = 0; i < 15'000; ++i) gateway.put(std::string(390, '&') + std::to_string(i), "");
 
