@@ -61,9 +61,20 @@ constexpr Method get = Method::get, put = Method::put, post = Method::post, remo
 
 using namespace route_rights;  // NOLINT(google-build-using-namespace)
 
+constexpr Route event_stream(Route route) {
+    route.stream = Route::Stream::always;
+    return route;
+}
+
+constexpr Route long_poll(Route route) {
+    route.stream = Route::Stream::when_it_waits;
+    return route;
+}
+
 // The most frequent first.
 constexpr std::array table{
-    Route{get, "/v1/config/", Capture::rest, "", "key", key_read, {}, false, get_key, reads_key},
+    long_poll(Route{
+        get, "/v1/config/", Capture::rest, "", "key", key_read, {}, false, get_key, reads_key}),
     Route{put,
           "/v1/config/",
           Capture::rest,
@@ -144,11 +155,12 @@ constexpr std::array table{
           roll_back,
           any_caller,
           guarded},
-    Route{get, "/v1/watch", Capture::none, "", "", watches, watches_many, false, watch, any_caller},
-    Route{get, "/v1/events", Capture::none, "", "", streams, watches_many, false, stream_events,
-          any_caller},
-    Route{get, "/v1/pulse", Capture::none, "", "", pulses, watches_many, false, get_pulse,
-          any_caller},
+    event_stream(Route{get, "/v1/watch", Capture::none, "", "", watches, watches_many, false, watch,
+                       any_caller}),
+    event_stream(Route{get, "/v1/events", Capture::none, "", "", streams, watches_many, false,
+                       stream_events, any_caller}),
+    event_stream(Route{get, "/v1/pulse", Capture::none, "", "", pulses, watches_many, false,
+                       get_pulse, any_caller}),
     Route{get,
           "/v1/changes",
           Capture::none,

@@ -13,6 +13,8 @@ namespace gavel::api {
 // One method of one resource.
 struct Route {
     enum class Capture : std::uint8_t { none, segment, rest, prefix };
+    // When a request counts against the `streams` limit of its identity.
+    enum class Stream : std::uint8_t { never, when_it_waits, always };
 
     Method method{};
     std::string_view path{};    // All of it, or up to the captured part.
@@ -26,6 +28,7 @@ struct Route {
     RouteRight right{};
     // The fields of a header that say what a write rests on, as far as this one takes them.
     std::span<const std::string_view> conditions{};
+    Stream stream{};
 
     // As in the OpenAPI document: /v1/locks/{name}
     std::string template_text() const;

@@ -68,9 +68,8 @@ void note_token_use(Call& call) {
 }
 
 bool is_stream_or_poll(const Call& call, const Route& route) {
-    if (call.speaks_consul) return call.asks_to_wait;
-    return route.handle == watch || route.handle == get_pulse ||
-           (route.handle == get_key && call.parameters.find("wait") != nullptr);
+    if (route.stream != Route::Stream::when_it_waits) return route.stream == Route::Stream::always;
+    return call.speaks_consul ? call.asks_to_wait : call.parameters.find("wait") != nullptr;
 }
 
 Problem too_many(const statemachine::Identity& identity, std::uint64_t most, std::string_view of,

@@ -31,7 +31,8 @@ constexpr Route served(Method method, std::string_view path, std::string_view ca
             .capture = called.empty() ? Route::Capture::none : Route::Capture::rest,
             .called = called,
             .handle = handle,
-            .right = right};
+            .right = right,
+            .stream = method == Method::get ? Route::Stream::when_it_waits : Route::Stream::never};
 }
 
 constexpr auto served_routes = [] {

@@ -18,6 +18,39 @@ using nlohmann::json;
 using testing::Contract;
 using testing::Desk;
 
+// It finds the routes by what they do, so it also covers a new one whose row lacks the property.
+TEST(Router, CountsEveryEventStreamAgainstTheLimitOfItsIdentity) {
+    std::set<std::string> found;
+    for (const auto& route : routes()) {
+        if (route.method != Method::get) continue;
+        Desk desk;
+        desk.change_access(statemachine::EnableAccess{});
+        const auto tenant = desk.enrol("tenant", {.is_operator = true}, {.streams = 1});
+        const std::string target = testing::sample_of(route).target;
+
+        const auto first = desk.get(target, {tenant});
+        const bool is_event_stream = desk.watches.taken() > 0;
+        const auto second = desk.get(target, {tenant});
+
+        EXPECT_EQ(second->status() == 429, is_event_stream) << target;
+        if (is_event_stream) found.insert(route.template_text());
+    }
+    EXPECT_EQ(found, (std::set<std::string>{"/v1/events", "/v1/pulse", "/v1/watch"}));
+}
+
+TEST(Router, CountsAReadAgainstTheStreamLimitOnlyWhenItWaits) {
+    Desk desk;
+    desk.change_access(statemachine::EnableAccess{});
+    const auto tenant = desk.enrol("tenant", {.is_operator = true}, {.streams = 1});
+    const auto stream = desk.get("/v1/events?prefix=", {tenant});
+
+    EXPECT_EQ(desk.get("/v1/config/a", {tenant})->status(), 404U);
+    EXPECT_EQ(desk.get("/v1/config/a?wait=1s", {tenant})->code(), "limit-reached");
+    desk.speaks_consul = true;
+    EXPECT_EQ(desk.get("/v1/kv/a", {tenant})->status(), 404U);
+    EXPECT_EQ(desk.get("/v1/kv/a?index=999", {tenant})->status(), 500U);
+}
+
 TEST(Router, KnowsWhatThereIs) {
     Desk desk;
     for (const auto* target :
