@@ -119,7 +119,7 @@ void adopt(Request& request) {
         // A proxy's own scheme is no token.
         if (header.name == "authorization")
             return !token.empty() || !lower(header.value).starts_with("bearer ");
-        return header.name == "idempotency-key";
+        return among(ignored_fields, header.name);
     });
     if (!token.empty()) request.headers.push_back({"authorization", "Bearer " + token});
 }

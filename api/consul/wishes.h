@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <chrono>
 #include <optional>
 #include <string>
@@ -42,6 +43,10 @@ Result<ReadWish, Refusal> read_wish(const Call& call, const Wishes& wishes);
 
 std::optional<Refusal> other_datacenter(const Call& call);
 std::optional<Refusal> too_large(const Call& call, std::string_view consul_option);
+
+// Header fields that mean nothing in Consul's API, so a client may repeat them. Terraform's
+// provider sends two Content-Type fields with each write.
+inline constexpr std::array<std::string_view, 2> ignored_fields{"content-type", "idempotency-key"};
 
 // Puts the token where the gate looks for it, and drops what only Gavel's own API heeds.
 void adopt(Request& request);

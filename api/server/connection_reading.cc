@@ -133,7 +133,10 @@ void StreamConnection::parse() {
     if (parser_ == nullptr) {
         skip_empty_lines();
         if (!has_begun()) return read();
-        parser_ = std::make_unique<RequestParser>(options.header_bytes_max, options.body_bytes_max);
+        std::span<const std::string_view> ignored;
+        if (speaks_consul) ignored = consul::ignored_fields;
+        parser_ = std::make_unique<RequestParser>(options.header_bytes_max, options.body_bytes_max,
+                                                  ignored);
         set_deadline(options.header_time);
     }
     const bool in_header = !parser_->header_complete();

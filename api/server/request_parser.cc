@@ -143,8 +143,11 @@ Problem too_long(ProblemCode code, const char* what, std::size_t most) {
 
 class RequestParser::Impl final : public http::basic_parser<true> {
 public:
-    Impl(std::size_t header_bytes_max, std::size_t body_bytes_max)
-        : header_bytes_max_(header_bytes_max), body_bytes_max_(body_bytes_max) {
+    Impl(std::size_t header_bytes_max, std::size_t body_bytes_max,
+         std::span<const std::string_view> ignored_fields)
+        : header_bytes_max_(header_bytes_max),
+          body_bytes_max_(body_bytes_max),
+          ignored_fields_(ignored_fields) {
         header_limit(std::numeric_limits<std::uint32_t>::max());
         body_limit(body_bytes_max);
     }
@@ -176,6 +179,7 @@ public:
 private:
     const std::size_t header_bytes_max_;
     const std::size_t body_bytes_max_;
+    const std::span<const std::string_view> ignored_fields_;
     std::size_t header_bytes_{};  // That Beast has taken.
     std::uint64_t chunk_left_{};
     bool line_complete_{};
@@ -252,10 +256,13 @@ private:
         }
         if (!is_kept({name.data(), name.size()})) return;
         std::string known = lower({name.data(), name.size()});
+        if (among(ignored_fields_, known)) return;
         if (field == http::field::expect) expects_continue = beast::iequals(value, "100-continue");
         for (auto& each : request.headers) {
             if (each.name != known) continue;
             if (among(single_fields, known)) {
+                problem = {ProblemCode::malformed_request,
+                           "the header field " + known + " is repeated; send it only once"};
                 error = http::error::bad_field;
                 return;
             }
@@ -303,8 +310,9 @@ private:
     void on_response_impl(int, beast::string_view, int, error_code&) override {}
 };
 
-RequestParser::RequestParser(std::size_t header_bytes_max, std::size_t body_bytes_max)
-    : impl_(std::make_unique<Impl>(header_bytes_max, body_bytes_max)) {}
+RequestParser::RequestParser(std::size_t header_bytes_max, std::size_t body_bytes_max,
+                             std::span<const std::string_view> ignored_fields)
+    : impl_(std::make_unique<Impl>(header_bytes_max, body_bytes_max, ignored_fields)) {}
 RequestParser::~RequestParser() = default;
 
 std::size_t RequestParser::feed(std::string_view bytes) { return impl_->feed(bytes); }

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <memory>
+#include <span>
 #include <string_view>
 
 #include "api/http.h"
@@ -15,7 +16,10 @@ class RequestParser {
 public:
     enum class State : std::uint8_t { needs_more, complete, failed };
 
-    RequestParser(std::size_t header_bytes_max, std::size_t body_bytes_max);
+    // `ignored_fields` are in lower case and must outlive the parser. They are dropped, so they may
+    // be repeated.
+    RequestParser(std::size_t header_bytes_max, std::size_t body_bytes_max,
+                  std::span<const std::string_view> ignored_fields = {});
     ~RequestParser();
 
     // Takes bytes from the front of `bytes` and says how many; what is left must be presented

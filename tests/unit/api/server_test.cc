@@ -227,6 +227,24 @@ TEST(Server, AnswersHeadWithoutABody) {
     EXPECT_THAT(client.ask(get("/v1/config/a")), HasSubstr("\r\n\r\nhello"));
 }
 
+TEST(Server, AcceptsARepeatedContentTypeOnlyAtConsulsPort) {
+    FakeGateway gateway;
+    gateway.raise_level();
+    Server server(gateway, {});
+    const auto own_port = server.listen({{"127.0.0.1", 0}});
+    const auto consul_port = server.listen_as_consul({{"127.0.0.1", 0}});
+    ASSERT_TRUE(own_port && consul_port);
+    server.start();
+    const std::string fields =
+        "Content-Type: application/octet-stream\r\nContent-Type: application/json\r\n";
+
+    testing::RawClient terraform(*consul_port);
+    EXPECT_THAT(terraform.ask(put("/v1/kv/a", "stored", fields)), StartsWith("HTTP/1.1 200"));
+    EXPECT_THAT(terraform.ask(get("/v1/kv/a?raw")), HasSubstr("\r\n\r\nstored"));
+    EXPECT_THAT(testing::RawClient(*own_port).ask(put("/v1/config/a", "1", fields)),
+                AllOf(StartsWith("HTTP/1.1 400"), HasSubstr("field content-type")));
+}
+
 TEST(Server, RefusesWhatIsMalformedAndEndsTheConnection) {
     Running running;
     for (const auto* text :
