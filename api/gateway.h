@@ -163,7 +163,8 @@ struct Status {
     std::uint64_t volume_free_bytes{};  // Where its data directory stands.
     std::uint64_t history_floor{};
     std::uint64_t idempotency_keys{};
-    std::uint64_t versions{};  // Old values of keys, and deletions.
+    std::uint64_t idempotency_clients{};  // Client ids of sequenced keys.
+    std::uint64_t versions{};             // Old values of keys, and deletions.
     std::uint64_t version_bytes{};
     std::uint64_t versions_floor{};
     std::uint64_t messages_dropped{};  // To or from peers, for want of room.

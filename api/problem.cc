@@ -84,6 +84,8 @@ constexpr std::array kinds{
     ProblemKind{Code::host_not_allowed, 421, "host-not-allowed", "Host not served here", false},
     ProblemKind{Code::idempotency_key_reused, 422, "idempotency-key-reused",
                 "The Idempotency-Key was used for another request", false},
+    ProblemKind{Code::idempotency_key_expired, 422, "idempotency-key-expired",
+                "The sequenced Idempotency-Key has expired", false},
     ProblemKind{Code::rollback_too_large, 422, "rollback-too-large", "The rollback is too large",
                 false},
     ProblemKind{Code::bad_schema, 422, "bad-schema", "Not a schema that values can be held to",
@@ -333,6 +335,14 @@ Problem limit(statemachine::LimitReached::What what) {
     return problem(Code::limit_reached, "idempotency_keys", "idempotency keys");
 }
 
+Problem expired_key(const statemachine::IdempotencyKeyExpired& expired) {
+    static_assert(fields_of<statemachine::IdempotencyKeyExpired> == 1);
+    return {Code::idempotency_key_expired,
+            "the write was not executed now, but an attempt older than retained_ms may have been; "
+            "continue with a higher sequence number and this response's Gavel-Revision",
+            ",\"retained_ms\":" + std::to_string(expired.retained)};
+}
+
 Problem too_much(statemachine::TooMuch::What what) {
     const statemachine::Limits limits;
     const auto problem = [](std::string detail, std::string_view limit, std::uint64_t most) {
@@ -540,6 +550,7 @@ Problem to_problem(const statemachine::Outcome& outcome) {
                                       "method, target, body, Content-Type, Gavel-Lock or a "
                                       "condition differs from the first use"};
                    },
+                   [](const IdempotencyKeyExpired& no) { return expired_key(no); },
                    [](const EpochMismatch& no) {
                        static_assert(fields_of<EpochMismatch> == 1);
                        return Problem{Code::epoch_mismatch,

@@ -67,6 +67,7 @@ enum class ProblemCode : std::uint8_t {
     expectation_failed,
     host_not_allowed,
     idempotency_key_reused,
+    idempotency_key_expired,
     rollback_too_large,
     bad_schema,
     schema_violation,

@@ -463,7 +463,7 @@ private:
     void answer_keep_alive(const Confirming& confirming, proto::KeepAliveAnswer answer);
     void answer_leases(const LeasesAsked& asked, bool confirmed);
     void run_leader_timers();
-    void age_tokens();
+    void advance_age_clock();
     void tend_members();
     void pin_directories();
     void promote_who_caught_up();

@@ -193,7 +193,7 @@ void Core::run_leader_timers() {
     if (!leader_started_) return;
     tend_members();
     propose_rise();
-    age_tokens();
+    advance_age_clock();
     leases_.on_tick(now_);
     constexpr std::uint64_t stall_ms = 1'000;
     if (now_ - std::exchange(timers_run_at_, now_) > stall_ms) awake_since_ = now_;
@@ -212,18 +212,27 @@ void Core::run_leader_timers() {
     }
 }
 
-// Ends a token when it is due. A quiet cluster gets the command once a minute before, too: a change
-// of leaders loses the time that has passed since the last command.
-void Core::age_tokens() {
-    constexpr statemachine::DurationMs untold_ms_max = 60'000;
+// Only commands move the age clock, so an idle cluster needs an empty one when a token or a large
+// table of idempotency keys is due to expire. It also gets one at intervals before that, because a
+// change of leaders loses the time since the last command.
+void Core::advance_age_clock() {
+    constexpr statemachine::DurationMs token_interval_ms = 60'000;
+    constexpr statemachine::DurationMs key_interval_ms = 5'000;
     constexpr std::uint64_t again_ms = 100;
     const auto& globals = machine_.globals();
-    const auto expiry = machine_.access()->next_expiry;
-    if (!expiry || room_for_own() == 0 || (aged_at_ && now_ - *aged_at_ < again_ms)) return;
+    if (globals.level < statemachine::access_level) return;  // The command does not exist yet.
+    if (room_for_own() == 0 || (aged_at_ && now_ - *aged_at_ < again_ms)) return;
     const auto now = reading();
     const bool is_counting = now->ballot == globals.reading.ballot && globals.reading.at != 0;
-    const statemachine::DurationMs untold = now->at - globals.reading.at;
-    if (is_counting && untold < std::min(*expiry - globals.elapsed, untold_ms_max)) return;
+    const auto is_due = [&](std::optional<statemachine::TimeMs> expiry,
+                            statemachine::DurationMs interval) {
+        return expiry && (!is_counting || now->at - globals.reading.at >=
+                                              std::min(*expiry - globals.elapsed, interval));
+    };
+    if (!is_due(machine_.access()->next_expiry, token_interval_ms) &&
+        !is_due(machine_.next_key_expiry(), key_interval_ms)) {
+        return;
+    }
     aged_at_ = now_;
     propose_own(statemachine::NoteTokenUses{});
 }

@@ -7,7 +7,6 @@
 #include "core/core.h"
 #include "core/roster.h"
 #include "proto/levels.h"
-#include "statemachine/idempotency.h"
 
 namespace gavel::core {
 namespace {
@@ -204,8 +203,8 @@ std::vector<std::string> Core::alarms_of_bounds() const {
         check(prefix, "keys", view.keys, bounds.keys);
         check(prefix, "sessions", machine_.sessions().size(), bounds.sessions);
     }
-    add_alarm_of_use(alarms, "the room for idempotency keys", machine_.idempotency_key_count(),
-                     statemachine::Idempotency::most(limits));
+    const auto keys = machine_.deduplication_use();
+    add_alarm_of_use(alarms, "the room for idempotency keys", keys.used, keys.capacity);
     return alarms;
 }
 
@@ -270,6 +269,7 @@ api::Status Core::status() const {
                        .waiting = wait_count_,
                        .history_floor = globals.history_floor,
                        .idempotency_keys = machine_.idempotency_key_count(),
+                       .idempotency_clients = machine_.deduplication_use().clients,
                        .versions = machine_.version_count(),
                        .version_bytes = machine_.version_bytes(),
                        .versions_floor = globals.versions_floor,

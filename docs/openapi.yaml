@@ -2802,7 +2802,26 @@ components:
     IdempotencyKey:
       name: Idempotency-Key
       in: header
-      description: The first outcome under this key is answered to each repeat for as long as the key is kept (docs/operating.md has the limits). A lock, key or session that it gave and that is gone by then is not said to be there.
+      description: |
+        Makes the write safe to retry: a repeat with the same key gets the first outcome. A lock, key or session
+        that the first attempt gave and that is gone by then is not said to be there.
+
+        A **plain key** is any text. It is kept for at least ten minutes, in a table that all clients share.
+
+        A **sequenced key** has the form `gavel-seq.CLIENT.SEQUENCE.REVISION`. From format level 8 on, the cluster keeps
+        one record for each client instead of one for each write, and never refuses such a key for lack of space.
+        An older cluster treats it as a plain key. Send the same key with every attempt of one write.
+
+        - `CLIENT` is a random id of 16 to 64 letters, digits, `-` or `_`. One id has one write open at a time.
+          Use several ids for concurrent writes.
+        - `SEQUENCE` starts at 1 and is higher for each new write. It acknowledges all lower numbers, which are
+          never executed afterwards.
+        - `REVISION` is the highest `Gavel-Revision` received before the write's first attempt, or 0.
+
+        422 `idempotency-key-expired` means that the cluster cannot tell whether this write was executed, and will not
+        execute it. Use that response's `Gavel-Revision` from then on. If the first attempt was sent less than half of
+        `retained_ms` ago, the write was not executed: send it again with the next `SEQUENCE`. This can happen to
+        the first write of a new client. Otherwise the outcome is unknown.
       schema: {type: string, pattern: '^[!-~]{1,255}$'}
     AtRevision:
       name: revision
@@ -2967,7 +2986,7 @@ components:
         more. Or it could not be got by waiting either: `deadlock`, `mode-mismatch`,
         `limit-mismatch`, `already-waiting`, `already-held`. Or, of a repeat under an Idempotency-Key,
         what the first try was given is over: `stale-token`, with the live `token`.
-        Or the cluster's format level is too old for `leave_after`: `needs-level`.
+        Or the cluster's format level is too old for `leave_after`, `session_name` or `lock_delay`: `needs-level`.
       headers:
         Gavel-Revision: {$ref: '#/components/headers/Revision'}
         Gavel-Leader: {$ref: '#/components/headers/Leader'}
@@ -3088,6 +3107,13 @@ components:
         session:
           description: Needed unless `ttl` is in the query.
           allOf: [{$ref: '#/components/schemas/SessionId'}]
+        session_name:
+          description: The name of the session that `ttl` opens; not with `session`. It needs format level 8, else 409 `needs-level`.
+          type: string
+          maxLength: 256
+        lock_delay:
+          description: 0s to 60s. The lock-delay of the session that `ttl` opens; not with `session`. It needs format level 8, else 409 `needs-level`.
+          allOf: [{$ref: '#/components/schemas/Duration'}]
         mode: {$ref: '#/components/schemas/LockMode'}
         limit: {$ref: '#/components/schemas/LockLimit'}
         metadata: {$ref: '#/components/schemas/Metadata'}
@@ -3111,6 +3137,13 @@ components:
           description: |
             1s to 24h, instead of `session`: makes a session with this time to live. It ends with the release
             of the last of the locks, and at once if they are not got; its time begins with the grant.
+          allOf: [{$ref: '#/components/schemas/Duration'}]
+        session_name:
+          description: The name of the session that `ttl` opens; not with `session`. It needs format level 8, else 409 `needs-level`.
+          type: string
+          maxLength: 256
+        lock_delay:
+          description: 0s to 60s. The lock-delay of the session that `ttl` opens; not with `session`. It needs format level 8, else 409 `needs-level`.
           allOf: [{$ref: '#/components/schemas/Duration'}]
         locks:
           type: array
@@ -4049,7 +4082,8 @@ components:
         founding: {description: 'Only there, and true, while the member waits for the other initial members.', type: boolean}
         sessions: {type: integer}
         waiting: {type: integer}
-        idempotency_keys: {description: That are remembered., type: integer}
+        idempotency_keys: {description: The number of plain idempotency keys that are kept., type: integer}
+        idempotency_clients: {description: The number of client ids of sequenced idempotency keys that are kept., type: integer}
         keys: {type: integer}
         key_bytes: {type: integer}
         watches: {description: Event streams of this member., type: integer}
@@ -4320,6 +4354,7 @@ components:
         oldest_revision: {$ref: '#/components/schemas/Revision'}
         key: {description: 'With `compacted`, the one whose past is not known; with `schema-violation`, the one that was to be written.', type: string}
         limit: {type: string}
+        retained_ms: {description: 'With `idempotency-key-expired`: the write was not executed within so many milliseconds before this refusal.', type: integer}
         most: {description: With `too-much-at-once`., type: integer}
         quota:
           description: With `quota-exceeded`.

@@ -56,7 +56,8 @@ constexpr std::array row_tables{RowTable{Table::sessions, "sessions"},
                                 RowTable{Table::quotas, "quotas"},
                                 RowTable{Table::holders, "holders"},
                                 RowTable{Table::access, "access", statemachine::access_level},
-                                RowTable{Table::delays, "delays", statemachine::consul_level}};
+                                RowTable{Table::delays, "delays", statemachine::consul_level},
+                                RowTable{Table::writes, "writes", statemachine::sequence_level}};
 // A later level's table is made with its first row, or with that of a table behind it: an older
 // program would ignore it and leave it stale.
 constexpr auto first_row_tables = static_cast<std::size_t>(

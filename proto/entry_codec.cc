@@ -47,7 +47,7 @@ void put(const ExpireSession& from, schema::Entry& to) {
 }
 
 void put(const AcquireLock& from, schema::Entry& to) {
-    static_assert(fields_of<AcquireLock> == 8);
+    static_assert(fields_of<AcquireLock> == 10);
     auto& command = *to.mutable_acquire_lock();
     command.set_name(from.name);
     command.set_session(from.session);
@@ -57,10 +57,12 @@ void put(const AcquireLock& from, schema::Entry& to) {
     command.set_limit(from.limit);
     command.set_ttl_ms(from.ttl);
     command.set_leave_after_ms(from.leave_after);
+    command.set_session_name(from.session_name);
+    command.set_lock_delay_ms(from.lock_delay);
 }
 
 void put(const AcquireLocks& from, schema::Entry& to) {
-    static_assert(fields_of<AcquireLocks> == 6);
+    static_assert(fields_of<AcquireLocks> == 8);
     static_assert(fields_of<AcquireLocks::Wanted> == 3);
     auto& command = *to.mutable_acquire_locks();
     command.set_session(from.session);
@@ -74,6 +76,8 @@ void put(const AcquireLocks& from, schema::Entry& to) {
     command.set_wait_ms(from.wait);
     command.set_ttl_ms(from.ttl);
     command.set_leave_after_ms(from.leave_after);
+    command.set_session_name(from.session_name);
+    command.set_lock_delay_ms(from.lock_delay);
 }
 
 void put(const ReleaseLock& from, schema::Entry& to) {
@@ -366,7 +370,7 @@ LockMode take_mode(const M& from, Check& check) {
 }
 
 AcquireLock take(schema::AcquireLock& from, Check& check) {
-    static_assert(fields_of<AcquireLock> == 8);
+    static_assert(fields_of<AcquireLock> == 10);
     return {.name = check.text(from.mutable_name(), name_bytes_max),
             .session = from.session(),
             .details = take_details(from, check),
@@ -374,18 +378,22 @@ AcquireLock take(schema::AcquireLock& from, Check& check) {
             .mode = take_mode(from, check),
             .limit = from.limit(),
             .ttl = check.duration(from.ttl_ms()),
-            .leave_after = check.duration(from.leave_after_ms())};
+            .leave_after = check.duration(from.leave_after_ms()),
+            .session_name = check.text(from.mutable_session_name(), label_bytes_max),
+            .lock_delay = check.duration(from.lock_delay_ms())};
 }
 
 AcquireLocks take(schema::AcquireLocks& from, Check& check) {
-    static_assert(fields_of<AcquireLocks> == 6);
+    static_assert(fields_of<AcquireLocks> == 8);
     static_assert(fields_of<AcquireLocks::Wanted> == 3);
     AcquireLocks command{.session = from.session(),
                          .locks = {},
                          .details = take_details(from, check),
                          .wait = check.duration(from.wait_ms()),
                          .ttl = check.duration(from.ttl_ms()),
-                         .leave_after = check.duration(from.leave_after_ms())};
+                         .leave_after = check.duration(from.leave_after_ms()),
+                         .session_name = check.text(from.mutable_session_name(), label_bytes_max),
+                         .lock_delay = check.duration(from.lock_delay_ms())};
     const auto count = static_cast<std::size_t>(from.locks_size());
     check.that(count >= 1 && count <= locks_per_command_max);
     std::set<std::string> names;

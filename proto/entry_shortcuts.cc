@@ -17,7 +17,7 @@ using namespace statemachine;  // NOLINT(google-build-using-namespace)
 
 static_assert(fields_of<Entry> == 7 && fields_of<RequestId> == 3 &&
               fields_of<IdempotencyKey> == 2 && fields_of<Caller> == 3 && fields_of<Reading> == 2);
-static_assert(fields_of<PutKey> == 9 && fields_of<AcquireLock> == 8 &&
+static_assert(fields_of<PutKey> == 9 && fields_of<AcquireLock> == 10 &&
               fields_of<LockDetails> == 1 && fields_of<ReleaseLock> == 7);
 
 void write_command(auto& to, const PutKey& from) {
@@ -45,6 +45,8 @@ void write_command(auto& to, const AcquireLock& from) {
         fields.number(Schema::kTtlMsFieldNumber, static_cast<std::uint64_t>(from.ttl));
         fields.number(Schema::kLeaveAfterMsFieldNumber,
                       static_cast<std::uint64_t>(from.leave_after));
+        fields.text(Schema::kSessionNameFieldNumber, from.session_name);
+        fields.number(Schema::kLockDelayMsFieldNumber, static_cast<std::uint64_t>(from.lock_delay));
     });
 }
 
@@ -121,6 +123,8 @@ void read_command(FieldsInOrder& fields, AcquireLock& into) {
     }
     into.ttl = read_duration_field(fields, Schema::kTtlMsFieldNumber);
     into.leave_after = read_duration_field(fields, Schema::kLeaveAfterMsFieldNumber);
+    into.session_name = fields.text(Schema::kSessionNameFieldNumber, label_bytes_max);
+    into.lock_delay = read_duration_field(fields, Schema::kLockDelayMsFieldNumber);
 }
 
 void read_command(FieldsInOrder& fields, ReleaseLock& into) {

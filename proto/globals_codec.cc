@@ -51,7 +51,7 @@ Epoch take(schema::Epoch& from, Check& check) {
 }
 
 Globals take(schema::Globals& from, Check& check) {
-    static_assert(fields_of<Globals> == 17);
+    static_assert(fields_of<Globals> == 19);
     static_assert(fields_of<RemovedMember> == 5);
     Globals globals{.applied = from.applied(),
                     .time = from.time(),
@@ -80,13 +80,15 @@ Globals take(schema::Globals& from, Check& check) {
     globals.reading = {from.reading_ballot(), check.time(from.reading_at_ms())};
     globals.keys_changed = from.keys_changed();
     globals.sessions_changed = from.sessions_changed();
+    globals.clients_floor = from.clients_floor();
+    globals.clients_floor_at = check.duration(from.clients_floor_at());
     return globals;
 }
 
 }  // namespace
 
 std::string encode(const Globals& globals) {
-    static_assert(fields_of<Globals> == 17);
+    static_assert(fields_of<Globals> == 19);
     static_assert(fields_of<RemovedMember> == 5);
     Scratch<schema::Globals> message;
     message->set_applied(globals.applied);
@@ -114,6 +116,8 @@ std::string encode(const Globals& globals) {
     message->set_reading_at_ms(globals.reading.at);
     message->set_keys_changed(globals.keys_changed);
     message->set_sessions_changed(globals.sessions_changed);
+    message->set_clients_floor(globals.clients_floor);
+    message->set_clients_floor_at(globals.clients_floor_at);
     return serialized(*message);
 }
 

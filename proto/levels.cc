@@ -42,7 +42,8 @@ struct LevelOfCommand {
     }
     template <OneOf<AcquireLock, AcquireLocks> Acquire>
     FormatLevel operator()(const Acquire& command) const {
-        static_assert(fields_of<AcquireLock> == 8 && fields_of<AcquireLocks> == 6);
+        static_assert(fields_of<AcquireLock> == 10 && fields_of<AcquireLocks> == 8);
+        if (!command.session_name.empty() || command.lock_delay != 0) return sequence_level;
         return command.leave_after != 0 ? courtesy_level : first_level;
     }
     FormatLevel operator()(const ReleaseLock& command) const {

@@ -106,6 +106,11 @@ void put_one(const IdempotencyKeyReused&, schema::Outcome& to) {
     to.mutable_idempotency_key_reused();
 }
 
+void put_one(const IdempotencyKeyExpired& from, schema::Outcome& to) {
+    static_assert(fields_of<IdempotencyKeyExpired> == 1);
+    to.mutable_idempotency_key_expired()->set_retained_ms(from.retained);
+}
+
 void put_one(const RequestTooOld&, schema::Outcome& to) {
     static_assert(fields_of<RequestTooOld> == 0);
     to.mutable_request_too_old();
@@ -373,6 +378,11 @@ IdempotencyKeyReused take_one(schema::IdempotencyKeyReused&, Check&) {
     return {};
 }
 
+IdempotencyKeyExpired take_one(schema::IdempotencyKeyExpired& from, Check& check) {
+    static_assert(fields_of<IdempotencyKeyExpired> == 1);
+    return {.retained = check.duration(from.retained_ms())};
+}
+
 RequestTooOld take_one(schema::RequestTooOld&, Check&) {
     static_assert(fields_of<RequestTooOld> == 0);
     return {};
@@ -527,6 +537,8 @@ Outcome take_outcome(schema::Outcome& from, Check& check) {
             return taken(from.mutable_limit_reached());
         case Case::kIdempotencyKeyReused:
             return taken(from.mutable_idempotency_key_reused());
+        case Case::kIdempotencyKeyExpired:
+            return taken(from.mutable_idempotency_key_expired());
         case Case::kRequestTooOld:
             return taken(from.mutable_request_too_old());
         case Case::kMembersChanged:

@@ -496,6 +496,7 @@ bool is_table(std::uint32_t number) {
         case Table::holders:
         case Table::access:
         case Table::delays:
+        case Table::writes:
             return number <= std::numeric_limits<std::uint8_t>::max();
     }
     return false;

@@ -205,6 +205,20 @@ void put_into(const IdempotencyRecord& from, schema::IdempotencyRecord& to) {
     put_outcome(from.outcome, *to.mutable_outcome());
 }
 
+void put_into(const WriteRecord& from, schema::WriteRecord& to) {
+    static_assert(fields_of<WriteRecord> == 7);
+    static_assert(fields_of<WriteName> == 3);
+    to.set_name_high(from.name.high);
+    to.set_name_low(from.name.low);
+    to.set_owner(from.name.owner);
+    to.set_sequence(from.sequence);
+    to.set_fingerprint(from.fingerprint);
+    to.set_revision(from.revision);
+    to.set_at(from.at);
+    to.set_pool(static_cast<schema::WriteRecord::Pool>(from.pool));
+    put_outcome(from.outcome, *to.mutable_outcome());
+}
+
 void put_into(const Schema& from, schema::Schema& to) {
     static_assert(fields_of<Schema> == 5);
     to.set_prefix(from.prefix);
@@ -443,6 +457,18 @@ IdempotencyRecord take(schema::IdempotencyRecord& from, Check& check) {
             .owner = from.owner()};
 }
 
+WriteRecord take(schema::WriteRecord& from, Check& check) {
+    static_assert(fields_of<WriteRecord> == 7);
+    static_assert(fields_of<WriteName> == 3);
+    return {.name = {.high = from.name_high(), .low = from.name_low(), .owner = from.owner()},
+            .sequence = from.sequence(),
+            .fingerprint = from.fingerprint(),
+            .revision = from.revision(),
+            .at = check.duration(from.at()),
+            .pool = check.alternative<KeyPool::administration>(from.pool()),
+            .outcome = outcome_in(from, check)};
+}
+
 Schema take(schema::Schema& from, Check& check) {
     static_assert(fields_of<Schema> == 5);
     check.that(!from.text().empty());
@@ -506,6 +532,11 @@ std::string encode_present(const Ptr<RequestRecord>& value) {
 }
 std::string encode_present(const Ptr<IdempotencyRecord>& value) {
     Scratch<schema::IdempotencyRecord> message;
+    put_into(*value, *message);
+    return serialized(*message);
+}
+std::string encode_present(const Ptr<WriteRecord>& value) {
+    Scratch<schema::WriteRecord> message;
     put_into(*value, *message);
     return serialized(*message);
 }
@@ -576,6 +607,8 @@ Result<RowValue> decode_row_by_schema(Table table, std::string_view bytes) {
             return row<schema::Quota>(bytes);
         case Table::delays:
             return row<schema::KeyDelay>(bytes);
+        case Table::writes:
+            return row<schema::WriteRecord>(bytes);
         case Table::access:
             return decoded<schema::AccessRow, RowValue>(
                 bytes,

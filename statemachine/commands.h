@@ -55,6 +55,9 @@ struct AcquireLock {
     DurationMs ttl{};  // Of the session that is opened.
     // The wait ends when no request for it was open for so long. 0: the place stays.
     DurationMs leave_after{};
+    // Of the session that is opened; from level 8 on.
+    std::string session_name{};
+    DurationMs lock_delay{};
     bool operator==(const AcquireLock&) const = default;
 };
 
@@ -290,6 +293,8 @@ struct AcquireLocks {
     DurationMs wait{};            // 0: do not queue.
     DurationMs ttl{};             // Of the session that is opened.
     DurationMs leave_after{};     // As in AcquireLock.
+    std::string session_name{};   // As in AcquireLock.
+    DurationMs lock_delay{};      // As in AcquireLock.
     bool operator==(const AcquireLocks&) const = default;
 };
 

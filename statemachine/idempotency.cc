@@ -53,6 +53,21 @@ void Idempotency::expire(Step& step) {
     }
 }
 
+std::size_t Idempotency::young_count(TimeMs now) const {
+    std::size_t young = records_.size();
+    for (const auto& [revision, at] : by_age_) {
+        if (!is_over(*at->second.record, now)) break;
+        --young;
+    }
+    return young;
+}
+
+std::optional<TimeMs> Idempotency::next_early_expiry() const {
+    if (records_.size() <= limits_.idempotency_keys / 2) return std::nullopt;
+    const TimeMs expires_at = by_age_.begin()->second->second.record->expires_at;
+    return expires_at - limits_.idempotency_ms + limits_.idempotency_least_ms;
+}
+
 void Idempotency::forget(Step& step, Records::iterator at) {
     leave(*at->second.record);
     step.rows.erase(idempotency_row(at->first.second, at->first.first), at->second.hash);

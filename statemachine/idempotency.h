@@ -17,7 +17,7 @@ namespace gavel::statemachine {
 
 // The first outcome under each Idempotency-Key, for a day of the age clock, or, of the oldest of
 // many, for less of it (Limits::idempotency_least_ms). A table that is full of younger ones refuses
-// new keys, those of requests that free something last.
+// new keys, those of requests that free something last. It gets new keys only below level 8.
 class Idempotency {
 public:
     explicit Idempotency(const Limits& limits) : limits_(limits) {}
@@ -36,6 +36,10 @@ public:
     // An identity at its allowance gives up its oldest key, if that is old enough.
     Room make_room(Step& step, std::string_view key, const Command& command);
     std::size_t count() const { return records_.size(); }
+    // Without the keys that are only waiting to be removed.
+    std::size_t young_count(TimeMs now) const;
+    // The age clock's time at which the oldest key expires. Nothing while there are few keys.
+    std::optional<TimeMs> next_early_expiry() const;
     // Of requests that free nothing.
     static std::size_t most(const Limits& limits) {
         return limits.idempotency_keys - limits.idempotency_keys / 10;

@@ -40,7 +40,8 @@ struct Limits {
     std::size_t pending_epochs = 16;   // Decided, and not governing yet.
     std::size_t removed_members = 64;  // Whose names are remembered.
     // Their day ends early while there are more than half as many, but never within the first ten
-    // minutes. The last tenth is for requests that free something.
+    // minutes. Below level 8 there are no more, and the last tenth is for requests that free
+    // something.
     std::size_t idempotency_keys = 100'000;
     std::int64_t idempotency_ms = 24LL * 3600 * 1000;
     std::int64_t idempotency_least_ms = 10LL * 60 * 1000;
@@ -51,6 +52,11 @@ struct Limits {
     std::size_t identities = 4'096;
     std::size_t tokens = 16'384;
     std::size_t invitations = 64;
+    // From level 8 on (statemachine/deduplication/): plain idempotency keys, each of their three
+    // reserves, and the records of the clients that send sequenced keys.
+    std::uint64_t idempotency_bytes = 352ULL << 20;
+    std::uint64_t idempotency_reserve_bytes = 32ULL << 20;
+    std::uint64_t client_bytes = 32ULL << 20;
 };
 
 // Bounds of single fields, of lists and of whole commands. Whatever lets something in (the API, the

@@ -18,7 +18,9 @@ Outcome Locks::acquire(Step& step, const AcquireLock& command, std::string_view 
                                .wait = command.wait,
                                .ttl = command.ttl,
                                .leave_after = command.leave_after,
-                               .idempotency_key = idempotency_key});
+                               .idempotency_key = idempotency_key,
+                               .session_name = command.session_name,
+                               .lock_delay = command.lock_delay});
 }
 
 Outcome Locks::acquire(Step& step, const AcquireLocks& command, std::string_view idempotency_key) {
@@ -28,7 +30,9 @@ Outcome Locks::acquire(Step& step, const AcquireLocks& command, std::string_view
                                .wait = command.wait,
                                .ttl = command.ttl,
                                .leave_after = command.leave_after,
-                               .idempotency_key = idempotency_key});
+                               .idempotency_key = idempotency_key,
+                               .session_name = command.session_name,
+                               .lock_delay = command.lock_delay});
 }
 
 Outcome Locks::acquire(Step& step, const Asked& asked) {
@@ -247,8 +251,11 @@ void Locks::change_asker(Step& step, const std::string& lock, SessionId session,
 // The session that asks, or one that is opened for it, now that nothing can refuse it any more.
 SessionId Locks::session_of(Step& step, const Asked& asked) {
     if (asked.session != 0) return asked.session;
-    const Outcome opened =
-        sessions_.open(step, {.ttl = asked.ttl, .metadata = "{}", .ends_with_locks = true});
+    const Outcome opened = sessions_.open(step, {.name = std::string(asked.session_name),
+                                                 .ttl = asked.ttl,
+                                                 .lock_delay = asked.lock_delay,
+                                                 .metadata = "{}",
+                                                 .ends_with_locks = true});
     return std::get<SessionOpened>(opened).session;
 }
 

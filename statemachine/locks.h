@@ -117,6 +117,8 @@ private:
         DurationMs ttl{};
         DurationMs leave_after{};
         std::string_view idempotency_key{};
+        std::string_view session_name{};
+        DurationMs lock_delay{};
     };
     struct Letting {  // Why and how a holder lets go.
         ReleaseReason reason{};

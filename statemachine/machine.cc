@@ -14,8 +14,8 @@
 #include "statemachine/clocks.h"
 #include "statemachine/consul/key_delays.h"
 #include "statemachine/consul/trial.h"
+#include "statemachine/deduplication/deduplication.h"
 #include "statemachine/history.h"
-#include "statemachine/idempotency.h"
 #include "statemachine/keys.h"
 #include "statemachine/level_1.h"
 #include "statemachine/locks.h"
@@ -78,7 +78,7 @@ public:
                   .spares_room = entry.spares_room,
                   .rows = rows_,
                   .member = entry.request.member};
-        idempotency_.expire(step);
+        deduplication_.expire(step);
         versions_.expire(step);
         if (!globals_.removed.empty()) {
             requests_.forget(step, [this](MemberNumber id) { return members_.is_gone(id); });
@@ -87,7 +87,7 @@ public:
         auto certified = is_certified ? registry_.book()->rights_of(entry.caller) : nullptr;
         Answer answer = answer_once(step, entry);
         end_sessions_that_go_with_their_locks(step);
-        for (const SettledWait& wait : step.settled) idempotency_.settle(step, wait);
+        for (const SettledWait& wait : step.settled) deduplication_.settle(step, wait);
         // What keys were goes before anybody is told for long that there is no room.
         if (step.spares_room) versions_.make_room(step);
         versions_.trim(step);
@@ -152,7 +152,7 @@ public:
     Members members_{limits_, globals_};
     Rows rows_;
     Requests requests_{limits_};
-    Idempotency idempotency_{limits_};
+    Deduplication deduplication_{limits_, globals_};
     Quotas quotas_{limits_};
     Sessions sessions_{limits_, quotas_};
     Locks locks_{limits_, sessions_};
@@ -227,17 +227,20 @@ private:
         if (!entry.idempotency) return {execute(step, entry, {}), now, false};
 
         const IdempotencyKey& key = *entry.idempotency;
-        if (const auto seen = idempotency_.find(step, key)) {
+        const admission::Decision decision = deduplication_.admit(step, key, entry.command);
+        if (const auto* seen = std::get_if<admission::Repeat>(&decision)) {
             if (seen->fingerprint != key.fingerprint) return {IdempotencyKeyReused{}, now, false};
             const auto* queued = std::get_if<LockQueued>(&seen->outcome);
             if (queued != nullptr) pass_wait_on(step, entry.command, *queued);
             return {seen->outcome, seen->revision, true};
         }
-        const Idempotency::Room room = idempotency_.make_room(step, key.key, entry.command);
-        if (room.refusal) return {*room.refusal, now, false};
-        if (!room.is_there) return {execute(step, entry, {}), now, false};
+        if (const auto* refuse = std::get_if<admission::Refuse>(&decision)) {
+            return {refuse->outcome, now, false};
+        }
+        const auto* record = std::get_if<admission::Record>(&decision);
+        if (record == nullptr) return {execute(step, entry, {}), now, false};
         Outcome outcome = execute(step, entry, key.key);
-        if (!is_passing(outcome)) idempotency_.record(step, key, outcome);
+        if (!is_passing(outcome)) deduplication_.record(step, key, record->pool, outcome);
         return {std::move(outcome), now, false};
     }
 
@@ -495,8 +498,9 @@ private:
         requests_.load(std::move(value), hash);
     }
     void place(Ptr<IdempotencyRecord> value, std::uint64_t hash) {
-        idempotency_.load(std::move(value), hash);
+        deduplication_.load(std::move(value), hash);
     }
+    void place(const Ptr<WriteRecord>& value, std::uint64_t) { deduplication_.load(*value); }
     void place(Ptr<PastVersion> value, std::uint64_t hash) {
         versions_.load(std::move(value), hash);
     }
@@ -579,7 +583,7 @@ void Machine::check_invariants() const {
     impl_->quotas_.check_invariants(
         [this](std::string_view prefix) { return impl_->keys_.use_of(prefix); });
     impl_->requests_.check_invariants();
-    impl_->idempotency_.check_invariants();
+    impl_->deduplication_.check_invariants();
     impl_->history_.check_invariants();
     impl_->delays_.check_invariants();
     impl_->registry_.check_invariants();
@@ -602,7 +606,7 @@ std::vector<Row> Machine::unsorted_rows() const {
     impl_->keys_.append_rows(rows);
     impl_->history_.append_rows(rows);
     impl_->requests_.append_rows(rows);
-    impl_->idempotency_.append_rows(rows);
+    impl_->deduplication_.append_rows(rows);
     impl_->versions_.append_rows(rows);
     impl_->quotas_.append_rows(rows);
     impl_->schemas_.append_rows(rows);
@@ -742,7 +746,11 @@ KeyChanges Machine::key_changes(std::string_view key, Revision before, std::size
 RollBackPlan Machine::plan(const RollBack& command) const {
     return impl_->timeline_.plan(command, applied(), globals().level);
 }
-std::size_t Machine::idempotency_key_count() const { return impl_->idempotency_.count(); }
+std::size_t Machine::idempotency_key_count() const { return deduplication_use().plain_keys; }
+DeduplicationUse Machine::deduplication_use() const { return impl_->deduplication_.use(); }
+std::optional<TimeMs> Machine::next_key_expiry() const {
+    return impl_->deduplication_.next_early_expiry();
+}
 std::size_t Machine::version_count() const { return impl_->versions_.size(); }
 std::uint64_t Machine::version_bytes() const { return impl_->versions_.bytes(); }
 

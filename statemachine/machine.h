@@ -13,6 +13,7 @@
 
 #include "base/result.h"
 #include "statemachine/commands.h"
+#include "statemachine/deduplication/use.h"
 #include "statemachine/key_view.h"
 #include "statemachine/limits.h"
 #include "statemachine/outcomes.h"
@@ -165,6 +166,9 @@ public:
     // What the command would do if it were the next one.
     RollBackPlan plan(const RollBack& command) const;
     std::size_t idempotency_key_count() const;
+    DeduplicationUse deduplication_use() const;
+    // When a command can next remove idempotency keys from a large table, by the age clock.
+    std::optional<TimeMs> next_key_expiry() const;
     std::size_t version_count() const;
     std::uint64_t version_bytes() const;
     // By prefix.

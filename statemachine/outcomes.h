@@ -219,6 +219,13 @@ struct IdempotencyKeyReused {
     bool operator==(const IdempotencyKeyReused&) const = default;
 };
 
+// The state can no longer tell whether the write with this sequenced key was executed. It is not
+// executed now or later.
+struct IdempotencyKeyExpired {
+    DurationMs retained{};  // The write was not executed within this time before the refusal.
+    bool operator==(const IdempotencyKeyExpired&) const = default;
+};
+
 // The request id is of an older run of its member, or too far behind its newest: not executed.
 struct RequestTooOld {
     bool operator==(const RequestTooOld&) const = default;
@@ -349,7 +356,7 @@ using Outcome =
                  MembersChanged, EpochMismatch, MembersRefused, Deadlock, LockRefused, Transacted,
                  StaleToken, PrefixDeleted, TooMuch, RolledBack, RollBackRefused, QuotaExceeded,
                  StorageFull, RuleNotFound, SchemaChanged, SessionEnding, Denied, AccessChanged,
-                 AccessRefused, PastErased, ConsulTransacted>;
+                 AccessRefused, PastErased, ConsulTransacted, IdempotencyKeyExpired>;
 
 // Every outcome has its place in one of these four lists; is_passing() does not compile otherwise.
 template <class T>
@@ -362,7 +369,7 @@ template <class T>
 concept KeptRefusal =
     OneOf<T, SessionNotFound, LockHeld, NotHolder, KeyNotFound, PreconditionFailed,
           IdempotencyKeyReused, RequestTooOld, EpochMismatch, MembersRefused, Deadlock, LockRefused,
-          StaleToken, RuleNotFound, AccessRefused>;
+          StaleToken, RuleNotFound, AccessRefused, IdempotencyKeyExpired>;
 // There was no room, or it was too much at once: the same command may go well another time.
 template <class T>
 concept LackOfRoom = OneOf<T, LimitReached, TooMuch, RollBackRefused, QuotaExceeded, StorageFull>;

@@ -20,10 +20,12 @@ bool is_left_behind(const Row& row) {
 
 // A repeat of a change of access would be told that it is done.
 bool is_of_access(const Row& row) {
-    const auto* kept = std::get_if<Ptr<IdempotencyRecord>>(&row.value);
+    const Outcome* kept = nullptr;
+    if (const auto* key = std::get_if<Ptr<IdempotencyRecord>>(&row.value)) kept = &(*key)->outcome;
+    if (const auto* write = std::get_if<Ptr<WriteRecord>>(&row.value)) kept = &(*write)->outcome;
     if (kept == nullptr) return row.key.table == Table::access;
-    return std::holds_alternative<AccessChanged>((*kept)->outcome) ||
-           std::holds_alternative<AccessRefused>((*kept)->outcome);
+    return std::holds_alternative<AccessChanged>(*kept) ||
+           std::holds_alternative<AccessRefused>(*kept);
 }
 
 // Everyone of the epochs that were known, each once.

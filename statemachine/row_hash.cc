@@ -193,6 +193,15 @@ struct Fields {
         add_if_set(digest, 6, record.owner);
     }
 
+    void add(const WriteRecord& record) {
+        static_assert(fields_of<WriteRecord> == 7);
+        static_assert(fields_of<WriteName> == 3);
+        digest.number(record.name.high).number(record.name.low).number(record.name.owner);
+        digest.number(record.sequence).number(record.fingerprint).number(record.revision);
+        digest.number(unsigned_of(record.at)).number(ordinal(record.pool));
+        add(record.outcome);
+    }
+
     void add(const std::uint64_t& number) { digest.number(number); }
     void add(const Quota& quota) {
         static_assert(fields_of<Quota> == 2);
@@ -323,6 +332,10 @@ struct Fields {
         digest.number(ordinal(outcome.what));
     }
     void add(const IdempotencyKeyReused&) { static_assert(fields_of<IdempotencyKeyReused> == 0); }
+    void add(const IdempotencyKeyExpired& outcome) {
+        static_assert(fields_of<IdempotencyKeyExpired> == 1);
+        digest.number(unsigned_of(outcome.retained));
+    }
     void add(const RequestTooOld&) { static_assert(fields_of<RequestTooOld> == 0); }
     void add(const MembersChanged& outcome) {
         static_assert(fields_of<MembersChanged> == 3);
@@ -427,7 +440,7 @@ std::uint64_t row_hash(const KeyView& key) {
 }
 
 std::uint64_t state_hash(const Globals& globals) {
-    static_assert(fields_of<Globals> == 17);
+    static_assert(fields_of<Globals> == 19);
     static_assert(fields_of<RemovedMember> == 5);
     static_assert(fields_of<Epoch> == 3);
     static_assert(fields_of<Member> == 6);
@@ -459,6 +472,8 @@ std::uint64_t state_hash(const Globals& globals) {
     add_if_set(digest, 20, unsigned_of(globals.reading.at));
     add_if_set(digest, 21, globals.keys_changed);
     add_if_set(digest, 22, globals.sessions_changed);
+    add_if_set(digest, 23, globals.clients_floor);
+    add_if_set(digest, 24, unsigned_of(globals.clients_floor_at));
     return digest.value();
 }
 

@@ -18,8 +18,8 @@ namespace gavel::statemachine {
 
 namespace {
 
-constexpr auto table_max = static_cast<std::size_t>(Table::delays);
-static_assert(is_last_enumerator<Table::delays>);
+constexpr auto table_max = static_cast<std::size_t>(Table::writes);
+static_assert(is_last_enumerator<Table::writes>);
 
 // The most significant byte first: bytewise order is numeric order.
 template <std::size_t width>
@@ -110,6 +110,14 @@ RowKey idempotency_row(std::string_view key, IdentityId owner) {
     RowKey row{Table::idempotency, big_endian<8>(hash64(key)).append(key.substr(0, 255))};
     if (owner != anonymous_id) row.key += big_endian<8>(owner);
     return row;
+}
+
+// A client's row is overwritten by each of its writes. Plain keys come and go in order of revision.
+RowKey write_row(const WriteRecord& record) {
+    if (record.sequence == 0) return {Table::writes, 'k' + big_endian<8>(record.revision)};
+    const WriteName& name = record.name;
+    return {Table::writes,
+            'c' + big_endian<8>(name.high) + big_endian<8>(name.low) + big_endian<8>(name.owner)};
 }
 
 RowKey quota_row(std::string_view prefix) {

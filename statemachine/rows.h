@@ -21,6 +21,7 @@ RowKey history_row(Revision revision);
 RowKey version_row(std::string_view key, Revision revision);
 RowKey request_row(const RequestId& request, std::uint64_t window);
 RowKey idempotency_row(std::string_view key, IdentityId owner = anonymous_id);
+RowKey write_row(const WriteRecord& record);
 RowKey quota_row(std::string_view prefix);
 RowKey schema_row(std::string_view prefix);
 RowKey switch_row();

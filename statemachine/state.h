@@ -226,6 +226,29 @@ struct IdempotencyRecord {
     IdentityId owner{};  // Each identity has keys of its own.
 };
 
+// Names a plain idempotency key or a client id, by a 128-bit hash of its text.
+struct WriteName {
+    std::uint64_t high{};
+    std::uint64_t low{};
+    IdentityId owner{};  // Each identity has names of its own.
+    auto operator<=>(const WriteName&) const = default;
+};
+
+// The part of the table of plain keys that a record counts against: the shared part, or a reserve.
+enum class KeyPool : std::uint8_t { shared, deletes, locks, administration };
+
+// The outcome of a write with an idempotency key; from level 8 on.
+struct WriteRecord {
+    WriteName name{};
+    std::uint64_t sequence{};  // 0: the key is a plain one.
+    std::uint64_t fingerprint{};
+    Revision revision{};
+    TimeMs at{};  // By the age clock.
+    KeyPool pool{};
+    Outcome outcome{};
+    bool operator==(const WriteRecord&) const = default;
+};
+
 // What values of keys with the prefix have to fit.
 struct Schema {
     std::string prefix{};
@@ -279,6 +302,10 @@ struct Globals {
     // counts as one of both.
     Revision keys_changed{};
     Revision sessions_changed{};
+    // From level 8 on: the revision and age clock time of the latest client record that was
+    // evicted.
+    Revision clients_floor{};
+    TimeMs clients_floor_at{};
     bool operator==(const Globals&) const = default;
 };
 
@@ -295,7 +322,8 @@ enum class Table : std::uint8_t {
     quotas = 10,
     holders = 11,
     access = 12,
-    delays = 13
+    delays = 13,
+    writes = 14
 };
 
 // Names a row. Keys are at most 411 bytes and ordered bytewise:
@@ -310,6 +338,8 @@ enum class Table : std::uint8_t {
 //   schemas, quotas     a slash, for no key may be empty, and the prefix
 //   access              'i' or 'p' and the name of an identity or policy; 's' for the switch;
 //                       't' and 8 bytes, big-endian id of a token
+//   writes              'k' and 8 bytes, big-endian revision of a plain key; 'c' and the 24 bytes,
+//                       big-endian, of a client's WriteName
 struct RowKey {
     Table table{};
     std::string key{};
@@ -317,10 +347,11 @@ struct RowKey {
 };
 
 // monostate: the row is gone.
-using RowValue = std::variant<std::monostate, Ptr<Session>, Ptr<Lock>, Ptr<Waiter>, Ptr<KeyValue>,
-                              Ptr<Change>, Ptr<RequestRecord>, Ptr<IdempotencyRecord>, Ptr<Holder>,
-                              Ptr<PastVersion>, Ptr<Quota>, Ptr<Schema>, Ptr<AccessSwitch>,
-                              Ptr<Policy>, Ptr<Identity>, Ptr<AccessToken>, Ptr<KeyDelay>>;
+using RowValue =
+    std::variant<std::monostate, Ptr<Session>, Ptr<Lock>, Ptr<Waiter>, Ptr<KeyValue>, Ptr<Change>,
+                 Ptr<RequestRecord>, Ptr<IdempotencyRecord>, Ptr<Holder>, Ptr<PastVersion>,
+                 Ptr<Quota>, Ptr<Schema>, Ptr<AccessSwitch>, Ptr<Policy>, Ptr<Identity>,
+                 Ptr<AccessToken>, Ptr<KeyDelay>, Ptr<WriteRecord>>;
 
 struct Row {
     Row() = default;

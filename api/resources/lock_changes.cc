@@ -43,6 +43,34 @@ std::optional<Problem> read_session(const JsonField& field, SessionId& into) {
     return std::nullopt;
 }
 
+// Whether the field describes the session that an acquire opens.
+bool is_session_option(const JsonField& field) {
+    return field.name == "session_name" || field.name == "lock_delay";
+}
+
+template <class Acquire>
+std::optional<Problem> read_session_option(const Call& call, const JsonField& field,
+                                           Acquire& into) {
+    if (field.name == "lock_delay") {
+        const auto delay =
+            duration_field(field, milliseconds(0), call.services.options.lock_delay_max);
+        if (!delay) return delay.error();
+        into.lock_delay = delay->count();
+        return std::nullopt;
+    }
+    if (field.kind != JsonField::Kind::text) return bad_field(field.name, "is not a text");
+    if (const auto invalid = check_label(field.text)) return bad_field(field.name, invalid->why);
+    into.session_name = field.text;
+    return std::nullopt;
+}
+
+std::optional<Problem> forbid_session_options(const std::vector<JsonField>& fields,
+                                              SessionId session) {
+    const auto option = std::ranges::find_if(fields, is_session_option);
+    if (session == 0 || option == fields.end()) return std::nullopt;
+    return bad_field(option->name, "applies only to a session that the acquire opens with a ttl");
+}
+
 // Reads "mode" and "limit"; `handled` tells whether it was one of them.
 std::optional<Problem> read_wish(const JsonField& field, LockWish& into, bool& handled) {
     handled = field.name == "mode" || field.name == "limit";
@@ -97,7 +125,7 @@ Result<milliseconds, Problem> leave_after_of(const Call& call) {
 }
 
 Result<statemachine::AcquireLock, Problem> parse_acquire(const Call& call) {
-    static_assert(fields_of<statemachine::AcquireLock> == 8);
+    static_assert(fields_of<statemachine::AcquireLock> == 10);
     const auto wait = wait_of(call);
     if (!wait) return wait.error();
     const auto ttl = ttl_of(call);
@@ -118,10 +146,15 @@ Result<statemachine::AcquireLock, Problem> parse_acquire(const Call& call) {
         if (handled) continue;
         if (field.name == "session") {
             if (auto problem = read_session(field, command.session)) return *std::move(problem);
-        } else if (auto unfit = read_lock_detail(field, "session mode limit", command.details)) {
+        } else if (is_session_option(field)) {
+            if (auto problem = read_session_option(call, field, command))
+                return *std::move(problem);
+        } else if (auto unfit = read_lock_detail(
+                       field, "session session_name lock_delay mode limit", command.details)) {
             return *std::move(unfit);
         }
     }
+    if (auto problem = forbid_session_options(fields, command.session)) return *std::move(problem);
     if (command.session == 0 && !*ttl) {
         return bad_field("session",
                          "is missing; ?ttl=30s makes one that goes with the lock, "
@@ -182,7 +215,7 @@ Result<std::vector<Wanted>, Problem> parse_locks(const JsonField& field) {
 }
 
 Result<statemachine::AcquireLocks, Problem> parse_acquire_several(const Call& call) {
-    static_assert(fields_of<statemachine::AcquireLocks> == 6);
+    static_assert(fields_of<statemachine::AcquireLocks> == 8);
     static_assert(fields_of<statemachine::AcquireLocks::Wanted> == 3);
     const auto& options = call.services.options;
     statemachine::AcquireLocks command;
@@ -207,11 +240,16 @@ Result<statemachine::AcquireLocks, Problem> parse_acquire_several(const Call& ca
             const auto ttl = duration_field(field, options.ttl_min, options.ttl_max);
             if (!ttl) return ttl.error();
             command.ttl = ttl->count();
-        } else if (auto unfit = read_lock_detail(field, "session ttl locks wait leave_after",
-                                                 command.details)) {
+        } else if (is_session_option(field)) {
+            if (auto problem = read_session_option(call, field, command))
+                return *std::move(problem);
+        } else if (auto unfit = read_lock_detail(
+                       field, "session ttl session_name lock_delay locks wait leave_after",
+                       command.details)) {
             return *std::move(unfit);
         }
     }
+    if (auto problem = forbid_session_options(*fields, command.session)) return *std::move(problem);
     if (command.session == 0 && command.ttl == 0) {
         return bad_field("session",
                          "is missing; \"ttl\":\"30s\" instead makes one that goes with the "

@@ -82,6 +82,7 @@ Response described(const Call& call, const Status& status) {
     if (status.is_founding) json.flag("founding", true);
     json.number("sessions", status.sessions).number("waiting", status.waiting);
     json.number("idempotency_keys", status.idempotency_keys);
+    json.number("idempotency_clients", status.idempotency_clients);
     json.number("keys", status.keys).number("key_bytes", status.key_bytes);
     json.number("watches", call.services.watches.taken());
     json.number("log_bytes", status.log_bytes).number("log_bytes_max", status.log_bytes_max);

@@ -23,6 +23,12 @@ await once(place, 'listening');
 place.unref();
 
 let added = 0;
+
+// They describe a session that the acquire opens.
+function dropSessionOptions(body) {
+    delete body.session_name;
+    delete body.lock_delay;
+}
 let transfers = 0;
 
 const has = (request, name) => request.query.some(([each]) => each === name);
@@ -43,6 +49,7 @@ const rules = {
     acquireLock(request, values) {
         const body = bodyOf(request);
         if (body?.mode === 'exclusive') delete body.limit;
+        if (body?.session) dropSessionOptions(body);
         if (body) setBody(request, body);
         if (body?.session) drop(request, 'ttl');
         else if (!has(request, 'ttl')) set(request, 'ttl', values.fit({$ref: '#/components/schemas/Duration'}, 'ttl'));
@@ -50,6 +57,7 @@ const rules = {
     acquireLocks(request, values) {
         const body = bodyOf(request);
         if (!body.session && !body.ttl) body.ttl = values.fit({$ref: '#/components/schemas/Duration'}, 'ttl');
+        if (body.session) dropSessionOptions(body);
         const names = new Set();
         body.locks = body.locks.filter(({name}) => !names.has(name) && names.add(name));
         for (const each of body.locks) if (each.mode === 'exclusive') delete each.limit;

@@ -220,6 +220,8 @@ void Requests::acquire(const Machine& state) {
     std::string query = "?wait=" + duration(milliseconds(0), options_.wait_max);
     if (prng_.chance(20)) {
         query += "&ttl=" + duration(options_.ttl_min, options_.ttl_max);
+        if (state.globals().level >= statemachine::sequence_level)
+            fields.push_back(field("session_name", text_of(text(statemachine::label_bytes_max))));
     } else {
         fields.push_back(field("session", text_of(session(state))));
     }

@@ -86,7 +86,7 @@ TEST(WholeWay, IsOpenToEverythingThatTheApiLetsThrough) {
     }
     if (seeds < 6) return;  // Too few to meet everything.
     EXPECT_EQ(met.commands.size(), std::variant_size_v<statemachine::Command>);
-    EXPECT_EQ(met.tables.size(), static_cast<std::size_t>(statemachine::Table::delays));
+    EXPECT_EQ(met.tables.size(), static_cast<std::size_t>(statemachine::Table::writes));
     EXPECT_GT(met.refused, 100);
 }
 

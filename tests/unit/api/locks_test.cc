@@ -34,6 +34,35 @@ TEST_F(LockResource, IsAcquiredOnce) {
     EXPECT_EQ(again->json()["token"], 3);
 }
 
+TEST_F(LockResource, OpensASessionWithANameAndALockDelay) {
+    desk.gateway.raise_level();
+    const std::string options = R"("session_name":"host:7","lock_delay":"3s")";
+    for (const auto& call :
+         {desk.put("/v1/locks/a?ttl=30s", '{' + options + '}'),
+          desk.post("/v1/locks", R"({"ttl":"30s","locks":[{"name":"b"}],)" + options + '}')}) {
+        const auto session =
+            desk.get("/v1/sessions/" + call->json()["session"].get<std::string>())->json();
+        EXPECT_EQ(session["name"], "host:7");
+        EXPECT_EQ(session["lock_delay"], "3s");
+    }
+    EXPECT_EQ(desk.put("/v1/locks/c", R"({"session":"s1","session_name":""})")->code(),
+              "malformed-body");
+    EXPECT_EQ(desk.put("/v1/locks/c?ttl=30s", R"({"session_name":7})")->code(), "malformed-body");
+}
+
+TEST_F(LockResource, RefusesASequencedKeyThatWasAcknowledged) {
+    desk.gateway.raise_level();
+    const auto put = [this](const std::string& sequence) {
+        return desk.put("/v1/locks/a", s1,
+                        {{"idempotency-key", "gavel-seq.0123456789abcdef." + sequence + ".0"}});
+    };
+    ASSERT_EQ(put("2")->status(), 201U);
+
+    const auto late = put("1");
+    EXPECT_EQ(late->code(), "idempotency-key-expired");
+    EXPECT_EQ(late->json()["retained_ms"], 0);
+}
+
 TEST_F(LockResource, TellsWhoHoldsIt) {
     desk.put("/v1/locks/a", s1);
 

@@ -75,6 +75,7 @@ TEST(Problem, IsMadeOfEachOutcomeThatIsARefusal) {
         {KeyNotFound{}, "key-not-found"},
         {PreconditionFailed{17}, "precondition-failed"},
         {IdempotencyKeyReused{}, "idempotency-key-reused"},
+        {IdempotencyKeyExpired{}, "idempotency-key-expired"},
         {RequestTooOld{}, "request-too-old"},
         {EpochMismatch{3}, "epoch-mismatch"},
         {MembersRefused{MembersRefused::Reason::no_such_member, 9}, "member-not-found"},

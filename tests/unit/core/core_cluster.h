@@ -27,7 +27,9 @@ using paxos::Tick;
 class CoreCluster {
 public:
     explicit CoreCluster(std::uint16_t size, paxos::LearnerMode learner_mode = {},
-                         const Core::Limits& limits = {}, const std::set<std::uint16_t>& old = {}) {
+                         const Core::Limits& limits = {}, const std::set<std::uint16_t>& old = {},
+                         const statemachine::Limits& state_limits = {},
+                         statemachine::FormatLevel newest = statemachine::newest_level) {
         for (std::uint16_t id = 1; id <= size; ++id) {
             members_.push_back({.id = id, .name = "n" + std::to_string(id)});
         }
@@ -36,10 +38,11 @@ public:
                                 .boot = 1,
                                 .seed = id,
                                 .protocol = {.learner_mode = learner_mode},
-                                .newest_level = old.contains(id) ? 1 : statemachine::newest_level,
+                                .newest_level = old.contains(id) ? 1 : newest,
                                 .limits = limits};
-            cores_[{id}] = std::make_unique<Core>(config, statemachine::Machine({}, 8, members_),
-                                                  paxos::Durable{}, now_, wall_);
+            cores_[{id}] =
+                std::make_unique<Core>(config, statemachine::Machine(state_limits, 8, members_),
+                                       paxos::Durable{}, now_, wall_);
         }
     }
 

@@ -127,7 +127,7 @@ TEST(Alarms, OfQuotasAreRaisedInTwoSteps) {
 }
 
 TEST(Alarms, OfIdempotencyKeysComeBeforeTheyAreRefused) {
-    CoreCluster cluster(1);
+    CoreCluster cluster(1, {}, {}, {}, {}, statemachine::files_level);
     const auto leader = cluster.leader();
     const auto alarms = [&] { return cluster.core(leader).status().alarms; };
     auto put_keyed = [&, number = 0](int count) mutable {

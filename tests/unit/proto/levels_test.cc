@@ -55,6 +55,17 @@ TEST(CodecAtLevelThree, NeitherWritesNorReadsWhatLevelFourBrought) {
     EXPECT_EQ(level_of(PeerMessage(Condition{})), 4U);
 }
 
+TEST(CodecAtLevelSeven, NeitherWritesNorReadsTheSessionOptionsOfAnAcquire) {
+    for (const Entry& entry :
+         {Entry{.command = AcquireLock{.session_name = "s"}},
+          Entry{.command = AcquireLocks{.locks = {{.name = "a"}}, .lock_delay = 1}}}) {
+        EXPECT_FALSE(encode_at(7, entry));
+        const std::string bytes = encode_at(8, entry).value();
+        EXPECT_FALSE(decode_entry(bytes, 7));
+        EXPECT_EQ(decode_entry(bytes, 8).value(), entry);
+    }
+}
+
 TEST(CodecAtLevelFour, NeitherWritesNorReadsWhatLevelFiveBrought) {
     for (const Entry& entry :
          {Entry{.command = AcquireLock{.leave_after = 1}},

@@ -177,6 +177,8 @@ std::vector<Command> command_samples() {
         ChangeMembers{1, {RemoveMember{2}}, "me", "because"},
         RollBack{.target = "k", .if_as_at = 0},
         AcquireLock{.name = "l", .session = 3, .wait = 9, .leave_after = 5},
+        AcquireLock{.name = "l", .ttl = 9, .session_name = "host:1", .lock_delay = 5},
+        AcquireLocks{.locks = {{.name = "l"}}, .ttl = 9, .session_name = "host:1", .lock_delay = 5},
         AcquireLocks{.session = 3, .locks = {{.name = "l"}}, .wait = 9, .leave_after = 5},
         LeaveQueue{.name = "l", .session = 3, .attempt = 4, .member = 2},
         ReleaseLock{.name = "l", .force = true, .reason = "why", .asks_first = true},
@@ -315,6 +317,7 @@ std::vector<Outcome> outcome_samples() {
         KeyNotFound{},
         PreconditionFailed{.present = 13},
         IdempotencyKeyReused{},
+        IdempotencyKeyExpired{7},
         RequestTooOld{},
         MembersChanged{.epoch = 2, .first_slot = 90, .added = {4, 5}},
         MembersChanged{},
@@ -469,6 +472,9 @@ std::vector<std::pair<Table, RowValue>> row_samples() {
                                                  .delayed_since = 1'700'000'000'000,
                                                  .delay_ends = 1'700'000'000'500}));
     }
+    rows.emplace_back(Table::writes,
+                      std::make_shared<const WriteRecord>(WriteRecord{
+                          {1, 2, 3}, 4, 5, 6, 7, KeyPool::administration, KeyPut{8, true}}));
     for (const auto& outcome : outcome_samples()) {
         rows.emplace_back(Table::requests,
                           std::make_shared<const RequestRecord>(RequestRecord{
@@ -518,7 +524,9 @@ Globals globals_sample() {
         .reading = {12, 13},
         .claimable_from = 3,
         .keys_changed = 14,
-        .sessions_changed = 15};
+        .sessions_changed = 15,
+        .clients_floor = 16,
+        .clients_floor_at = 17};
 }
 
 Entry random_entry(Prng& prng) {

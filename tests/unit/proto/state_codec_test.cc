@@ -80,6 +80,8 @@ TEST(RowCodec, GivesBackEveryField) {
             EXPECT_TRUE(equal(*key, *decoded));
         } else if (const auto* delay = std::get_if<Ptr<KeyDelay>>(&value)) {
             EXPECT_TRUE(equal(*delay, *decoded));
+        } else if (const auto* write = std::get_if<Ptr<WriteRecord>>(&value)) {
+            EXPECT_TRUE(equal(*write, *decoded));
         } else if (const auto* change = std::get_if<Ptr<Change>>(&value)) {
             const Change& after = *std::get<Ptr<Change>>(*decoded);
             ASSERT_EQ(after.events.size(), (*change)->events.size());
@@ -137,12 +139,12 @@ TEST(RowCodec, GivesBackEveryField) {
             EXPECT_EQ(after.outcome, before.outcome);
         }
     }
-    EXPECT_EQ(compared, 23U);
+    EXPECT_EQ(compared, 24U);
 }
 
 TEST(RowCodec, RefusesAnUnknownTableAndARecordWithoutItsOutcome) {
     EXPECT_TRUE(decode_row(static_cast<Table>(0), "").has_error());
-    EXPECT_TRUE(decode_row(static_cast<Table>(14), "").has_error());
+    EXPECT_TRUE(decode_row(static_cast<Table>(15), "").has_error());
     EXPECT_TRUE(decode_row(Table::requests, "\x08\x01").has_error());
     EXPECT_TRUE(decode_row(Table::requests, std::string("\x08\x01\x2A\0", 4)).has_error());
     EXPECT_TRUE(decode_row(Table::idempotency, "").has_error());

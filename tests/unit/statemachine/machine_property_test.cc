@@ -182,7 +182,8 @@ TEST_P(RandomCommands, HaveNoEffectWhenRepeated) {
         ASSERT_TRUE(again.events.empty());
         // Only what has expired may go meanwhile.
         for (const Row& row : again.changed) {
-            ASSERT_TRUE(row.key.table == Table::idempotency || row.key.table == Table::versions);
+            ASSERT_TRUE(row.key.table == Table::idempotency || row.key.table == Table::writes ||
+                        row.key.table == Table::versions);
             ASSERT_TRUE(std::holds_alternative<std::monostate>(row.value));
         }
         if (again.changed.empty()) {

@@ -267,6 +267,17 @@ TEST(RowHash, DependsOnEachFieldOfAnIdempotencyRecord) {
              [](Record& r) { r.outcome = SessionEnded{}; }});
 }
 
+TEST(RowHash, DependsOnEachFieldOfAWriteRecord) {
+    using Record = WriteRecord;
+    expect_told_apart<Record>(
+        {}, {[](Record& r) { r.name.high = 1; }, [](Record& r) { r.name.low = 1; },
+             [](Record& r) { r.name.owner = 1; }, [](Record& r) { r.sequence = 1; },
+             [](Record& r) { r.fingerprint = 1; }, [](Record& r) { r.revision = 1; },
+             [](Record& r) { r.at = 1; }, [](Record& r) { r.pool = KeyPool::locks; },
+             [](Record& r) { r.outcome = IdempotencyKeyExpired{0}; },
+             [](Record& r) { r.outcome = IdempotencyKeyExpired{1}; }});
+}
+
 TEST(RowHash, DependsOnEachFieldOfASchema) {
     expect_told_apart<Schema>({},
                               {[](Schema& s) { s.prefix = "x"; }, [](Schema& s) { s.text = "x"; },
@@ -286,6 +297,8 @@ TEST(StateHash, DependsOnEverythingThatBelongsToNoRow) {
     const Globals base{.epochs = {{.members = {{.id = 1}}}}, .removed = {{.id = 1}}};
     const std::vector<std::function<void(Globals&)>> variations = {
         [](Globals& g) { g.applied = 1; },
+        [](Globals& g) { g.clients_floor = 1; },
+        [](Globals& g) { g.clients_floor_at = 1; },
         [](Globals& g) { g.time = 1; },
         [](Globals& g) { g.leader_start = 1; },
         [](Globals& g) { g.founded_at = 1; },

@@ -1,0 +1,33 @@
+#pragma once
+
+#include <cstdint>
+#include <variant>
+
+#include "statemachine/state.h"
+
+// What to do with a command that carries an idempotency key.
+namespace gavel::statemachine::admission {
+
+// Execute it, and record its outcome.
+struct Record {
+    KeyPool pool{};
+};
+
+// Execute it without a record. There is no space for one, and a second execution is harmless.
+struct SkipRecord {};
+
+// Do not execute it: its key has been used. These fields describe the first execution.
+struct Repeat {
+    std::uint64_t fingerprint{};
+    Revision revision{};
+    Outcome outcome{};
+};
+
+// Do not execute it, and respond with this outcome.
+struct Refuse {
+    Outcome outcome{};
+};
+
+using Decision = std::variant<Record, SkipRecord, Repeat, Refuse>;
+
+}  // namespace gavel::statemachine::admission

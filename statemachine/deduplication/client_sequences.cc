@@ -1,0 +1,54 @@
+#include "statemachine/deduplication/client_sequences.h"
+
+#include "base/invariant.h"
+
+namespace gavel::statemachine {
+
+admission::Decision ClientSequences::admit(const Step& step, const SequencedKey& key,
+                                           std::uint64_t fingerprint) const {
+    const auto latest = records_.find(write_name(step.owner(), key.client));
+    if (latest && key.sequence == latest->sequence) {
+        return admission::Repeat{latest->fingerprint, latest->revision, latest->outcome};
+    }
+    if (step.owner() != anonymous_id) {
+        // The client may have sent its first attempt before it had a token.
+        const auto earlier = records_.find(write_name(anonymous_id, key.client));
+        if (earlier && key.sequence == earlier->sequence && fingerprint == earlier->fingerprint) {
+            return admission::Repeat{earlier->fingerprint, earlier->revision, earlier->outcome};
+        }
+    }
+    if (latest && key.sequence < latest->sequence) {
+        return admission::Refuse{IdempotencyKeyExpired{}};
+    }
+    // The floor would not protect a write that executes below the revision in its key.
+    if (key.revision >= step.revision) return admission::Refuse{IdempotencyKeyExpired{}};
+    if (!latest && key.revision < globals_.clients_floor) {
+        return admission::Refuse{IdempotencyKeyExpired{step.age_clock - globals_.clients_floor_at}};
+    }
+    return admission::Record{};
+}
+
+void ClientSequences::record(Step& step, const SequencedKey& key, std::uint64_t fingerprint,
+                             const Outcome& outcome) {
+    records_.put(step, {.name = write_name(step.owner(), key.client),
+                        .sequence = key.sequence,
+                        .fingerprint = fingerprint,
+                        .revision = step.revision,
+                        .at = step.age_clock,
+                        .outcome = outcome});
+    while (records_.bytes(KeyPool::shared) > limits_.client_bytes) {
+        const auto oldest = records_.oldest().value_or(WriteRecords::Summary{});
+        globals_.clients_floor = oldest.revision;
+        globals_.clients_floor_at = oldest.at;
+        records_.erase(step, oldest.revision);
+    }
+}
+
+void ClientSequences::check_invariants() const {
+    records_.check_invariants();
+    const auto oldest = records_.oldest();
+    invariant(!oldest || oldest->revision > globals_.clients_floor,
+              "the records of clients are above their floor");
+}
+
+}  // namespace gavel::statemachine

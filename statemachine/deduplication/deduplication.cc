@@ -1,0 +1,79 @@
+#include "statemachine/deduplication/deduplication.h"
+
+#include "statemachine/clocks.h"
+
+namespace gavel::statemachine {
+
+void Deduplication::expire(Step& step) {
+    legacy_.expire(step);
+    plain_.expire(step);
+}
+
+admission::Decision Deduplication::admit(Step& step, const IdempotencyKey& key,
+                                         const Command& command) {
+    if (const auto first = legacy_.find(step, key)) {
+        return admission::Repeat{first->fingerprint, first->revision, first->outcome};
+    }
+    if (step.level < sequence_level) {
+        const Idempotency::Room room = legacy_.make_room(step, key.key, command);
+        if (room.refusal) return admission::Refuse{*room.refusal};
+        if (!room.is_there) return admission::SkipRecord{};
+        return admission::Record{};
+    }
+    if (const auto sequenced = parse_sequenced_key(key.key)) {
+        return clients_.admit(step, *sequenced, key.fingerprint);
+    }
+    return plain_.admit(step, key, command);
+}
+
+void Deduplication::record(Step& step, const IdempotencyKey& key, KeyPool pool,
+                           const Outcome& outcome) {
+    if (step.level < sequence_level) {
+        legacy_.record(step, key, outcome);
+    } else if (const auto sequenced = parse_sequenced_key(key.key)) {
+        clients_.record(step, *sequenced, key.fingerprint, outcome);
+    } else {
+        plain_.record(step, key, pool, outcome);
+    }
+}
+
+void Deduplication::settle(Step& step, const SettledWait& wait) {
+    legacy_.settle(step, wait);
+    plain_.settle(step, wait);
+    clients_.settle(step, wait);
+}
+
+DeduplicationUse Deduplication::use() const {
+    const bool counts_bytes = globals_.level >= sequence_level;
+    return {.plain_keys = legacy_.count() + plain_.size(),
+            .clients = clients_.size(),
+            .used = counts_bytes ? plain_.shared_bytes() : legacy_.young_count(age_clock(globals_)),
+            .capacity = counts_bytes ? limits_.idempotency_bytes : Idempotency::most(limits_)};
+}
+
+std::optional<TimeMs> Deduplication::next_early_expiry() const {
+    return globals_.level >= sequence_level ? plain_.next_early_expiry()
+                                            : legacy_.next_early_expiry();
+}
+
+void Deduplication::load(const WriteRecord& record) {
+    if (record.sequence != 0) {
+        clients_.load(record);
+    } else {
+        plain_.load(record);
+    }
+}
+
+void Deduplication::append_rows(std::vector<Row>& rows) const {
+    legacy_.append_rows(rows);
+    plain_.append_rows(rows);
+    clients_.append_rows(rows);
+}
+
+void Deduplication::check_invariants() const {
+    legacy_.check_invariants();
+    plain_.check_invariants();
+    clients_.check_invariants();
+}
+
+}  // namespace gavel::statemachine

@@ -1,0 +1,54 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "statemachine/deduplication/admission.h"
+#include "statemachine/deduplication/client_sequences.h"
+#include "statemachine/deduplication/plain_keys.h"
+#include "statemachine/deduplication/use.h"
+#include "statemachine/idempotency.h"
+
+namespace gavel::statemachine {
+
+// Ensures that a command with an idempotency key executes at most once, by routing the key to its
+// table. From level 8 on, that is ClientSequences or PlainKeys. Idempotency holds all keys of the
+// levels below. It is searched first until it is empty, so a retry across the upgrade is safe.
+class Deduplication {
+public:
+    Deduplication(const Limits& limits, Globals& globals)
+        : limits_(limits),
+          globals_(globals),
+          legacy_(limits),
+          plain_(limits),
+          clients_(limits, globals) {}
+
+    // Called once for each command, before anything else.
+    void expire(Step& step);
+    admission::Decision admit(Step& step, const IdempotencyKey& key, const Command& command);
+    // Called after a command that admit() answered with Record.
+    void record(Step& step, const IdempotencyKey& key, KeyPool pool, const Outcome& outcome);
+    // Replaces the recorded outcome of a queued acquire by the result of its wait.
+    void settle(Step& step, const SettledWait& wait);
+
+    DeduplicationUse use() const;
+    std::optional<TimeMs> next_early_expiry() const;
+
+    void load(Ptr<IdempotencyRecord> record, std::uint64_t hash) {
+        legacy_.load(std::move(record), hash);
+    }
+    void load(const WriteRecord& record);
+    void append_rows(std::vector<Row>& rows) const;
+    void check_invariants() const;
+
+private:
+    const Limits& limits_;
+    const Globals& globals_;
+    Idempotency legacy_;
+    PlainKeys plain_;
+    ClientSequences clients_;
+};
+
+}  // namespace gavel::statemachine

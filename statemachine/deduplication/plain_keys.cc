@@ -1,0 +1,158 @@
+#include "statemachine/deduplication/plain_keys.h"
+
+#include <variant>
+
+#include "base/complete.h"
+#include "base/invariant.h"
+
+namespace gavel::statemachine {
+namespace {
+
+// The leader's own commands remove more, so that an idle cluster empties a full table in minutes.
+constexpr std::size_t keys_expired_by_a_client = 8;
+constexpr std::size_t keys_expired_by_the_leader = 1'024;
+
+// The reserve that a command may use. KeyPool::shared: it has none.
+struct ReserveOf {
+    template <OneOf<DeleteKey, DeletePrefix, ErasePast> Delete>
+    KeyPool operator()(const Delete& /*command*/) const {
+        return KeyPool::deletes;
+    }
+    KeyPool operator()(const SetQuota& command) const {
+        return command.bounds.any() ? KeyPool::shared : KeyPool::deletes;
+    }
+    KeyPool operator()(const SetSchema& command) const {
+        return command.text.empty() ? KeyPool::deletes : KeyPool::shared;
+    }
+    template <OneOf<OpenSession, EndSession, AcquireLock, AcquireLocks, LeaveQueue> OfLocks>
+    KeyPool operator()(const OfLocks& /*command*/) const {
+        return KeyPool::locks;
+    }
+    KeyPool operator()(const ReleaseLock& command) const {
+        return command.force ? KeyPool::administration : KeyPool::locks;
+    }
+    template <OneOf<ChangeMembers, ChangeAccess> OfOperators>
+    KeyPool operator()(const OfOperators& /*command*/) const {
+        return KeyPool::administration;
+    }
+    template <
+        OneOf<PutKey, Transact, RollBack, ConsulTransact, LeaderStart, ExpireSession,
+              ExpireSessions, EndLockDelay, EndKeyDelays, PinMembers, RaiseLevel, NoteTokenUses>
+            Other>
+    KeyPool operator()(const Other& /*command*/) const {
+        return KeyPool::shared;
+    }
+};
+
+// A second execution of these commands changes nothing more.
+bool is_idempotent(const Command& command) {
+    if (const auto* access = std::get_if<ChangeAccess>(&command)) {
+        return !std::holds_alternative<AddToken>(access->change);
+    }
+    const auto* release = std::get_if<ReleaseLock>(&command);
+    return std::holds_alternative<EndSession>(command) || (release != nullptr && !release->force);
+}
+
+}  // namespace
+
+void PlainKeys::expire(Step& step) {
+    const auto most = step.member == 0 ? keys_expired_by_the_leader : keys_expired_by_a_client;
+    for (std::size_t removed = 0; removed < most; ++removed) {
+        const auto oldest = records_.oldest();
+        const DurationMs kept = has_many() ? limits_.idempotency_least_ms : limits_.idempotency_ms;
+        if (!oldest || step.age_clock - oldest->at < kept) return;
+        erase(step, oldest->name.owner, oldest->revision);
+    }
+}
+
+std::optional<TimeMs> PlainKeys::next_early_expiry() const {
+    const auto oldest = records_.oldest();
+    if (!oldest || !has_many()) return std::nullopt;
+    return oldest->at + limits_.idempotency_least_ms;
+}
+
+admission::Decision PlainKeys::admit(Step& step, const IdempotencyKey& key,
+                                     const Command& command) {
+    if (const auto first = find_first_use(step, key)) {
+        return admission::Repeat{first->fingerprint, first->revision, first->outcome};
+    }
+    if (!fits_allowance(step, command)) {
+        if (is_idempotent(command)) return admission::SkipRecord{};
+        return admission::Refuse{LimitReached{LimitReached::What::own_idempotency_keys}};
+    }
+    // While a member is short of disk space or memory, overwrites must not fill it with keys.
+    const bool lacks_storage = step.spares_room && records_.size() >= limits_.idempotency_keys;
+    if (!lacks_storage && shared_bytes() < limits_.idempotency_bytes) return admission::Record{};
+
+    const KeyPool reserve = std::visit(ReserveOf{}, command);
+    if (reserve != KeyPool::shared && records_.bytes(reserve) < limits_.idempotency_reserve_bytes) {
+        return admission::Record{reserve};
+    }
+    // At worst a repeat opens a second session. No client keeps that alive, so it expires.
+    if (reserve == KeyPool::locks || is_idempotent(command)) return admission::SkipRecord{};
+    if (lacks_storage) return admission::Refuse{StorageFull{}};
+    return admission::Refuse{LimitReached{LimitReached::What::idempotency_keys}};
+}
+
+// Also removes the key if it has expired, so that it can be recorded again.
+std::optional<WriteRecord> PlainKeys::find_first_use(Step& step, const IdempotencyKey& key) {
+    const auto is_live = [&](const WriteRecord& record) {
+        return step.age_clock - record.at < limits_.idempotency_ms;
+    };
+    if (auto own = records_.find(write_name(step.owner(), key.key))) {
+        if (is_live(*own)) return own;
+        erase(step, step.owner(), own->revision);
+    }
+    if (step.owner() == anonymous_id) return std::nullopt;
+    // The client may have sent its first attempt before it had a token.
+    auto earlier = records_.find(write_name(anonymous_id, key.key));
+    if (earlier && is_live(*earlier) && earlier->fingerprint == key.fingerprint) return earlier;
+    return std::nullopt;
+}
+
+bool PlainKeys::fits_allowance(Step& step, const Command& command) {
+    const std::uint64_t allowed = step.allowance().idempotency_keys;
+    if (allowed == 0) return true;
+    // The limit must not keep a client from releasing, nor an operator from raising the limit.
+    const bool gets_double = std::holds_alternative<ReleaseLock>(command) ||
+                             std::holds_alternative<EndSession>(command) ||
+                             std::holds_alternative<ChangeAccess>(command);
+    const auto own = by_owner_.find(step.owner());
+    if (own == by_owner_.end() || own->second.size() / (gets_double ? 2 : 1) < allowed) return true;
+    const auto oldest = records_.summary(*own->second.begin());
+    if (step.age_clock - oldest.at < limits_.idempotency_least_ms) return false;
+    erase(step, step.owner(), oldest.revision);
+    return true;
+}
+
+void PlainKeys::record(Step& step, const IdempotencyKey& key, KeyPool pool,
+                       const Outcome& outcome) {
+    records_.put(step, {.name = write_name(step.owner(), key.key),
+                        .fingerprint = key.fingerprint,
+                        .revision = step.revision,
+                        .at = step.age_clock,
+                        .pool = pool,
+                        .outcome = outcome});
+    by_owner_[step.owner()].insert(step.revision);
+}
+
+void PlainKeys::erase(Step& step, IdentityId owner, Revision revision) {
+    records_.erase(step, revision);
+    const auto own = by_owner_.find(owner);
+    own->second.erase(revision);
+    if (own->second.empty()) by_owner_.erase(own);
+}
+
+void PlainKeys::load(const WriteRecord& record) {
+    records_.load(record);
+    by_owner_[record.name.owner].insert(record.revision);
+}
+
+void PlainKeys::check_invariants() const {
+    records_.check_invariants();
+    std::size_t owned = 0;
+    for (const auto& [owner, revisions] : by_owner_) owned += revisions.size();
+    invariant(owned == records_.size(), "each plain key is counted for its owner");
+}
+
+}  // namespace gavel::statemachine

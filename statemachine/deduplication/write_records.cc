@@ -1,0 +1,111 @@
+#include "statemachine/deduplication/write_records.h"
+
+#include <utility>
+
+#include "base/complete.h"
+#include "base/hash.h"
+#include "base/invariant.h"
+#include "statemachine/row_hash.h"
+
+namespace gavel::statemachine {
+
+static_assert(is_last_enumerator<KeyPool::administration>);
+
+WriteName write_name(IdentityId owner, std::string_view key_or_client) {
+    constexpr std::uint64_t second_seed = 0x9E37'79B9'7F4A'7C15;
+    return {
+        .high = hash64(key_or_client), .low = hash64(key_or_client, second_seed), .owner = owner};
+}
+
+WriteRecord WriteRecords::Stored::unpack(Revision revision) const {
+    static_assert(fields_of<WriteRecord> == 7);
+    return {.name = name,
+            .sequence = sequence,
+            .fingerprint = fingerprint,
+            .revision = revision,
+            .at = at,
+            .pool = pool,
+            .outcome = outcome.unpack()};
+}
+
+std::optional<WriteRecord> WriteRecords::find(const WriteName& name) const {
+    const auto found = by_name_.find(name);
+    if (found == by_name_.end()) return std::nullopt;
+    return by_revision_.at(found->second)->unpack(found->second);
+}
+
+WriteRecords::Summary WriteRecords::summary(Revision revision) const {
+    const Stored& stored = *by_revision_.at(revision);
+    return {stored.name, revision, stored.at};
+}
+
+std::optional<WriteRecords::Summary> WriteRecords::oldest() const {
+    if (by_revision_.empty()) return std::nullopt;
+    const auto& [revision, stored] = *by_revision_.begin();
+    return Summary{stored->name, revision, stored->at};
+}
+
+void WriteRecords::put(Step& step, const WriteRecord& record) {
+    const auto [named, is_new] = by_name_.try_emplace(record.name, record.revision);
+    if (!is_new) erase_row(step, std::exchange(named->second, record.revision));
+    insert(record);
+    step.rows.put(write_row(record), std::make_shared<const WriteRecord>(record));
+}
+
+void WriteRecords::erase(Step& step, Revision revision) {
+    by_name_.erase(summary(revision).name);
+    erase_row(step, revision);
+}
+
+void WriteRecords::settle(Step& step, const SettledWait& wait) {
+    const auto found = by_revision_.find(wait.waiter->attempt);
+    if (found == by_revision_.end()) return;
+    WriteRecord record = found->second->unpack(found->first);
+    record.outcome = wait.outcome;
+    put(step, record);
+}
+
+void WriteRecords::insert(const WriteRecord& record) {
+    auto stored = std::make_unique<const Stored>(Stored{record.name, record.sequence,
+                                                        record.fingerprint, record.at, record.pool,
+                                                        PackedOutcome(record.outcome)});
+    bytes_.at(static_cast<std::size_t>(record.pool)) += stored->bytes();
+    by_revision_.emplace_hint(by_revision_.end(), record.revision, std::move(stored));
+}
+
+void WriteRecords::erase_row(Step& step, Revision revision) {
+    const auto found = by_revision_.find(revision);
+    auto record = std::make_shared<const WriteRecord>(found->second->unpack(revision));
+    bytes_.at(static_cast<std::size_t>(record->pool)) -= found->second->bytes();
+    by_revision_.erase(found);
+    RowKey row = write_row(*record);
+    const std::uint64_t hash = row_hash(row, std::move(record));
+    step.rows.erase(std::move(row), hash);
+}
+
+void WriteRecords::load(const WriteRecord& record) {
+    by_name_.emplace(record.name, record.revision);
+    insert(record);
+}
+
+void WriteRecords::append_rows(std::vector<Row>& rows) const {
+    for (const auto& [revision, stored] : by_revision_) {
+        auto record = std::make_shared<const WriteRecord>(stored->unpack(revision));
+        RowKey row = write_row(*record);
+        rows.emplace_back(std::move(row), std::move(record));
+    }
+}
+
+void WriteRecords::check_invariants() const {
+    invariant(by_name_.size() == by_revision_.size(), "each write record has one name");
+    decltype(bytes_) counted{};
+    for (const auto& [name, revision] : by_name_) {
+        const auto found = by_revision_.find(revision);
+        invariant(found != by_revision_.end() && found->second->name == name,
+                  "each name leads to its write record");
+        counted.at(static_cast<std::size_t>(found->second->pool)) += found->second->bytes();
+    }
+    invariant(counted == bytes_, "the bytes of write records are counted");
+}
+
+}  // namespace gavel::statemachine

@@ -1,0 +1,71 @@
+#pragma once
+
+#include <absl/container/btree_map.h>
+
+#include <array>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "statemachine/deduplication/packed_outcome.h"
+#include "statemachine/step.h"
+
+namespace gavel::statemachine {
+
+// The name of the record for a plain key or a client id.
+WriteName write_name(IdentityId owner, std::string_view key_or_client);
+
+// A table of WriteRecords, at most one for each name, ordered by revision. It may hold millions,
+// so it keeps them packed, and builds a WriteRecord only for a caller or for a changed row.
+class WriteRecords {
+public:
+    // What a record counts against Limits, without the heap part of its outcome. It is close to
+    // the memory that the record takes with all its indexes.
+    static constexpr std::uint64_t record_bytes = 176;
+
+    struct Summary {
+        WriteName name{};
+        Revision revision{};
+        TimeMs at{};
+    };
+
+    std::optional<WriteRecord> find(const WriteName& name) const;
+    Summary summary(Revision revision) const;  // The record must exist.
+    std::optional<Summary> oldest() const;
+    std::size_t size() const { return by_revision_.size(); }
+    std::uint64_t bytes(KeyPool pool) const { return bytes_.at(static_cast<std::size_t>(pool)); }
+
+    // Replaces the record of the same name, if there is one.
+    void put(Step& step, const WriteRecord& record);
+    void erase(Step& step, Revision revision);
+    // Replaces the outcome of the acquire that began this wait, if it has a record here.
+    void settle(Step& step, const SettledWait& wait);
+
+    void load(const WriteRecord& record);
+    void append_rows(std::vector<Row>& rows) const;
+    void check_invariants() const;
+
+private:
+    struct Stored {
+        WriteName name;
+        std::uint64_t sequence;
+        std::uint64_t fingerprint;
+        TimeMs at;
+        KeyPool pool;
+        PackedOutcome outcome;
+
+        WriteRecord unpack(Revision revision) const;
+        std::uint64_t bytes() const { return record_bytes + outcome.heap_bytes(); }
+    };
+
+    void insert(const WriteRecord& record);
+    void erase_row(Step& step, Revision revision);
+
+    absl::btree_map<Revision, std::unique_ptr<const Stored>> by_revision_;
+    absl::btree_map<WriteName, Revision> by_name_;
+    std::array<std::uint64_t, static_cast<std::size_t>(KeyPool::administration) + 1> bytes_{};
+};
+
+}  // namespace gavel::statemachine
