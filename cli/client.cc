@@ -62,13 +62,32 @@ Failure::Mismatch mismatch_of(HttpFailure::Kind kind) {
                                                  : Failure::Mismatch::none;
 }
 
-Call with_key(const Call& call) {
+bool lacks_key(const Call& call) {
+    return call.needs_key && std::ranges::none_of(call.headers, [](const auto& header) {
+               return header.first == "Idempotency-Key";
+           });
+}
+
+// A cluster that has evicted clients refuses the first key of a new one, which knows no revision.
+// The refusal carries a revision, so the second key succeeds.
+template <class Send>
+Result<HttpResponse, Failure> send_with_key(WriteSequence& sequence, const Call& call, Send send) {
+    constexpr int keys_max = 3;
     Call keyed = call;
-    const bool has_key =
-        std::any_of(call.headers.begin(), call.headers.end(),
-                    [](const auto& header) { return header.first == "Idempotency-Key"; });
-    if (call.needs_key && !has_key) keyed.headers.emplace_back("Idempotency-Key", random_id());
-    return keyed;
+    keyed.headers.emplace_back("Idempotency-Key", "");
+    for (int keys = 1;; ++keys) {
+        keyed.headers.back().second = sequence.next_key();
+        auto answer = send(keyed);
+        if (answer || answer.error().code != WriteSequence::expired_code) return answer;
+        Failure failure = answer.error();
+        if (!sequence.proves_not_executed(failure)) {
+            failure.code = "outcome-unknown";
+            failure.detail = "the write may have been done; the cluster no longer remembers it";
+            failure.may_be_done = failure.was_in_doubt = failure.leaves_doubt = true;
+            return failure;
+        }
+        if (keys == keys_max) return failure;
+    }
 }
 
 // A token that was revoked while its request waited may have a successor in the file by now.
@@ -148,6 +167,12 @@ Client::Client(std::vector<Endpoint> endpoints, int interrupt_fd)
 }
 
 Result<HttpResponse, Failure> Client::call(const Call& call) {
+    if (!lacks_key(call)) return call_verbatim(call);
+    return send_with_key(sequence_, call,
+                         [this](const Call& keyed) { return call_verbatim(keyed); });
+}
+
+Result<HttpResponse, Failure> Client::call_verbatim(const Call& call) {
     bool may_be_done = false;
     auto answer = repeat(call, may_be_done);
     if (answer || !may_be_done) return answer;
@@ -174,14 +199,14 @@ Result<HttpResponse, Failure> Client::call(const Call& call) {
 Result<HttpResponse, Failure> Client::repeat(const Call& call, bool& may_be_done) {
     const auto began = Clock::now();
     const auto deadline = began + call.patience;
-    Call keyed = with_key(call);
+    Call keyed = call;
     Excuses excuses(endpoints_.size());
     std::size_t refused_in_a_row = 0;
     std::optional<Failure> foreign;  // It says more than that nobody listens elsewhere.
     milliseconds pause_length = first_pause;
     for (std::size_t attempts = 1;; ++attempts) {
         const std::size_t asked = present_;
-        auto answer = attempt(keyed);
+        auto answer = attempt_verbatim(keyed);
         if (answer) return answer;
         excuses.add(asked, answer.error(), keyed.attempt_limit < call.attempt_limit);
         may_be_done = may_be_done || answer.error().may_be_done;
@@ -232,8 +257,14 @@ void Client::look_up_all(HttpRequest& request) const {
 }
 
 Result<HttpResponse, Failure> Client::attempt(const Call& call) {
+    if (!lacks_key(call)) return attempt_verbatim(call);
+    return send_with_key(sequence_, call,
+                         [this](const Call& keyed) { return attempt_verbatim(keyed); });
+}
+
+Result<HttpResponse, Failure> Client::attempt_verbatim(const Call& call) {
     const std::string request_id = random_id();
-    HttpRequest request = request_of(with_key(call), request_id);
+    HttpRequest request = request_of(call, request_id);
     look_up_all(request);
     const auto send = [this](const HttpRequest& proved) { return http_.send(present(), proved); };
     return judge(send_with_token(present(), std::move(request), send), request_id);
@@ -282,7 +313,10 @@ Result<HttpResponse, Failure> Client::judge(Result<HttpResponse, HttpFailure> an
         // A member that turns this client away at its door speaks for itself alone.
         const bool is_of_the_cluster = !answer->header("gavel-revision").empty() &&
                                        failure.mismatch == Failure::Mismatch::none;
-        if (is_of_the_cluster) foreign_.clear();
+        if (is_of_the_cluster) {
+            foreign_.clear();
+            sequence_.observe(answer->header("gavel-revision"), failure.code);
+        }
         if (answer->status < 300) {
             const auto& credentials = present().credentials;
             if (credentials && !answer->header("gavel-partial").empty())

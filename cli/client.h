@@ -14,6 +14,7 @@
 #include "cli/endpoint.h"
 #include "cli/failure.h"
 #include "cli/http_client.h"
+#include "cli/write_sequence.h"
 
 namespace gavel::cli {
 
@@ -67,6 +68,9 @@ public:
     const Endpoint& present() const { return endpoints_[present_]; }
 
 private:
+    // These two add no idempotency key.
+    Result<HttpResponse, Failure> call_verbatim(const Call& call);
+    Result<HttpResponse, Failure> attempt_verbatim(const Call& call);
     Result<HttpResponse, Failure> repeat(const Call& call, bool& may_be_done);
     void look_up_all(HttpRequest& request) const;
     Result<HttpResponse, Failure> judge(Result<HttpResponse, HttpFailure> answer,
@@ -75,6 +79,7 @@ private:
     std::vector<Endpoint> endpoints_;
     int interrupt_fd_;
     HttpClient http_;
+    WriteSequence sequence_;
     std::size_t present_ = 0;
     std::set<std::size_t> foreign_{};  // Endpoints whose last answer was another server's refusal.
 };

@@ -77,6 +77,34 @@ TEST(Client, RepeatsAWriteWhoseOutcomeIsUnknownWithItsKey) {
               server.requests()[1].headers.at("idempotency-key"));
 }
 
+TEST(Client, SendsAWriteAgainWithTheNextKeyWhenTheClusterProvesThatItDidNotRun) {
+    int calls = 0;
+    FakeServer server([&calls](const FakeRequest&) {
+        return ++calls == 1 ? problem(422, "idempotency-key-expired", ",\"retained_ms\":600000")
+                            : test::FakeReply{};
+    });
+    Client client({server.endpoint()});
+
+    ASSERT_TRUE(client.call({.method = "PUT", .target = "/v1/config/a", .needs_key = true}));
+
+    const auto first = server.requests()[0].headers.at("idempotency-key");
+    ASSERT_TRUE(first.starts_with("gavel-seq.") && first.ends_with(".1.0")) << first;
+    EXPECT_EQ(server.requests()[1].headers.at("idempotency-key"),
+              first.substr(0, first.size() - 4) + ".2.1");
+}
+
+TEST(Client, ReportsAnUnknownOutcomeWhenTheClusterMayHaveForgottenTheWrite) {
+    FakeServer server([](const FakeRequest&) {
+        return problem(422, "idempotency-key-expired", ",\"retained_ms\":1");
+    });
+    Client client({server.endpoint()});
+
+    const auto answer = client.call({.method = "PUT", .target = "/v1/config/a", .needs_key = true});
+
+    EXPECT_EQ(answer.error().code, "outcome-unknown");
+    EXPECT_EQ(server.requests().size(), 1U);
+}
+
 TEST(Client, DoesNotRepeatWhatOnlyTimeWillChange) {
     FakeServer server([](const FakeRequest&) { return problem(409, "lock-held", "", true); });
     Client client({server.endpoint()});

@@ -174,7 +174,7 @@ TEST(Put, SendsValueTypeConditionAndKey) {
     EXPECT_EQ(request.body, "{\"n\":1}");
     EXPECT_EQ(request.headers.at("content-type"), "application/json");
     EXPECT_EQ(request.headers.at("if-match"), "\"12\"");
-    EXPECT_EQ(request.headers.at("idempotency-key").size(), 32u);
+    EXPECT_TRUE(request.headers.at("idempotency-key").starts_with("gavel-seq."));
 }
 
 TEST(Put, TellsTextFromBytesAndTakesAnEmptyValueAndOneThatLooksLikeAnOption) {
@@ -353,7 +353,7 @@ TEST(Txn, SendsTheFileAndShowsWhatWasDone) {
     EXPECT_EQ(request.body, R"({"then":[{"get":{"key":"c"}}]})");
     EXPECT_EQ(request.headers.at("content-type"), "application/json");
     EXPECT_EQ(request.headers.at("gavel-lock"), "l;token=9");
-    EXPECT_EQ(request.headers.at("idempotency-key").size(), 32u);
+    EXPECT_TRUE(request.headers.at("idempotency-key").starts_with("gavel-seq."));
     EXPECT_EQ(run({"-o", "value", "txn", file}, {server.endpoint()}).out, "18\n");
     EXPECT_THAT(run({"-o", "jsonl", "txn", file}, {server.endpoint()}).out,
                 StartsWith("{\"results\":[{\"put\":"));

@@ -86,7 +86,7 @@ TEST_F(Edit, PutsWhatTheEditorLeftOnlyIfNobodyElseDid) {
     EXPECT_EQ(put.body, "Good evening");
     EXPECT_EQ(put.headers.at("if-match"), "\"7\"");
     EXPECT_EQ(put.headers.at("content-type"), "text/plain");
-    EXPECT_EQ(put.headers.at("idempotency-key").size(), 32U);
+    EXPECT_TRUE(put.headers.at("idempotency-key").starts_with("gavel-seq."));
     EXPECT_EQ(files(), 0U) << "nothing is left behind";
 }
 

@@ -56,7 +56,7 @@ TEST(Member, IsAddedAsALearnerOrToVote) {
     EXPECT_EQ(request.method + ' ' + request.target, "POST /v1/members");
     EXPECT_EQ(request.body, R"({"client_address":"http://db5:7400","name":"n5",)"
                             R"("peer_address":"db5:7500","role":"voter"})");
-    EXPECT_EQ(request.headers.at("idempotency-key").size(), 32U);
+    EXPECT_TRUE(request.headers.at("idempotency-key").starts_with("gavel-seq."));
     EXPECT_EQ(run({"-o", "value", "member", "add", "n5", "--peer-address", "db5:7500"},
                   {server.endpoint()})
                   .out,
@@ -76,7 +76,8 @@ TEST(Member, IsNamedByIdOrName) {
     EXPECT_EQ(run({"-o", "value", "member", "rm", "9"}, {server.endpoint()}).out, "4\n");
 
     EXPECT_EQ(server.requests("DELETE ")[0].target, "/v1/members/7");
-    EXPECT_EQ(server.requests("DELETE ")[0].headers.at("idempotency-key").size(), 32U);
+    EXPECT_TRUE(
+        server.requests("DELETE ")[0].headers.at("idempotency-key").starts_with("gavel-seq."));
     EXPECT_EQ(server.requests("POST ")[0].target, "/v1/members/7/promote?epoch=3");
     EXPECT_EQ(server.requests("POST ")[1].target, "/v1/members/2/demote?force=true");
     EXPECT_EQ(server.requests("DELETE ")[1].target, "/v1/members/9") << "the cluster knows better";
