@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net/url"
 	"strings"
 	"time"
 )
@@ -16,6 +17,9 @@ const leaveAfter = "60s"
 
 // A queued request that stays open for this long was not rejected.
 const rejectionTime = time.Second
+
+// For this long the client remembers that the cluster is below format level 8.
+const oldClusterTime = time.Minute
 
 // errLateness stands for the timeout until the queue is left. Only then is there time to look up the holder.
 var errLateness = errors.New("gavel: the time is up")
@@ -33,7 +37,10 @@ type acquiring struct {
 	leaves bool
 }
 
-type grant struct{ Token int64 }
+type grant struct {
+	Token   int64
+	Session string
+}
 
 func (c *Client) acquire(ctx context.Context, names []string, w wish) (lock *Lock, err error) {
 	if len(names) == 0 {
@@ -56,8 +63,17 @@ func (c *Client) acquire(ctx context.Context, names []string, w wish) (lock *Loc
 }
 
 func (a *acquiring) inOwn(ctx context.Context) (*Lock, error) {
+	if until := a.client.oldClusterUntil.Load(); until == nil || a.client.clock() >= *until {
+		if lock, err := a.inOneRequest(ctx); lock != nil || err != nil {
+			return lock, err
+		}
+	}
 	// A wrong address must not look like a queue. Later a cluster that is away is waited for.
-	for patience := usualPatience; ; patience = forever {
+	patience := usualPatience
+	if a.isHeld() {
+		patience = forever
+	}
+	for ; ; patience = forever {
 		r, err := a.terms.request(true)
 		if err != nil {
 			return nil, err
@@ -74,14 +90,58 @@ func (a *acquiring) inOwn(ctx context.Context) (*Lock, error) {
 		if lock != nil {
 			return lock, nil
 		}
-		s.Close()
-		if err != nil {
+		if err := a.abandon(s, err); err != nil {
 			return nil, err
 		}
-		if a.left() <= 0 {
-			return nil, errLateness
-		}
 	}
+}
+
+// inOneRequest is a try that opens its own session. Without a lock or an error, the acquire continues with
+// a separate session.
+func (a *acquiring) inOneRequest(ctx context.Context) (*Lock, error) {
+	if err := a.terms.validate(); err != nil {
+		return nil, err
+	}
+	r, err := a.request(nil, "0s")
+	if err != nil {
+		return nil, err
+	}
+	s, token, err := a.client.openByAcquire(ctx, r, a.terms, a.patience(usualPatience))
+	a.record(r, err)
+	switch refusal := partsOf(err); {
+	case err == nil:
+		claim, _ := s.claim(a.names) // A new session has no other claims.
+		lock, err := a.handOut(ctx, s, claim, token)
+		if lock != nil {
+			return lock, nil
+		}
+		return nil, a.abandon(s, err)
+	case isFromOldCluster(refusal):
+		until := a.client.clock() + oldClusterTime
+		a.client.oldClusterUntil.Store(&until)
+	case a.isHeld() && a.left() <= 0:
+		return nil, errLateness
+	case !a.isHeld() && refusal.Code != "stale-token":
+		return nil, err
+	}
+	return nil, nil
+}
+
+// isFromOldCluster relies on version 0.2.0 naming the first field that it does not know. Here lock_delay
+// comes first, because the encoder sorts the fields.
+func isFromOldCluster(refusal *Error) bool {
+	isUnknownField := strings.HasPrefix(refusal.Detail, "session_name") ||
+		strings.HasPrefix(refusal.Detail, "lock_delay: there is no such field")
+	return refusal.Code == "needs-level" || refusal.Code == "malformed-body" && isUnknownField
+}
+
+// abandon closes an own session that did not get the lock. It returns nil if there is time for another one.
+func (a *acquiring) abandon(s *Session, err error) error {
+	s.Close()
+	if err == nil && a.left() <= 0 {
+		return errLateness
+	}
+	return err
 }
 
 func (a *acquiring) inShared(ctx context.Context, s *Session) (*Lock, error) {
@@ -109,7 +169,7 @@ func (a *acquiring) inShared(ctx context.Context, s *Session) (*Lock, error) {
 
 // in gives neither a lock nor an error when the session is over, or of no more use.
 func (a *acquiring) in(ctx context.Context, s *Session, claim *claim) (*Lock, error) {
-	for queues, rest := a.hasLeftATryBehind(), firstPause; !s.isOver(); {
+	for queues, rest := a.isHeld() || a.hasLeftATryBehind(), firstPause; !s.isOver(); {
 		token, err := a.ask(ctx, s, claim, queues)
 		switch code := partsOf(err).Code; {
 		case err == nil && a.isDoomed(claim, token):
@@ -157,6 +217,8 @@ func (a *acquiring) in(ctx context.Context, s *Session, claim *claim) (*Lock, er
 // needsLastTry is for the end of a queued wait. A queue and an outage are equally silent, so a last try
 // finds out which one this was.
 func (a *acquiring) needsLastTry() bool { return a.refusal != nil && !a.isAtLimit() }
+
+func (a *acquiring) isHeld() bool { return partsOf(a.refusal).Code == "lock-held" }
 
 func (a *acquiring) isAtLimit() bool { return partsOf(a.refusal).Code == "limit-reached" }
 
@@ -236,6 +298,7 @@ func (a *acquiring) ask(ctx context.Context, s *Session, claim *claim, queues bo
 	return granted.Token, err
 }
 
+// request opens its own session if s is nil.
 func (a *acquiring) request(s *Session, wait string) (*request, error) {
 	withMode := func(o object) object {
 		if a.shared {
@@ -246,20 +309,27 @@ func (a *acquiring) request(s *Session, wait string) (*request, error) {
 		}
 		return o
 	}
-	body := object{"session": s.id}
+	body, times := object{}, url.Values{"wait": {wait}}
+	if s != nil {
+		body["session"] = s.id
+	} else {
+		times.Set("ttl", milliseconds(a.ttl))
+		body["session_name"] = sessionName()
+		if a.lockDelay != 0 {
+			body["lock_delay"] = milliseconds(a.lockDelay)
+		}
+	}
 	if a.metadata != nil {
 		body["metadata"] = a.metadata
 	}
-	leaves := a.leaves && wait != "0s"
-	if len(a.names) == 1 {
-		target := "/v1/locks/" + quote(a.names[0]) + "?wait=" + wait
-		if leaves {
-			target += "&leave_after=" + leaveAfter
-		}
-		return withJSON("PUT", target, withMode(body))
+	if a.leaves && wait != "0s" {
+		times.Set("leave_after", leaveAfter)
 	}
-	if leaves {
-		body["leave_after"] = leaveAfter
+	if len(a.names) == 1 {
+		return withJSON("PUT", "/v1/locks/"+quote(a.names[0])+"?"+times.Encode(), withMode(body))
+	}
+	for name := range times {
+		body[name] = times.Get(name)
 	}
 	var locks []object
 	for _, name := range a.names {
@@ -268,7 +338,7 @@ func (a *acquiring) request(s *Session, wait string) (*request, error) {
 		}
 		locks = append(locks, withMode(object{"name": name}))
 	}
-	body["locks"], body["wait"] = locks, wait
+	body["locks"] = locks
 	return withJSON("POST", "/v1/locks", body)
 }
 
@@ -294,7 +364,7 @@ func (a *acquiring) failure() *Error {
 	switch {
 	case errors.Is(&refusal, ErrUnavailable):
 		return &refusal
-	case refusal.Code == "lock-held":
+	case a.isHeld():
 		return failure(ErrTimeout, "timed-out", "waiting for %s: %s", names, a.obstacle())
 	}
 	why := either(refusal.Detail, "no member has granted it and confirmed a keep-alive")

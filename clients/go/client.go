@@ -38,6 +38,8 @@ type Client struct {
 	log       *log.Logger
 
 	hasWarnedOfTTL atomic.Bool
+	// Until then, by the clock, the cluster counts as too old to open a session within an acquire.
+	oldClusterUntil atomic.Pointer[time.Duration]
 }
 
 // New checks the settings, and asks no member yet.

@@ -43,7 +43,7 @@ func newMock(t *testing.T) *mock {
 	m := &mock{asked: map[string]int{}, handlers: map[string]http.HandlerFunc{
 		"POST /v1/sessions":              says(201, `{"id":"s1"}`),
 		"POST /v1/sessions/s1/keepalive": says(200, `{}`),
-		granting:                         says(201, `{"token":7}`),
+		granting:                         says(201, `{"token":7,"session":"s1"}`),
 		releasing:                        says(200, `{}`),
 		closing:                          says(204, ""),
 	}}

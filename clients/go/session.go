@@ -45,40 +45,84 @@ type claim struct {
 	doomed map[string]int64
 }
 
+func sessionName() string {
+	host, _ := os.Hostname()
+	return fmt.Sprintf("%.200s:%d", host, os.Getpid())
+}
+
+func (t terms) validate() error {
+	if t.ttl <= 0 {
+		return misuse("a TTL of %v is too short", t.ttl)
+	}
+	return nil
+}
+
 // request builds the request that opens a session on these terms.
 func (t terms) request(isOfOneLock bool) (*request, error) {
-	if t.ttl <= 0 {
-		return nil, misuse("a TTL of %v is too short", t.ttl)
+	if err := t.validate(); err != nil {
+		return nil, err
 	}
-	host, _ := os.Hostname()
-	return withJSON("POST", "/v1/sessions", object{"name": fmt.Sprintf("%.200s:%d", host, os.Getpid()),
+	return withJSON("POST", "/v1/sessions", object{"name": sessionName(),
 		"ttl": milliseconds(t.ttl), "lock_delay": milliseconds(t.lockDelay), "ends_with_locks": isOfOneLock})
 }
 
 func (c *Client) open(ctx context.Context, r *request, t terms, isOfOneLock bool, patience time.Duration) (*Session, error) {
-	if t.ttl < 5*time.Second && !c.hasWarnedOfTTL.Swap(true) {
-		c.log.Printf("gavel: a TTL of %v may not outlast the election of a leader", t.ttl)
-	}
-	// The lease counts from now, because a repeat gets the session of the first attempt.
-	s := &Session{client: c, ttl: t.ttl, isOfOneLock: isOfOneLock, over: make(chan struct{}), confirmed: c.now(),
-		changed: make(chan struct{}), claims: map[string]*claim{}, released: map[string]int64{}}
+	s := c.newSession(t, isOfOneLock)
 	var opened struct{ ID string }
-	limit := shorter(s.attemptLimit(), c.members.shareOf(patience))
-	got, err := c.sequencer.write(ctx, r, patience, limit, nil)
+	got, err := c.sequencer.write(ctx, r, patience, s.openingLimit(patience), nil)
 	if err == nil {
 		err = got.decode(&opened)
 	}
 	if err != nil {
 		return nil, err
 	}
-	s.id = opened.ID
-	s.roundTrip.Store(int64(r.took))
+	s.begin(opened.ID, r.took)
+	return s, nil
+}
+
+// openByAcquire sends an acquire that opens its own session. It returns that session and the token.
+func (c *Client) openByAcquire(ctx context.Context, r *request, t terms, patience time.Duration) (*Session, int64, error) {
+	s := c.newSession(t, true)
+	var granted grant
+	got, err := c.sequencer.write(ctx, r, patience, s.openingLimit(patience), func(late *answer) {
+		if late.decode(&granted) == nil {
+			s.begin(granted.Session, r.took)
+			s.Close()
+		}
+	})
+	if err == nil {
+		err = got.decode(&granted)
+	}
+	if err != nil {
+		return nil, 0, err
+	}
+	s.begin(granted.Session, r.took)
+	return s, granted.Token, nil
+}
+
+// newSession returns a session that is about to be opened. Its lease counts from now, because a repeat gets
+// the session of the first attempt.
+func (c *Client) newSession(t terms, isOfOneLock bool) *Session {
+	if t.ttl < 5*time.Second && !c.hasWarnedOfTTL.Swap(true) {
+		c.log.Printf("gavel: a TTL of %v may not outlast the election of a leader", t.ttl)
+	}
+	return &Session{client: c, ttl: t.ttl, isOfOneLock: isOfOneLock, over: make(chan struct{}), confirmed: c.now(),
+		changed: make(chan struct{}), claims: map[string]*claim{}, released: map[string]int64{}}
+}
+
+func (s *Session) openingLimit(patience time.Duration) time.Duration {
+	return shorter(s.attemptLimit(), s.client.members.shareOf(patience))
+}
+
+// begin starts to keep the session alive, once the cluster has opened it.
+func (s *Session) begin(id string, roundTrip time.Duration) {
+	s.id = id
+	s.roundTrip.Store(int64(roundTrip))
 	var keeping, watching context.Context
 	keeping, s.stopKeeping = context.WithCancel(context.Background())
 	watching, s.stopWatching = context.WithCancel(context.Background())
 	s.start(func() { s.keepAlive(keeping) })
 	s.start(func() { s.watch(watching) })
-	return s, nil
 }
 
 // ID is the cluster's name for the session.

@@ -162,7 +162,7 @@ def test_a_write_with_an_expired_key_is_sent_again_only_if_it_was_not_executed(r
                 if (request.method === 'PUT') window.keys.push(request.headers['Idempotency-Key']);
                 if (request.method !== 'PUT' || retained.length === 0) return fetchPlainly(url, request);
                 const problem = {code: 'idempotency-key-expired', retained_ms: retained.pop()};
-                return new Response(JSON.stringify(problem), {status: 409, headers});
+                return new Response(JSON.stringify(problem), {status: 422, headers});
             };''', revision - 1)
 
         def change(text: str, version: int) -> None:

@@ -92,7 +92,7 @@ def test_a_write_with_an_expired_key_is_sent_again_only_if_it_was_not_executed(s
     puppet = stage.puppet()
     revision = puppet.ask('put', key='k', value='')['revision']
     # After a restore, the cluster's revision can be lower than the client's.
-    expired = Rejection(409, 'idempotency-key-expired', {'retained_ms': 100_000}, revision - 1)
+    expired = Rejection(422, 'idempotency-key-expired', {'retained_ms': 100_000}, revision - 1)
     sent = puppet.way.script(expired)
     assert 'error' not in puppet.ask('put', key='k', value='')
     rejected, renewed = map(key_of, sent)

@@ -6,7 +6,8 @@ An `error` is "lost", "timeout", "cancelled", "conflict", "unavailable", "own", 
 
 order `do`                                              events `event`
 hold: names, ttl?, timeout?, shared?, limit?,           held: token, session. lost, as soon as the library
-  hold_at_most?, on_lost?, session?, lead? (a text)       tells. ended: error?, message?
+  hold_at_most?, on_lost?, session?, lead? (a text),      tells. ended: error?, message?
+  lock_delay?
   The block stays, also after a loss, for these:
   check, confirm, guarded (puts the key `guarded`)      done: error?
   leave, fail (with an error of its own)                ended
@@ -41,6 +42,7 @@ from typing import Any
 from asking import await_that
 from checkout import ROOT
 from gate import Gate, Way
+from levels import gaveld_of
 from parts import Run
 from rig import Cluster
 
@@ -148,17 +150,20 @@ class Stage:
 
 
 @contextlib.contextmanager
-def stage_for(run: Run, language: str) -> Iterator[Stage]:
+def stage_for(run: Run, language: str, level: int | None = None) -> Iterator[Stage]:
+    """With `level`, the members run the program of that format level."""
     with Cluster(run) as cluster, contextlib.ExitStack() as stack:
+        for member in cluster.members:
+            member.gaveld = gaveld_of(level) if level else member.gaveld
         cluster.start()
         yield Stage(cluster, language, stack)
 
 
-def in_each_language(test: Callable[[Stage], None]) -> Callable[[Run], None]:
+def in_each_language(test: Callable[[Stage], None], level: int | None = None) -> Callable[[Run], None]:
     """Side by side, for these tests mostly wait."""
     def one(run: Run, language: str) -> None:
         try:
-            with stage_for(run, language) as stage:
+            with stage_for(run, language, level) as stage:
                 test(stage)
         except Exception as error:
             error.add_note(f'in {language}')

@@ -76,7 +76,8 @@ def test_4_a_limit_is_no_timeout(stage: Stage) -> None:
 def test_5_an_acquire_that_is_cancelled_at_any_request_leaves_nothing(stage: Stage) -> None:
     puppet = stage.puppet()
     for is_held, cancelled_at in itertools.product((False, True), (1, 2, 3)):
-        if cancelled_at == 3 and not is_held:
+        # The requests are the first try, and for a held lock the new session and the queued acquire.
+        if cancelled_at > 1 and not is_held:
             continue
         blocker = stage.ask('PUT', '/v1/locks/deploy?ttl=5m')['session'] if is_held else None
         seen: list[bytes] = []
@@ -88,14 +89,15 @@ def test_5_an_acquire_that_is_cancelled_at_any_request_leaves_nothing(stage: Sta
         puppet.way.judge = judge
         puppet.tell('hold', names=['deploy'], ttl=6)
         await_that('the request is sent', lambda: len(seen) >= cancelled_at)
-        await_that('the session is open', lambda: any(each['id'] != blocker for each in stage.sessions()))
+        if not is_held or cancelled_at > 1:
+            await_that('a session is open', lambda: any(each['id'] != blocker for each in stage.sessions()))
         began = time.monotonic()
         assert puppet.end('cancel') == 'cancelled' and time.monotonic() - began < 2
         if blocker:
             stage.ask('DELETE', f'/v1/sessions/{blocker}')
         assert not stage.lock()['held'] and not stage.lock()['queue']
         # It cannot end a session whose id it has not heard.
-        await_that('no session is left', lambda: not stage.sessions(), 9 if cancelled_at == 1 else 1)
+        await_that('no session is left', lambda: not stage.sessions(), 9 if cancelled_at == 2 else 1)
 
 
 @in_each_language

@@ -2,8 +2,8 @@
 
 import {GavelError, LockTimeout, Unavailable, codeOf} from './errors.js';
 import {Lock} from './lock.js';
-import {ATTEMPT, LONGEST_WAIT, PATIENCE, Request, inPath, withJson} from './members.js';
-import {Session, openSession} from './session.js';
+import {ATTEMPT, LONGEST_WAIT, PATIENCE, Request, duration, inPath, withJson} from './members.js';
+import {Session, openByAcquire, openSession} from './session.js';
 import {after, pause} from './waiting.js';
 
 /** @import {LockOptions} from '../index.js' */
@@ -14,6 +14,8 @@ const LEAST_PATIENCE = 2000;
 const LEAVE_AFTER = '60s';
 // A queued request that stays open for this long was not rejected.
 const REJECTION_TIME = 1000;
+// For this long the client remembers that the cluster is below format level 8.
+const OLD_CLUSTER_TIME = 60_000;
 
 // One acquire. Whatever ends it without a lock takes its place in the queue away.
 export class Acquire {
@@ -43,19 +45,48 @@ export class Acquire {
     async run() {
         this.#options.signal?.throwIfAborted();
         if (this.#options.session) return this.#inShared(this.#options.session);
+        let lock = this.#clock() >= this.#context.oldClusterUntil ? await this.#inOneRequest() : undefined;
         // A wrong address must not look like a queue. Later a cluster that is away is waited for.
-        for (let patience = PATIENCE; ; patience = Infinity) {
+        for (let patience = this.#isHeld() ? Infinity : PATIENCE; !lock; patience = Infinity) {
             const session = await openSession(this.#context, this.#options, true, this.#patience(patience));
-            let lock;
-            try {
-                session.claim(this.#names, () => this.#interrupt.abort());
-                lock = await this.#in(session);
-                if (lock) return lock;
-            } finally {
-                if (!lock) await session.close();
-            }
-            if (this.#left() <= 0) throw await this.#failure();
+            lock = await this.#inOwn(session, () => this.#in(session));
         }
+        return lock;
+    }
+
+    // A try that opens its own session. Undefined: the acquire continues with a separate session.
+    async #inOneRequest() {
+        let grant;
+        try {
+            grant = await openByAcquire(this.#context, this.#options, this.#patience(PATIENCE),
+                                        (terms) => this.#request(terms, '0s'));
+        } catch (refusal) {
+            this.#options.signal?.throwIfAborted();
+            if (!(refusal instanceof GavelError)) throw refusal;
+            this.#refusal = refusal;
+            if (isFromOldCluster(refusal)) this.#context.oldClusterUntil = this.#clock() + OLD_CLUSTER_TIME;
+            else if (!['lock-held', 'stale-token'].includes(refusal.code)) throw refusal;
+            if (this.#isHeld() && this.#left() <= 0) throw await this.#failure();
+            return undefined;
+        }
+        const {session, token} = grant;
+        return this.#inOwn(session, () => this.#take(session, token));
+    }
+
+    /**
+     * Closes the session unless it gets the lock. Undefined: there is time for another session.
+     * @param {Session} session @param {() => Promise<Lock | undefined>} get
+     */
+    async #inOwn(session, get) {
+        let lock;
+        try {
+            session.claim(this.#names, () => this.#interrupt.abort());
+            lock = await get();
+        } finally {
+            if (!lock) await session.close();
+        }
+        if (!lock && this.#left() <= 0) throw await this.#failure();
+        return lock;
     }
 
     /** @param {object} session */
@@ -79,7 +110,7 @@ export class Acquire {
     /** Undefined: the session is over, or of no more use. @param {Session} session */
     async #in(session) {
         const {signal} = this.#options;
-        let queues = this.#hasLeftATryBehind(), rest = 50;
+        let queues = this.#isHeld() || this.#hasLeftATryBehind(), rest = 50;
         while (!session.isOver) {
             const keepsLimit = this.#isAtLimit() && this.#left() < REJECTION_TIME;
             try {
@@ -89,10 +120,8 @@ export class Acquire {
                     await session.release(this.#names, token);  // Its last release may yet arrive.
                     if (this.#left() > -LEAST_PATIENCE) continue;
                 } else {
-                    const end = Math.max(this.#end, performance.now() + LEAST_PATIENCE);
-                    while (!session.isFresh() && !session.isOver && performance.now() < end) await pause(50, signal);
-                    signal?.throwIfAborted();
-                    if (session.isFresh()) return new Lock(this.#context, session, this.#names, token, this.#options);
+                    const lock = await this.#take(session, token);
+                    if (lock) return lock;
                 }
             } catch (refusal) {
                 signal?.throwIfAborted();
@@ -119,6 +148,21 @@ export class Acquire {
             }
         }
         return undefined;
+    }
+
+    /**
+     * Waits for a lease that is young enough. Undefined: the session or the time is over.
+     * @param {Session} session @param {number} token
+     */
+    async #take(session, token) {
+        const {signal} = this.#options, end = Math.max(this.#end, performance.now() + LEAST_PATIENCE);
+        while (!session.isFresh() && !session.isOver && performance.now() < end) await pause(50, signal);
+        signal?.throwIfAborted();
+        return session.isFresh() ? new Lock(this.#context, session, this.#names, token, this.#options) : undefined;
+    }
+
+    #isHeld() {
+        return this.#refusal?.code === 'lock-held';
     }
 
     #isAtLimit() {
@@ -156,11 +200,17 @@ export class Acquire {
         }
     }
 
-    /** @param {Session} session @param {string} wait */
+    /**
+     * @param {Session | {name: string, ttl: string}} session Or the terms of one that the request opens.
+     * @param {string} wait
+     */
     #request(session, wait) {
-        const {shared, limit, metadata = {}} = this.#options;
-        const wish = {mode: shared ? 'shared' : undefined, limit}, body = {session: session.id, metadata};
-        const times = {wait, ...(this.#leaves && wait !== '0s' && {leave_after: LEAVE_AFTER})};
+        const {shared, limit, lockDelay, metadata = {}} = this.#options;
+        const wish = {mode: shared ? 'shared' : undefined, limit};
+        const body = session instanceof Session ? {session: session.id, metadata}
+            : {session_name: session.name, lock_delay: lockDelay ? duration(lockDelay) : undefined, metadata};
+        const times = {wait, ...(this.#leaves && wait !== '0s' && {leave_after: LEAVE_AFTER}),
+                       ...(!(session instanceof Session) && {ttl: session.ttl})};
         if (this.#names.length === 1) {
             const target = `/v1/locks/${inPath(this.#names[0])}?${new URLSearchParams(times)}`;
             return withJson('PUT', target, {...body, ...wish});
@@ -181,6 +231,10 @@ export class Acquire {
         }
     }
 
+    #clock() {
+        return (this.#context.clock ?? this.#context.platform.clock)();
+    }
+
     #left() {
         return this.#end - performance.now();
     }
@@ -194,7 +248,7 @@ export class Acquire {
     async #failure() {
         const refusal = this.#refusal, waiting = `waiting for ${this.#names.join(', ')}`;
         const why = refusal?.message ?? 'no keep-alive was confirmed';
-        if (codeOf(refusal) === 'lock-held') {
+        if (this.#isHeld()) {
             return new LockTimeout('timed-out', `${waiting}: ${await this.#holders() || why}`);
         }
         return refusal instanceof Unavailable ? refusal : new Unavailable('unconfirmed', `${waiting}: ${why}`);
@@ -219,6 +273,11 @@ export class Acquire {
             return text(refused, problem.holders ?? []);
         }
     }
+}
+
+/** Version 0.2.0 names the first field that it does not know. @param {GavelError} refusal */
+function isFromOldCluster({code, detail}) {
+    return code === 'needs-level' || (code === 'malformed-body' && detail.startsWith('session_name'));
 }
 
 /** @param {unknown} refusal @returns {refusal is GavelError} */

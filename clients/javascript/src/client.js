@@ -16,6 +16,8 @@ import {openSession} from './session.js';
  * @property {Platform} platform
  * @property {Members} members
  * @property {Sequencer} sequencer
+ * @property {number} oldClusterUntil Until then, by the clock, the cluster counts as too old to open a session
+ *           within an acquire.
  * @property {() => number} [clock]
  * @property {(message: string) => void} warn
  */
@@ -35,7 +37,7 @@ export class Client extends Config {
         const members = new Members(settings, platform.transport(settings));
         const sequencer = new Sequencer(members, platform.randomId, options.clock ?? platform.clock);
         /** @type {Context} */
-        const context = {platform, members, sequencer,
+        const context = {platform, members, sequencer, oldClusterUntil: -Infinity,
                          clock: options.clock, warn: options.warn ?? ((message) => console.warn(`gavel: ${message}`))};
         super(context);
         this.#context = context;

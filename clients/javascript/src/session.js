@@ -10,6 +10,7 @@ import {idlyAfter, pause, unlessAborted} from './waiting.js';
 /** @import {Held, News} from './keeper.js' */
 /** @import {Keepers} from './keepers.js' */
 /** @import {Lock} from './lock.js' */
+/** @import {Answer} from './members.js' */
 /** @import {Timer} from './waiting.js' */
 
 const TIDY_PATIENCE = 2000;
@@ -20,19 +21,45 @@ const CATCHING_UP = 100;
  * @param {Context} context @param {SessionOptions} options @param {boolean} isOfOneLock
  * @param {number} patience
  */
-export async function openSession(context, {ttl, lockDelay = 0, signal}, isOfOneLock, patience) {
+export async function openSession(context, options, isOfOneLock, patience) {
+    const {name, ttl, limits, start} = await prepare(context, options, isOfOneLock, patience);
+    const request = withJson('POST', '/v1/sessions', {
+        name, ttl, lock_delay: duration(options.lockDelay ?? 0), ends_with_locks: isOfOneLock});
+    const {id} = (await context.sequencer.write(request, limits)).json();
+    return start(id, request.took);
+}
+
+/**
+ * Sends an acquire that opens its own session.
+ * @param {Context} context @param {SessionOptions} options @param {number} patience
+ * @param {(terms: {name: string, ttl: string}) => Request} acquire
+ * @returns {Promise<{session: Session, token: number}>}
+ */
+export async function openByAcquire(context, options, patience, acquire) {
+    const {name, ttl, limits, start} = await prepare(context, options, true, patience);
+    const request = acquire({name, ttl});
+    const sessionOf = (/** @type {Answer} */ grant) => start(grant.json().session, request.took);
+    const grant = await context.sequencer.write(request, limits, (late) => sessionOf(late).close());
+    return {session: sessionOf(grant), token: grant.json().token};
+}
+
+/**
+ * Starts the lease of a session that is about to be opened. `start` takes its id, and keeps it alive.
+ * @param {Context} context @param {SessionOptions} options @param {boolean} isOfOneLock
+ * @param {number} patience
+ */
+async function prepare(context, {ttl, signal}, isOfOneLock, patience) {
     const {platform, members} = context;
     const keepers = await unlessAborted(platform.keepers(), signal);
-    ttl ??= keepers.ttl;
-    if (ttl < 5000) context.warn(`a TTL of ${ttl} ms may not outlast the election of a leader`);
-    const lease = new Lease(ttl, () => [platform.now(), (context.clock ?? platform.clock)()]);
-    const request = withJson('POST', '/v1/sessions', {
-        name: platform.name().slice(-200), ttl: duration(ttl), lock_delay: duration(lockDelay),
-        ends_with_locks: isOfOneLock});
+    const lease = new Lease(ttl ?? keepers.ttl, () => [platform.now(), (context.clock ?? platform.clock)()]);
     lease.confirm(lease.now());  // A repeat gets the session of the first attempt.
     const limit = Math.max(Math.min(lease.attemptLimit, patience / members.count), 100);
-    const {id} = (await context.sequencer.write(request, {patience, limit, signal})).json();
-    return new Session(context, keepers, id, lease, isOfOneLock, request.took);
+    /** @param {string} id @param {number} roundTrip */
+    const start = (id, roundTrip) => {
+        if (lease.ttl < 5000) context.warn(`a TTL of ${lease.ttl} ms may not outlast the election of a leader`);
+        return new Session(context, keepers, id, lease, isOfOneLock, roundTrip);
+    };
+    return {name: platform.name().slice(-200), ttl: duration(lease.ttl), limits: {patience, limit, signal}, start};
 }
 
 export class Session {

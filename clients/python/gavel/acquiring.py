@@ -2,7 +2,7 @@
 import contextlib
 import math
 import time
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import Any
 from urllib.parse import quote, urlencode
 
@@ -10,13 +10,21 @@ from .context import Context
 from .errors import GavelError, LockTimeout, Unavailable
 from .lock import Lock, LockOptions
 from .members import ATTEMPT, LONGEST_WAIT, PATIENCE, Request, Stop, with_json
-from .session import TTL, Session, opened
+from .session import TTL, Session, duration, opened, opened_by_acquire, session_name
 
 # Even a timeout of 0 has to leave time for an answer.
 LEAST_PATIENCE = 2.0
 LEAVE_AFTER = '60s'
 # A queued request that stays open for this long was not rejected.
 REJECTION_TIME = 1.0
+# For this long the client remembers that the cluster is below format level 8.
+OLD_CLUSTER_TIME = 60.0
+
+
+def _is_from_old_cluster(refusal: GavelError) -> bool:
+    """Version 0.2.0 names the first field that it does not know."""
+    return refusal.code == 'needs-level' or (
+        refusal.code == 'malformed-body' and refusal.detail.startswith('session_name'))
 
 
 class Acquire:
@@ -36,21 +44,47 @@ class Acquire:
     def run(self) -> Lock:
         if session := self._options.session:
             return self._in_shared(session)
+        if self._context.clock() >= self._context.old_cluster_until and (lock := self._in_one_request()):
+            return lock
         # A wrong address must not look like a queue. Later a cluster that is away is waited for.
-        patience = PATIENCE
+        patience = math.inf if self._is_held() else PATIENCE
         while True:
-            session = self._open(patience)
-            try:
-                with session.claiming(self._names, self._stop):
-                    if lock := self._in(session):
-                        return lock
-            except BaseException:
-                session.close()
-                raise
-            session.close()
-            if self._left() <= 0:
-                raise self._failure()
+            session = opened(self._context, self._ttl, self._options.lock_delay, True,
+                             self._patience(patience), self._stop)
+            if lock := self._in_own(session, self._in):
+                return lock
             patience = math.inf
+
+    def _in_one_request(self) -> Lock | None:
+        """A try that opens its own session. None: the acquire continues with a separate session."""
+        try:
+            session, token = opened_by_acquire(self._context, self._request(None, '0s'), self._ttl,
+                                               self._patience(PATIENCE), self._stop)
+        except GavelError as refusal:
+            self._refusal = refusal
+            if _is_from_old_cluster(refusal):
+                self._context.old_cluster_until = self._context.clock() + OLD_CLUSTER_TIME
+            elif refusal.code not in ('lock-held', 'stale-token'):
+                raise
+        else:
+            return self._in_own(session, lambda own: self._take(own, token))
+        if self._is_held() and self._left() <= 0:
+            raise self._failure()
+        return None
+
+    def _in_own(self, session: Session, get: Callable[[Session], Lock | None]) -> Lock | None:
+        """Closes the session unless it gets the lock. None: there is time for another session."""
+        try:
+            with session.claiming(self._names, self._stop):
+                if lock := get(session):
+                    return lock
+        except BaseException:
+            session.close()
+            raise
+        session.close()
+        if self._left() <= 0:
+            raise self._failure()
+        return None
 
     def _in_shared(self, session: Session) -> Lock:
         if session.is_inherited():
@@ -64,13 +98,9 @@ class Acquire:
                 raise
             raise GavelError('session-not-found', f'session {session.id} has ended')
 
-    def _open(self, patience: float) -> Session:
-        return opened(self._context, self._ttl, self._options.lock_delay, True,
-                      self._patience(patience), self._stop)
-
     def _in(self, session: Session) -> Lock | None:
         """None: the session is over, or of no more use."""
-        queues, pause = self._has_left_a_try_behind(), 0.05
+        queues, pause = self._is_held() or self._has_left_a_try_behind(), 0.05
         while not session.is_over:
             keeps_limit = self._is_at_limit() and self._left() < REJECTION_TIME
             try:
@@ -107,6 +137,9 @@ class Acquire:
                 raise self._failure()
         return None
 
+    def _is_held(self) -> bool:
+        return self._refusal is not None and self._refusal.code == 'lock-held'
+
     def _is_at_limit(self) -> bool:
         return self._refusal is not None and self._refusal.code == 'limit-reached'
 
@@ -135,12 +168,20 @@ class Acquire:
             answer = self._members.call(request, patience, limit, self._stop)
         return int(answer.json()['token'])
 
-    def _request(self, session: Session, wait: str) -> Request:
+    def _request(self, session: Session | None, wait: str) -> Request:
+        """Without a session, the request opens one."""
         wish: dict[str, Any] = {'mode': 'shared'} if self._options.shared else {}
         if self._options.limit is not None:
             wish['limit'] = self._options.limit
-        body: dict[str, Any] = {'session': session.id, 'metadata': self._options.metadata or {}}
+        body: dict[str, Any] = {'metadata': self._options.metadata or {}}
         times = {'wait': wait, **({'leave_after': LEAVE_AFTER} if self._leaves and wait != '0s' else {})}
+        if session:
+            body['session'] = session.id
+        else:
+            times['ttl'] = duration(self._ttl)
+            body['session_name'] = session_name()
+            if self._options.lock_delay:
+                body['lock_delay'] = duration(self._options.lock_delay)
         if len(self._names) == 1:
             return with_json('PUT', f'/v1/locks/{quote(self._names[0])}?{urlencode(times)}', {**body, **wish})
         locks = [{'name': name, **wish} for name in self._names]
@@ -164,7 +205,7 @@ class Acquire:
         refusal, waiting = self._refusal, f'waiting for {", ".join(self._names)}'
         if isinstance(refusal, Unavailable):
             return refusal
-        if refusal and refusal.code == 'lock-held':
+        if self._is_held():
             return LockTimeout('timed-out', f'{waiting}: {self._holders() or refusal}')
         return Unavailable('unconfirmed', f'{waiting}: {refusal or "no keep-alive was confirmed"}')
 

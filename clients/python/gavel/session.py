@@ -13,7 +13,7 @@ from urllib.parse import quote
 
 from .context import Clock, Context
 from .errors import Cancelled, GavelError
-from .members import ATTEMPT, Members, Request, Stop, with_json
+from .members import ATTEMPT, Answer, Members, Request, Stop, with_json
 
 if TYPE_CHECKING:
     from .lock import Lock
@@ -259,6 +259,19 @@ def opened(context: Context, ttl: float, lock_delay: float, is_of_one_lock: bool
     began = _stamp(context.clock)  # A repeat gets the session of the first attempt.
     answer = context.sequencer.write(request, patience, _opening_limit(context, ttl, patience), stop)
     return _started(Session(context, answer.json()['id'], ttl, is_of_one_lock, began, request.took))
+
+
+def opened_by_acquire(context: Context, request: Request, ttl: float, patience: float,
+                      stop: Stop) -> tuple[Session, int]:
+    """Sends an acquire that opens its own session. Returns that session and the token."""
+    began = _stamp(context.clock)  # A repeat gets the session of the first attempt.
+
+    def session_of(grant: Answer) -> Session:
+        return Session(context, grant.json()['session'], ttl, True, began, request.took)
+
+    grant = context.sequencer.write(request, patience, _opening_limit(context, ttl, patience), stop,
+                                    undo=lambda late: session_of(late).close())
+    return _started(session_of(grant)), int(grant.json()['token'])
 
 
 def _opening_limit(context: Context, ttl: float, patience: float) -> float:

@@ -66,7 +66,7 @@ function withinBlock(order, lock) {
 const lasting = {
     hold(order, signal) {
         const options = {signal, ttl: ms(order.ttl), timeout: ms(order.timeout), onLost: order.on_lost,
-                         holdAtMost: ms(order.hold_at_most)};
+                         holdAtMost: ms(order.hold_at_most), lockDelay: ms(order.lock_delay)};
         const block = (/** @type {Lock} */ lock) => withinBlock(order, lock);
         if ('lead' in order) return client.lead(order.names[0], order.lead, options, block);
         const sharing = {shared: order.shared, limit: order.limit, session: sessions.get(order.session)};

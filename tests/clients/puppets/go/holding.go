@@ -11,6 +11,9 @@ func (o order) lockOptions() (options []gavel.LockOption) {
 	if o.TTL != nil {
 		options = append(options, gavel.TTL(seconds(*o.TTL)))
 	}
+	if o.LockDelay != nil {
+		options = append(options, gavel.LockDelay(seconds(*o.LockDelay)))
+	}
 	if o.Timeout != nil {
 		options = append(options, gavel.Timeout(seconds(*o.Timeout)))
 	}

@@ -27,6 +27,7 @@ type order struct {
 	Limit                             *int
 	Lead                              *string
 	HoldAtMost                        *float64 `json:"hold_at_most"`
+	LockDelay                         *float64 `json:"lock_delay"`
 	OnLost                            string   `json:"on_lost"`
 	ContentType                       string   `json:"content_type"`
 	IfRevision                        *int64   `json:"if_revision"`
