@@ -24,12 +24,18 @@ void Absences::note_request(statemachine::Revision place) {
     if (found != places_.end()) found->second.unasked_since.reset();
 }
 
-std::vector<statemachine::LeaveQueue> Absences::due(paxos::Tick now, paxos::Tick executed_until,
-                                                    const Unasked& unasked) {
+void Absences::on_dropped(std::uint64_t ticket, paxos::Tick now) {
+    if (unexecuted_.erase(ticket) > 0) looking_since_ = now;
+}
+
+std::vector<statemachine::LeaveQueue> Absences::due(paxos::Tick now, const Unasked& unasked) {
     std::vector<statemachine::LeaveQueue> commands;
     if (places_.empty() || now - looked_at_ < look_every_ms) return commands;
     if (now - looked_at_ > pause_ms) looking_since_ = now;
     looked_at_ = now;
+    paxos::Tick executed_until = now;
+    for (const auto& [ticket, arrival] : unexecuted_)
+        executed_until = std::min(executed_until, arrival);
     for (auto& [number, place] : places_) {
         const statemachine::Waiter& waiter = *place.waiter;
         const auto since = unasked(waiter);

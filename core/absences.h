@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <optional>
@@ -23,12 +24,18 @@ public:
     void note_request(statemachine::Revision place);
     void forget(statemachine::Revision place) { places_.erase(place); }
 
+    // An acquire that waits has arrived at this member. It may be a retry for any place, and only
+    // its execution shows for which. Until then, the time after its arrival counts as no absence.
+    void on_arrived(std::uint64_t ticket, paxos::Tick now) { unexecuted_.emplace(ticket, now); }
+    // Both do nothing for another ticket. After a drop the place stays unknown, so all absences
+    // start again.
+    void on_resolved(std::uint64_t ticket) { unexecuted_.erase(ticket); }
+    void on_dropped(std::uint64_t ticket, paxos::Tick now);
+
     // Since when nobody has asked for that place. None: somebody does, or this member cannot tell.
     using Unasked = std::function<std::optional<paxos::Tick>(const statemachine::Waiter&)>;
     // Each comes again after a second, for the command may be lost.
-    // `executed_until`: a request that came later may be a repeat, which is not known as one yet.
-    std::vector<statemachine::LeaveQueue> due(paxos::Tick now, paxos::Tick executed_until,
-                                              const Unasked& unasked);
+    std::vector<statemachine::LeaveQueue> due(paxos::Tick now, const Unasked& unasked);
     bool empty() const { return places_.empty(); }
 
 private:
@@ -38,8 +45,9 @@ private:
         paxos::Tick quiet_until{};
     };
     std::map<statemachine::Revision, Place> places_;
+    std::map<std::uint64_t, paxos::Tick> unexecuted_;  // Arrival times, by ticket.
     paxos::Tick looked_at_{};
-    paxos::Tick looking_since_{};  // Without a pause, in which this member would have heard nobody.
+    paxos::Tick looking_since_{};  // Since then this member has neither paused nor dropped a wait.
 };
 
 }  // namespace gavel::core

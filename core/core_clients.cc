@@ -37,6 +37,8 @@ api::KeepAliveResult result_of(const proto::KeepAliveAnswer& answer) {
 }  // namespace
 
 void Core::submit(std::uint64_t ticket, api::Submission&& submission) {
+    const auto acquire = acquire_of(submission.command);
+    if (acquire && acquire->wait > 0) absences_.on_arrived(ticket, now_);
     auto lines = lock_line_.lines_for(submission.command, machine_);
     const bool lines_up = !lines.empty();
     std::uint64_t weight = weight_of(submission.command, machine_, submission.caller);
@@ -59,6 +61,7 @@ void Core::let_heavy_ones_go() {
 }
 
 void Core::on_done(std::uint64_t ticket) {
+    absences_.on_resolved(ticket);
     lock_line_.on_done(ticket);
     sluice_.on_done(ticket, now_);
 }
@@ -227,10 +230,6 @@ void Core::expire_requests() {
 // A member knows which of its own requests are open. The leader speaks for one that is silent.
 void Core::end_waits_of_the_absent() {
     if (absences_.empty()) return;
-    const auto asking = std::ranges::find_if(pending_, [](const auto& entry) {
-        return entry.second.wait > 0 && !entry.second.is_given_up();
-    });
-    const Tick executed_until = asking != pending_.end() ? asking->second.asked_at : now_;
     const auto unasked = [this](const statemachine::Waiter& waiter) -> std::optional<Tick> {
         if (waiter.member == config_.self.number)
             return waits_.contains(waiter.place) ? std::nullopt : std::optional(now_);
@@ -239,7 +238,7 @@ void Core::end_waits_of_the_absent() {
             std::max(led_since_, contact != contact_.end() ? contact->second : Tick{});
         return leader_started_ && now_ - heard > overdue_ms ? std::optional(heard) : std::nullopt;
     };
-    for (auto& command : absences_.due(now_, executed_until, unasked))
+    for (auto& command : absences_.due(now_, unasked))
         send_off(0, {.command = std::move(command), .timeout = std::chrono::seconds(1)});
 }
 

@@ -399,6 +399,10 @@ void Core::end_leases(const statemachine::Entry& entry, const statemachine::Appl
 }
 
 void Core::answer(std::uint64_t ticket, api::SubmitResult&& result) {
+    // A command that the level does not allow cannot be the retry of one that was executed.
+    const auto* failure = std::get_if<api::Failure>(&result);
+    if (failure != nullptr && failure->kind != api::Failure::Kind::needs_level)
+        absences_.on_dropped(ticket, now_);
     on_done(ticket);
     if (ticket == 0) return;
     turn_.answers.reserve(Turn::usual_count);

@@ -71,14 +71,19 @@ public:
 
     void run_for(std::uint64_t duration_ms) {
         for (std::uint64_t passed = 0; passed < duration_ms; passed += 10) {
-            now_ = now_ + 10;
-            wall_ += 10;
-            for (auto& [id, core] : cores_) {
-                core->tick(now_, wall_ + clock_errors[id.number]);
-                if (marks) core->on_marked(core->mark_wanted());
-                core->on_state_durable(core->machine().applied());
-            }
+            tick();
             settle();
+        }
+    }
+
+    // 10 ms pass, and no message is delivered.
+    void tick() {
+        now_ = now_ + 10;
+        wall_ += 10;
+        for (auto& [id, core] : cores_) {
+            core->tick(now_, wall_ + clock_errors[id.number]);
+            if (marks) core->on_marked(core->mark_wanted());
+            core->on_state_durable(core->machine().applied());
         }
     }
 
