@@ -13,6 +13,7 @@ using Headers = std::vector<std::pair<std::string, std::string>>;
 
 const Headers once{{"Idempotency-Key", "\"once\""}};
 const Headers once_more{{"Idempotency-Key", "\"once-more\""}};
+const Headers sequenced{{"Idempotency-Key", "gavel-seq.0123456789abcdef.1.0"}};
 
 // What the first write under the key was answered, and what a second one without it left behind.
 class KeyedWrite {
@@ -22,6 +23,7 @@ public:
         EXPECT_EQ(first.status, 201) << first.body;
         answer_ = first.body;
         EXPECT_EQ(client.call("PUT", "/v1/config/a", "2").status, 200);
+        EXPECT_EQ(client.call("PUT", "/v1/config/s", "1", sequenced).status, 201);
     }
 
     // Through that member it is answered alike, does nothing, and is told from another one.
@@ -41,6 +43,8 @@ public:
             EXPECT_EQ(other.json().value("code", ""), "idempotency-key-reused");
         }
         EXPECT_EQ(client.call("GET", "/v1/config/b").status, 404);
+        // A second execution would replace the key, and give 200.
+        EXPECT_EQ(client.call("PUT", "/v1/config/s", "1", sequenced).status, 201);
     }
 
 private:
