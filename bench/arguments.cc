@@ -6,6 +6,7 @@
 #include <fstream>
 
 #include "base/address.h"
+#include "bench/grpc.h"
 #include "bench/scenario.h"
 
 namespace gavel::bench {
@@ -16,9 +17,14 @@ namespace {
 struct Typed {
     std::vector<std::string> endpoints{"127.0.0.1:7400"};
     double duration_s{5}, warmup_s{1}, kill_after_s{1}, session_ttl_s{15}, slow_s{};
+    double lock_interval_s{10};
+    std::string idempotency{"sequenced"};
     std::string authorization_file{};
     tls::Setup tls{{"--cert"}, {"--cert-key"}, {"--ca"}};
 };
+
+const std::map<std::string, KeyMode> key_modes{
+    {"sequenced", KeyMode::sequenced}, {"plain", KeyMode::plain}, {"none", KeyMode::none}};
 
 // HOST:PORT or http://HOST:PORT, the host an address: names are not looked up.
 Endpoint parse_endpoint(std::string text) {
@@ -69,6 +75,13 @@ void add_what_to_run(CLI::App& app, Options& options, Typed& typed) {
     app.add_option("--threads", options.threads, "of the load generator")
         ->check(CLI::Range(1, 64))
         ->capture_default_str();
+    app.add_option("--idempotency", typed.idempotency,
+                   "the idempotency keys of writes to Gavel; its clients send sequenced ones")
+        ->check(CLI::IsMember(key_modes))
+        ->capture_default_str();
+    app.add_flag("--shared-session", options.shared_session,
+                 "a client of Gavel takes all its locks in one session; default: each lock has\n"
+                 "its own, as in the client libraries");
     app.add_flag("--json", options.json, "instead of the table");
 }
 
@@ -84,7 +97,7 @@ void add_how_much(CLI::App& app, Options& options, Typed& typed) {
         ->capture_default_str();
     app.add_option("--slow", typed.slow_s,
                    "with --json: list when each longer operation began and ended, in seconds of\n"
-                   "CLOCK_MONOTONIC; not for watch, sessions and failover")
+                   "CLOCK_MONOTONIC; not for watch, sessions, fleet and failover")
         ->transform(as_seconds)
         ->check(CLI::Range(0.001, 3'600.0))
         ->needs("--json");
@@ -118,6 +131,19 @@ void add_how_much(CLI::App& app, Options& options, Typed& typed) {
     app.add_option("--kill-after", typed.kill_after_s, "failover: when")
         ->transform(as_seconds)
         ->capture_default_str();
+    app.add_flag("--move-on", options.move_on,
+                 "failover: a writer tries the next endpoint after a failure or a timeout");
+    app.add_option("--lock-interval", typed.lock_interval_s, "fleet: between two locks of a client")
+        ->transform(as_seconds)
+        ->check(CLI::Range(0.001, 3'600.0))
+        ->capture_default_str();
+    app.add_option("--watchers", options.watchers,
+                   "fleet: watchers of a key that changes each second")
+        ->check(CLI::Range(0, 100'000))
+        ->capture_default_str();
+    app.add_option("--writers", options.writers, "fleet: writers at full speed in the middle third")
+        ->check(CLI::Range(0, 10'000))
+        ->capture_default_str();
 }
 
 void convert(const Typed& typed, Options& options) {
@@ -129,6 +155,8 @@ void convert(const Typed& typed, Options& options) {
     options.slow = ms(typed.slow_s);
     options.kill_after = ms(typed.kill_after_s);
     options.session_ttl = ms(typed.session_ttl_s);
+    options.lock_interval = ms(typed.lock_interval_s);
+    options.idempotency = key_modes.at(typed.idempotency);
     std::string authorization;
     std::getline(std::ifstream(typed.authorization_file), authorization);
     if (authorization.ends_with('\r')) authorization.pop_back();
@@ -139,6 +167,7 @@ void convert(const Typed& typed, Options& options) {
     if (typed.tls.authorities.path.empty()) return;
     const auto keyring = tls::Keyring::open({.setup = typed.tls});
     if (!keyring) throw CLI::ValidationError(keyring.error().what);
+    if (options.backend == "etcd") offer_http2(**keyring);
     for (Endpoint& endpoint : options.endpoints) endpoint.keyring = *keyring;
 }
 
@@ -150,7 +179,7 @@ Arguments parse_arguments(int argc, char** argv) {
     CLI::App app{
         "Load on a cluster of gaveld, or of a peer to compare with.\n"
         "Scenarios: put, get, get-stale, lock, handoff, shared, semaphore, transact, get-past,\n"
-        "ephemeral, watch, fill, sessions, failover."};
+        "ephemeral, watch, fill, sessions, fleet, failover."};
     add_what_to_run(app, arguments.options, typed);
     add_how_much(app, arguments.options, typed);
     try {

@@ -10,13 +10,15 @@
 #include <utility>
 
 #include "bench/connection.h"
+#include "bench/idempotency_keys.h"
 
 namespace gavel::bench {
 
 struct Answer {
     bool ok{};
-    int status{};          // HTTP's; ZooKeeper's are negative. 0: the connection was lost.
-    std::uint64_t mark{};  // Of a put: what its watchers will see, to compare.
+    int status{};             // HTTP's; ZooKeeper's and gRPC's are negative. 0: connection lost.
+    std::uint64_t mark{};     // Of a put: what its watchers will see, to compare.
+    std::string_view code{};  // Gavel's error code. Valid only during the callback.
 };
 
 // One client of a service under load: a connection with at most one operation in flight. `done` is
@@ -33,6 +35,8 @@ public:
         std::size_t value_size{};
         std::string run{};  // Names the locks of this run, so that it meets no older ones.
         std::chrono::milliseconds session_ttl{};
+        KeyMode idempotency{};
+        bool shared_session{};
     };
 
     virtual ~Client() = default;
@@ -47,6 +51,8 @@ public:
     // A lease that holds the client's locks. It is kept alive by any client, for the own connection
     // may be busy waiting; ZooKeeper's lives with its connection and needs nothing.
     virtual void open_session(std::uint64_t lock, Done done) = 0;
+    // Like open_session, for a client that only locks. Opens none if each lock has its own.
+    virtual void prepare_lock(std::uint64_t lock, Done done);
     virtual void end_session(Done done) = 0;
     virtual std::string session() const = 0;
     virtual void keep_alive(std::string_view session, Done done) = 0;

@@ -38,6 +38,7 @@ public:
         }
         for (const auto& writer : writers_) writer->open();
         io_.run_until(end_);
+        has_resumed_ = last_success_ > killed_at_ + attempt_max;
         on_success_gap(end_);
         return finish();
     }
@@ -46,15 +47,16 @@ private:
     class WriterOf {
     public:
         WriterOf(FailoverLoad& load, std::size_t index)
-            : load_(load),
-              index_(index),
-              client_(make_client(load.options_, load.io_, index, load.run_)),
-              pause_(load.io_),
-              limit_(load.io_) {}
+            : load_(load), index_(index), pause_(load.io_), limit_(load.io_) {
+            const std::size_t count = load.options_.move_on ? load.options_.endpoints.size() : 1;
+            for (std::size_t i = 0; i < count; ++i) {
+                clients_.push_back(make_client(load.options_, load.io_, index + i, load.run_));
+            }
+        }
 
         void open() {
             const std::uint64_t attempt = start_attempt();
-            client_->open([this, attempt](Answer answer) {
+            clients_.front()->open([this, attempt](Answer answer) {
                 if (attempt != attempt_) return;
                 answer.ok ? put() : reopen(answer.status);
             });
@@ -64,7 +66,7 @@ private:
         void put() {
             const std::uint64_t attempt = start_attempt();
             const auto started = Clock::now();
-            client_->put(index_, false, [this, attempt, started](Answer answer) {
+            clients_.front()->put(index_, false, [this, attempt, started](Answer answer) {
                 if (attempt != attempt_) return;
                 if (!answer.ok) return reopen(answer.status);
                 load_.on_success(started);
@@ -89,14 +91,15 @@ private:
             ++attempt_;
             limit_.cancel();
             load_.on_error(status);
-            client_->close();
+            clients_.front()->close();
+            std::rotate(clients_.begin(), clients_.begin() + 1, clients_.end());
             pause_.expires_after(reopen_after);
             pause_.async_wait([this](auto) { open(); });
         }
 
         FailoverLoad& load_;
         std::size_t index_;
-        std::unique_ptr<Client> client_;
+        std::vector<std::unique_ptr<Client>> clients_;  // The first one is in use.
         steady_timer pause_;
         steady_timer limit_;
         std::uint64_t attempt_{};
@@ -133,6 +136,7 @@ private:
         result_.extras = {{"longest_gap_ms", ms(longest_)}};
         if (options_.kill_pid > 0) {
             result_.extras.emplace_back("longest_gap_after_kill_ms", ms(longest_after_kill_));
+            result_.extras.emplace_back("resumed", has_resumed_ ? 1 : 0);
         }
         return result_;
     }
@@ -144,6 +148,7 @@ private:
     std::vector<std::unique_ptr<WriterOf>> writers_;
     Clock::time_point begin_{}, end_{}, last_success_{}, killed_at_{};
     Clock::duration longest_{}, longest_after_kill_{};
+    bool has_resumed_{};  // Otherwise the end of the run cut the longest gap short.
     Result result_;
 };
 

@@ -1,5 +1,5 @@
 #include "bench/client.h"
-#include "bench/http.h"
+#include "bench/gavel_lock.h"
 
 namespace gavel::bench {
 
@@ -18,7 +18,8 @@ public:
     explicit GavelClient(Setup setup)
         : setup_(std::move(setup)),
           host_(host_of(setup_.endpoint)),
-          http_(setup_.io),
+          connection_(setup_.io, setup_.endpoint, setup_.idempotency),
+          own_lock_(connection_, setup_.session_ttl),
           put_("PUT", "/v1/config/bench/#########", host_, make_value(setup_.value_size),
                "application/octet-stream"),
           get_("GET", "/v1/config/bench/#########", host_),
@@ -28,18 +29,16 @@ public:
           serial_in_put_(put_.place_of("\r\n\r\n") + 4) {}
 
     void open(Done done) override {
-        http_.open(setup_.endpoint, [done = std::move(done)](bool open) {
-            done({open, open ? 200 : 0, 0});
-        });
+        connection_.open([done = std::move(done)](bool open) { done({open, open ? 200 : 0, 0}); });
     }
-    void close() override { http_.close(); }
+    void close() override { connection_.close(); }
 
     void put(std::uint64_t key, bool, Done done) override {
         put_.set_digits(key_in_put_, key_digits, key);
         if (setup_.value_size >= serial_digits) {
             put_.set_digits(serial_in_put_, serial_digits, ++serial_);
         }
-        send(put_, std::move(done));
+        write(put_, std::move(done));
     }
 
     void get(std::uint64_t key, bool linearizable, Done done) override {
@@ -49,18 +48,25 @@ public:
     }
 
     void open_session(std::uint64_t lock, Done done) override {
-        lock_ = "/v1/locks/bench/" + setup_.run + "-" + std::to_string(lock);
+        name_lock(lock);
         const HttpRequest request("POST", "/v1/sessions", host_,
                                   R"({"name":"gavel-bench","ttl":")" +
                                       std::to_string(setup_.session_ttl.count()) + R"(ms"})");
         done_ = std::move(done);
-        http_.request(request.bytes(), [this](int status, std::string_view body) {
-            session_ = json_field(body, "id");
-            finish(status, 0);
+        connection_.write(request, [this](const Reply& reply) {
+            session_ = json_field(reply.body, "id");
+            finish(reply);
         });
     }
 
+    void prepare_lock(std::uint64_t lock, Done done) override {
+        if (setup_.shared_session) return open_session(lock, std::move(done));
+        name_lock(lock);
+        done({true, 200, 0});
+    }
+
     void end_session(Done done) override {
+        if (session_.empty()) return done({true, 200, 0});
         send(HttpRequest("DELETE", "/v1/sessions/" + session_, host_), std::move(done));
     }
 
@@ -81,20 +87,17 @@ public:
              std::move(done));
     }
 
-    void lock(Done done) override {
-        send(HttpRequest("PUT", lock_ + "?wait=60s", host_, R"({"session":")" + session_ + R"("})"),
-             std::move(done));
-    }
+    void lock(Done done) override { acquire("", std::move(done)); }
 
     void unlock(Done done) override {
+        if (!setup_.shared_session) return own_lock_.release(reply_to(std::move(done)));
         send(HttpRequest("DELETE", lock_ + "?session=" + session_, host_), std::move(done));
     }
 
     void lock_shared(std::uint64_t limit, Done done) override {
-        send(HttpRequest("PUT", lock_ + "?wait=60s", host_,
-                         R"({"session":")" + session_ + R"(","mode":"shared")" +
-                             (limit > 0 ? R"(,"limit":)" + std::to_string(limit) : "") + "}"),
-             std::move(done));
+        acquire(
+            R"("mode":"shared",)" + (limit > 0 ? R"("limit":)" + std::to_string(limit) + "," : ""),
+            std::move(done));
     }
 
     void transact(std::uint64_t first_key, std::uint64_t keys, Done done) override {
@@ -104,7 +107,7 @@ public:
             body += (i == 0 ? "" : ",") + std::string(R"({"put":{"key":"bench/)") +
                     padded(first_key + i) + R"(","value":")" + value + R"("}})";
         }
-        send(HttpRequest("POST", "/v1/transactions", host_, body + "]}"), std::move(done));
+        write(HttpRequest("POST", "/v1/transactions", host_, body + "]}"), std::move(done));
     }
 
     void get_past(std::uint64_t key, std::uint64_t revision, Done done) override {
@@ -115,16 +118,16 @@ public:
     }
 
     void put_ephemeral(std::uint64_t key, Done done) override {
-        send(HttpRequest("PUT", "/v1/config/bench/" + padded(key) + "?session=" + session_, host_,
-                         make_value(setup_.value_size), "application/octet-stream"),
-             std::move(done));
+        write(HttpRequest("PUT", "/v1/config/bench/" + padded(key) + "?session=" + session_, host_,
+                          make_value(setup_.value_size), "application/octet-stream"),
+              std::move(done));
     }
 
     void watch(Event event, Done done) override {
         const HttpRequest request("GET", "/v1/watch?prefix=bench/", host_);
         std::string bytes = request.bytes();
         bytes.insert(bytes.size() - 2, "Accept: text/event-stream\r\n");
-        http_.stream(
+        connection_.http().stream(
             bytes,
             [done = std::move(done)](int status, auto) {
                 done({status == 200, status, 0});
@@ -136,20 +139,40 @@ public:
     }
 
 private:
-    void send(const HttpRequest& request, Done done) {
-        done_ = std::move(done);
-        http_.request(request.bytes(), [this](int status, std::string_view body) {
-            finish(status, json_number(body.substr(0, 128), "revision"));
-        });
+    void name_lock(std::uint64_t lock) {
+        lock_ = "/v1/locks/bench/" + setup_.run + "-" + std::to_string(lock);
     }
 
-    void finish(int status, std::uint64_t mark) {
-        std::exchange(done_, nullptr)({status >= 200 && status < 300, status, mark});
+    void acquire(const std::string& fields, Done done) {
+        if (!setup_.shared_session)
+            return own_lock_.acquire(lock_, fields, reply_to(std::move(done)));
+        send(HttpRequest("PUT", lock_ + "?wait=60s", host_,
+                         "{" + fields + R"("session":")" + session_ + R"("})"),
+             std::move(done));
+    }
+
+    void send(const HttpRequest& request, Done done) {
+        connection_.send(request, reply_to(std::move(done)));
+    }
+
+    void write(const HttpRequest& request, Done done) {
+        connection_.write(request, reply_to(std::move(done)));
+    }
+
+    GavelConnection::Replied reply_to(Done done) {
+        done_ = std::move(done);
+        return [this](const Reply& reply) { finish(reply); };
+    }
+
+    void finish(const Reply& reply) {
+        const std::uint64_t mark = json_number(reply.body.substr(0, 128), "revision");
+        std::exchange(done_, nullptr)({reply.ok(), reply.status, mark, reply.code});
     }
 
     Setup setup_;
     std::string host_;
-    HttpConnection http_;
+    GavelConnection connection_;
+    GavelLock own_lock_;
     HttpRequest put_, get_, get_stale_;
     std::size_t key_in_put_, key_in_get_, serial_in_put_;
     std::uint64_t serial_{};

@@ -127,6 +127,7 @@ std::size_t HttpConnection::parse_head(std::string_view bytes) {
     status_ = static_cast<int>(number_in(bytes.substr(9, 3), 10));
     expect_ = Expect::rest;
     left_ = 0;
+    revision_ = 0;
 
     std::string_view head = bytes.substr(0, end + 2);
     for (head.remove_prefix(head.find("\r\n") + 2); !head.empty();) {
@@ -139,6 +140,8 @@ std::size_t HttpConnection::parse_head(std::string_view bytes) {
             expect_ = Expect::counted;
         } else if (equal_ignoring_case(name, "transfer-encoding")) {
             expect_ = Expect::chunk_size;
+        } else if (equal_ignoring_case(name, "gavel-revision")) {
+            revision_ = number_in(line.substr(colon + 1), 10);
         }
         head.remove_prefix(line_end + 2);
     }

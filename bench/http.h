@@ -40,6 +40,9 @@ public:
     // each line between.
     void stream(std::string_view bytes, Answered answered, Line line);
     void close() { connection_.close(); }
+    bool is_open() const { return connection_.is_open(); }
+    // The Gavel-Revision of the latest response; 0 if it had none.
+    std::uint64_t revision() const { return revision_; }
 
 private:
     enum class Expect { head, counted, chunk_size, chunk, chunk_end, trailer, rest };
@@ -68,6 +71,7 @@ private:
     std::uint64_t opens_{};
     Expect expect_{Expect::head};
     int status_{};
+    std::uint64_t revision_{};
     std::size_t left_{};  // Bytes of the body, or of its chunk, to come.
     std::string body_;
 };

@@ -93,6 +93,7 @@ public:
                              : "others were answered " + std::to_string(status)));
         }
         result_.errors.clear();
+        result_.error_codes.clear();
         io_.restart();
     }
 
@@ -130,7 +131,7 @@ public:
         ++result_.operations;
         result_.latency.record((to - from).count());
     }
-    void count_error(int status) { ++result_.errors[status]; }
+    void count_error(Answer answer) { result_.count_error(answer.status, answer.code); }
 
     bool is_over(Clock::time_point now) const {
         return now >= end_ || (work_ == Work::fill && keys_.first >= keys_.second);
@@ -166,7 +167,7 @@ private:
 
     void keep_next(Answer answer) {
         if (is_over(Clock::now())) return;  // Sessions are being ended.
-        if (!answer.ok) count_error(answer.status);
+        if (!answer.ok) count_error(answer);
         keeper_pause_->expires_after(std::chrono::milliseconds(session_ttl_s * 1000 / 3) /
                                      runners_.size());
         keeper_pause_->async_wait([this, lost = !answer.ok && answer.status == 0](auto) {
@@ -207,8 +208,9 @@ void Runner::open() {
 void Runner::on_opened(Answer answer) {
     if (!answer.ok) return recover(answer);
     if (!has_session(worker_.work())) return on_ready();
-    client_->open_session(shares_one_lock(worker_.work()) ? 0 : index_,
-                          [this](Answer opened) { opened.ok ? on_ready() : recover(opened); });
+    const auto done = [this](Answer opened) { opened.ok ? on_ready() : recover(opened); };
+    if (!is_locking(worker_.work())) return client_->open_session(index_, done);
+    client_->prepare_lock(shares_one_lock(worker_.work()) ? 0 : index_, done);
 }
 
 void Runner::on_ready() {
@@ -305,7 +307,7 @@ void Runner::on_done(Answer answer) {
 }
 
 void Runner::recover(Answer answer) {
-    worker_.count_error(answer.status);
+    worker_.count_error(answer);
     pause_.expires_after(was_ready_ ? pause_after_error : pause_in_setup);
     pause_.async_wait(
         [this, lost = answer.status == 0](auto) { lost || !was_ready_ ? open() : next(); });
@@ -348,7 +350,13 @@ Result run_workers(std::deque<Worker>& workers) {
 std::unique_ptr<Client> make_client(const Options& options, boost::asio::io_context& io,
                                     std::size_t index, const std::string& run) {
     const Endpoint endpoint = options.endpoints[index % options.endpoints.size()];
-    Client::Setup setup{io, endpoint, options.value_size, run, options.session_ttl};
+    Client::Setup setup{io,
+                        endpoint,
+                        options.value_size,
+                        run,
+                        options.session_ttl,
+                        options.idempotency,
+                        options.shared_session};
     if (options.backend == "etcd") return make_etcd_client(std::move(setup));
     if (options.backend == "consul") return make_consul_client(std::move(setup));
     if (options.backend == "zookeeper") return make_zookeeper_client(std::move(setup));

@@ -41,6 +41,10 @@ Result run_watch(const Options& options, std::size_t clients);
 // Options::sessions, kept alive over so many connections; ended afterwards, or abandoned.
 Result run_sessions(const Options& options, std::size_t connections);
 
+// Clients that take a lock once per interval and retry as the client libraries do, with watchers
+// and writers. Checks for lost locks and for two holders of one lock.
+Result run_fleet(const Options& options, std::size_t clients);
+
 // One writer for each endpoint, which gives up quickly and tries again: the longest time without a
 // successful write is what a failure costs.
 Result run_failover(const Options& options);

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "bench/connection.h"
+#include "bench/idempotency_keys.h"
 
 namespace gavel::bench {
 
@@ -24,6 +25,8 @@ struct Options {
     std::uint64_t keys{100'000};
     std::uint64_t seed{1};
     bool prepare{true};  // Put every key once before put and get are measured.
+    KeyMode idempotency{KeyMode::sequenced};
+    bool shared_session{};  // A client of Gavel takes all its locks in one session.
     bool json{};
     std::chrono::milliseconds slow{};  // Operations that take longer are listed; 0: none is.
     std::uint64_t ahead{8};  // watch: puts that some watcher has not seen yet, before the next.
@@ -34,6 +37,10 @@ struct Options {
     int kill_pid{};  // failover: who is killed (or stopped: a hung machine), when; 0: nobody.
     bool kill_stops{};
     std::chrono::milliseconds kill_after{1000};
+    bool move_on{};  // failover: a writer tries the next endpoint after a failure.
+    std::chrono::milliseconds lock_interval{10'000};  // fleet: between two locks of one client.
+    std::size_t watchers{1000};
+    std::size_t writers{1};
 };
 
 }  // namespace gavel::bench

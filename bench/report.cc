@@ -24,6 +24,9 @@ std::string errors_of(const Result& result) {
     for (const auto& [status, count] : result.errors) {
         text += (text.empty() ? "" : " ") + name_of(status) + ":" + std::to_string(count);
     }
+    for (const auto& [code, count] : result.error_codes) {
+        text += " " + code + ":" + std::to_string(count);
+    }
     return text.empty() ? "0" : text;
 }
 
@@ -57,6 +60,8 @@ void print_json(const std::vector<Result>& results) {
                                    {"max_ms", ms(result.latency.max_ns())}};
         row["errors"] = nlohmann::ordered_json::object();
         for (const auto& [status, count] : result.errors) row["errors"][name_of(status)] = count;
+        row["error_codes"] = result.error_codes;
+        row["retries"] = result.retries;
         for (const auto& [name, value] : result.extras) row[name] = value;
         for (const auto& [from, to] : result.slow)
             row["slow"].push_back({seconds_at(from), seconds_at(to)});

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -22,15 +23,24 @@ struct Result {
     std::uint64_t operations{};
     double seconds{};
     Histogram latency{};
-    std::map<int, std::uint64_t> errors{};  // By status; 0: connection lost.
+    std::map<int, std::uint64_t> errors{};               // By status; 0: connection lost.
+    std::map<std::string, std::uint64_t> error_codes{};  // The same by code, where there is one.
+    std::map<std::string, std::uint64_t> retries{};  // Failed attempts that were repeated, by code.
     std::vector<std::pair<std::string, double>> extras{};
     std::vector<Span> slow{};  // The operations beyond Options::slow.
+
+    void count_error(int status, std::string_view code) {
+        ++errors[status];
+        if (!code.empty()) ++error_codes[std::string(code)];
+    }
 
     void add(const Result& other) {
         operations += other.operations;
         latency.add(other.latency);
         slow.insert(slow.end(), other.slow.begin(), other.slow.end());
         for (const auto& [status, count] : other.errors) errors[status] += count;
+        for (const auto& [code, count] : other.error_codes) error_codes[code] += count;
+        for (const auto& [code, count] : other.retries) retries[code] += count;
     }
 };
 

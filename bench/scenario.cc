@@ -19,6 +19,7 @@ const std::vector<Scenario>& scenarios() {
         {"watch", std::nullopt, {1000}, false},
         {"fill", Work::fill, {64}, false},
         {"sessions", std::nullopt, {64}, false},
+        {"fleet", std::nullopt, {10'000}, false},
         {"failover", std::nullopt, {}, false},
     };
     return all;
@@ -35,6 +36,7 @@ Result run_scenario(const Options& options, const Scenario& scenario, std::size_
     if (scenario.work) return run_load(options, *scenario.work, scenario.name, clients);
     const std::string_view name = scenario.name;
     if (name == "watch") return run_watch(options, clients);
+    if (name == "fleet") return run_fleet(options, clients);
     return name == "sessions" ? run_sessions(options, clients) : run_failover(options);
 }
 

@@ -14,7 +14,7 @@ from typing import Any
 
 # The request that ends one operation of a scenario.
 LAST_REQUEST = {'put': ('PUT', '/v1/config/'), 'get': ('GET', '/v1/config/'),
-                'lock': ('DELETE', '/v1/locks/')}
+                'lock': ('DELETE', '/v1/sessions/')}
 ANSWERS = re.compile(r'^gavel_http_requests_total{method="(\w*)",route="(.*)",status="(\d+)"} (\d+)$', re.M)
 
 

@@ -134,7 +134,7 @@ def test_a_start_refuses_a_damaged_file_that_the_log_cannot_make_up_for(run: Run
 def put_many(cluster: Cluster, through: Member) -> None:
     """More than a stop writes."""
     subprocess.run([cluster.run.programs / 'gavel-bench', 'fill', '--endpoint', f'127.0.0.1:{through.port}',
-                    '--keys', '5001', '-c', '64'], check=True, capture_output=True)
+                    '--keys', '5001', '-c', '64', '--idempotency=none'], check=True, capture_output=True)
     cluster.write('last', through=through)
 
 

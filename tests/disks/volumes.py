@@ -194,7 +194,7 @@ def test_the_reserve_holds_what_is_not_written_yet(run: Run) -> None:
         # On a busy machine Python needs more than a minute for so many puts.
         for keys, size in (5_000, 16), (9_900, 5_000):
             subprocess.run([run.programs / 'gavel-bench', 'fill', f'--endpoint=127.0.0.1:{member.port}',
-                            f'--keys={keys}', f'--value-size={size}', '--clients=16'],
+                            f'--keys={keys}', f'--value-size={size}', '--clients=16', '--idempotency=none'],
                            stdout=subprocess.DEVNULL, check=True, timeout=300)
         reserve = member.directory / 'state/reserve'
 
