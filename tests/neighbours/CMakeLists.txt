@@ -28,4 +28,11 @@ add_test(NAME neighbours-restarts COMMAND ${CMAKE_SOURCE_DIR}/bench/compare --sy
 set_tests_properties(neighbours-restarts PROPERTIES TIMEOUT 120 LABELS cluster
   PASS_REGULAR_EXPRESSION "under full load, longest +s +[0-9]" FAIL_REGULAR_EXPRESSION "Traceback")
 
+# A small fleet contends for locks through two leader kills, and no lock has two holders.
+add_test(NAME neighbours-fleet COMMAND ${CMAKE_SOURCE_DIR}/bench/sustained fleet --clients 80 --watchers 8
+  --interval 1s --duration 5s --bin $<TARGET_FILE_DIR:gaveld> --dir ${CMAKE_CURRENT_BINARY_DIR})
+set_tests_properties(neighbours-fleet PROPERTIES TIMEOUT 120 LABELS cluster
+  PASS_REGULAR_EXPRESSION "including the wait: [1-9].*wrong events 0,.*two holders 0, stale tokens 0, repeated puts 0,"
+  FAIL_REGULAR_EXPRESSION "Traceback")
+
 add_test(NAME neighbours-pause-causes COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/pause_causes.py)
