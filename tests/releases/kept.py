@@ -8,10 +8,10 @@ from pathlib import Path
 from answers import expect_kept, history_of
 from archive import clock_at
 from directories import with_past
-from levels import COMMITS, NEWEST, gaveld_of
+from levels import COMMITS, NEWEST
 from parts import Run
 from rig import Cluster
-from usage import await_level, expect_one_state, gavel, start, use_everything
+from usage import expect_one_state, finalise_upgrade, start_at_level, use_everything
 
 
 def file_of(level: int) -> Path:
@@ -21,8 +21,7 @@ def file_of(level: int) -> Path:
 def keep(run: Run, level: int) -> None:
     """A polite stop puts the first half into the state. The second half ends with a kill."""
     with Cluster(run) as cluster:
-        start(cluster, *3 * [gaveld_of(level)])
-        await_level(cluster, level)
+        start_at_level(cluster, level)
         use_everything(cluster, cluster.members[0])
         cluster.stop()
         cluster.start()
@@ -51,8 +50,7 @@ def test_they_open_whole_and_rise(run: Run) -> None:
             for member in cluster.members:
                 expect_kept(then['told'], with_past(member), f'{member.name} of level {level}')
             if level < NEWEST:
-                assert f'rose from format level {level} to {NEWEST}' in gavel(cluster, 'upgrade')
-            await_level(cluster, NEWEST)
+                finalise_upgrade(cluster, level)
             cluster.stop()
             cluster.start()
             for member in cluster.members:

@@ -6,7 +6,7 @@ from asking import await_that
 from levels import NEWEST, gaveld_of
 from parts import Run
 from rig import Cluster
-from rise import TOLD_THE_LEVEL, expect_refusal_of_the_release, move_apart, upgrade_programs
+from rise import expect_refusal_of_the_release, move_apart, refusal_by, upgrade_programs
 from usage import await_level, call, change_program, expect_one_state, gavel, let_lead, start
 
 
@@ -46,7 +46,7 @@ def test_a_member_that_dies_while_it_marks_serves_with_the_release_or_is_told_th
             if last.serves():
                 assert first.status()['format_level'] == 1
             else:
-                assert TOLD_THE_LEVEL in last.log() and 'damaged' not in last.log()
+                assert refusal_by(1) in last.log() and 'damaged' not in last.log()
             has_marked = first.status()['format_level'] == NEWEST
             last.stop()
             last.gaveld = first.gaveld

@@ -5,13 +5,15 @@ import subprocess
 
 from answers import expect_kept, told_by
 from asking import await_that
-from levels import NEWEST, gaveld_of
+from levels import NEWEST, RELEASES, gaveld_of
 from parts import Run
 from rig import Cluster, Member
-from usage import (await_level, call, change_program, expect_one_state, gavel, let_lead, let_sessions_lapse,
-                   start, use_everything)
+from usage import (await_level, call, change_program, expect_one_state, finalise_upgrade, gavel, let_lead,
+                   let_sessions_lapse, start, start_at_level, use_everything)
 
-TOLD_THE_LEVEL = f'written at format level {NEWEST}, but this gaveld knows level 1'
+
+def refusal_by(level: int) -> str:
+    return f'written at format level {NEWEST}, but this gaveld knows level {level}'
 
 
 def upgrade_programs(cluster: Cluster) -> None:
@@ -22,13 +24,13 @@ def upgrade_programs(cluster: Cluster) -> None:
         change_program(cluster, member, cluster.run.programs / 'gaveld')
 
 
-def expect_refusal_of_the_release(member: Member) -> None:
-    new, member.gaveld = member.gaveld, gaveld_of(1)
+def expect_refusal_of_the_release(member: Member, level: int = 1) -> None:
+    new, member.gaveld = member.gaveld, gaveld_of(level)
     before = len(member.log())
     member.start()
     assert member.wait() == 1
     said = member.log()[before:]
-    assert TOLD_THE_LEVEL in said and 'damaged' not in said, said
+    assert refusal_by(level) in said and 'damaged' not in said, said
     member.gaveld = new
 
 
@@ -86,6 +88,31 @@ def test_an_operator_is_told_each_step_and_all_data_stays(run: Run) -> None:
             cluster.start()
         let_sessions_lapse(first)
         expect_one_state(cluster)
+
+
+def test_the_latest_release_blocks_the_upgrade_and_is_refused_after_it(run: Run) -> None:
+    level = RELEASES[-1]
+    with Cluster(run) as cluster:
+        start_at_level(cluster, level)
+        *others, last = cluster.members
+        for member in others:
+            change_program(cluster, member, run.programs / 'gaveld')
+        await_that('n3 has reported', lambda: all(
+            call(each, 'GET', 'members/3')['newest_level'] == level for each in others))
+        assert gavel(cluster, 'upgrade', code=125).count(f'knows only format level {level}') == 1
+        assert [each.status()['marked_level'] for each in cluster.members] == 3 * [level]
+
+        change_program(cluster, last, run.programs / 'gaveld')
+        finalise_upgrade(cluster, level)
+
+        last.kill()
+        expect_refusal_of_the_release(last, level)
+        cluster.start()
+        expect_one_state(cluster)
+        joining = cluster.add()
+        joining.gaveld = gaveld_of(level)
+        joining.start()
+        assert joining.wait() == 1 and "does not know the cluster's format level" in joining.log()
 
 
 def test_no_rise_begins_beside_a_member_that_has_just_gone_back(run: Run) -> None:

@@ -11,10 +11,10 @@ from pathlib import Path
 from answers import listed
 from asking import Answer, ask, await_that
 from history import Operation, flaw_in, operations_of
-from levels import LEVELS, NEWEST, USUALLY_BUILT, Unavailable, gaveld_of
+from levels import LEVELS, RELEASES, USUALLY_BUILT, Unavailable, gaveld_of
 from parts import Run
 from rig import Cluster
-from usage import await_level, change_program, expect_one_state, gavel, start
+from usage import change_program, expect_one_state, finalise_upgrade, start_at_level
 
 CLIENTS = 3
 KEYS = 2
@@ -51,8 +51,10 @@ class Load:
             if self.over.is_set():
                 return
             name, key = f'{client}.{number}', chance.randrange(KEYS)
+            # Every other write has a sequenced key, which is a plain key below level 8.
+            once = f'gavel-seq.{client:016}.{number}.0' if number % 2 else f'made-{name}'
             # A write that was done twice would find its own key.
-            insist('PUT', f'made/{name}', b'v', {'If-None-Match': '*', 'Idempotency-Key': f'made-{name}'})
+            insist('PUT', f'made/{name}', b'v', {'If-None-Match': '*', 'Idempotency-Key': once})
             self.made.append(f'made/{name}')
             value, asked = name.encode() if chance.random() < 0.5 else b'', time.monotonic()
             answer = insist('PUT' if value else 'GET', f'register/{key}', value,
@@ -63,11 +65,10 @@ class Load:
                 connections.append(connections.pop(0))
 
 
-def upgrade(run: Run, order: tuple[int, ...], level: int = 1) -> list[float]:
+def upgrade(run: Run, order: tuple[int, ...], level: int) -> list[float]:
     """Place 0 is the member that leads at first. Gives the longest wait of each round."""
     with Cluster(run) as cluster, ThreadPoolExecutor(CLIENTS) as pool:
-        start(cluster, *3 * [gaveld_of(level)])
-        await_level(cluster, level)
+        start_at_level(cluster, level)
         leader = cluster.leader()
         places = sorted(cluster.members, key=lambda each: each is not leader)
         load = Load(cluster)
@@ -90,8 +91,7 @@ def upgrade(run: Run, order: tuple[int, ...], level: int = 1) -> list[float]:
             new = run.programs / 'gaveld'
             waits = [change_all_to(program) for program in (new, gaveld_of(level), new)]
             before = len(load.waits)
-            assert f'rose from format level {level} to {NEWEST}' in gavel(cluster, 'upgrade')
-            await_level(cluster, NEWEST)
+            finalise_upgrade(cluster, level)
             let_all_be_served()
             waits.append(max(load.waits[before:], default=0))
         finally:
@@ -104,13 +104,16 @@ def upgrade(run: Run, order: tuple[int, ...], level: int = 1) -> list[float]:
         for history in load.histories:
             assert not flaw_in(history), flaw_in(history)
         expect_one_state(cluster)
-        print(f'  order {order}: {len(load.waits):,} requests; the longest forth, back, forth and rise:',
+        print(f'  level {level}, order {order}: {len(load.waits):,} requests;',
+              'the longest forth, back, forth and rise:',
               ', '.join(f'{each * 1000:.0f}' for each in waits), 'ms', flush=True)
         return waits
 
 
 def test_no_write_is_lost_or_done_twice_in_any_order(run: Run) -> None:
-    waits = [each for order in itertools.permutations(range(3)) for each in upgrade(run, order)]
+    orders = list(itertools.permutations(range(3)))
+    waits = [each for level in (RELEASES if run.long else RELEASES[:1])
+             for order in orders for each in upgrade(run, order, level)]
     # Other tests that run meanwhile can cause a pause, so only a run by itself is held to the limit.
     assert not run.long or max(waits) <= LONGEST_PAUSE_S, f'a request took {max(waits):.2f} s'
 

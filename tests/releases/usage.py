@@ -5,6 +5,7 @@ from pathlib import Path
 from typing import Any
 
 from asking import await_that
+from levels import NEWEST, gaveld_of
 from rig import Cluster, Member
 
 JSON = {'Content-Type': 'application/json'}
@@ -35,10 +36,10 @@ def change_program(cluster: Cluster, member: Member, program: Path) -> None:
     cluster.start()
 
 
-def gavel(cluster: Cluster, *words: str, code: int = 0) -> str:
-    """All that it prints."""
+def gavel(cluster: Cluster, *words: str, code: int = 0, program: Path | None = None) -> str:
+    """Runs `program`, by default this build's gavel, and returns all that it prints."""
     endpoints = [f'--endpoint=http://127.0.0.1:{each.port}' for each in cluster.members]
-    ran = subprocess.run([cluster.run.programs / 'gavel', *endpoints, *words], text=True,
+    ran = subprocess.run([program or cluster.run.programs / 'gavel', *endpoints, *words], text=True,
                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=60)
     assert ran.returncode == code, f'gavel {" ".join(words)} ended with {ran.returncode}: {ran.stdout}'
     return ran.stdout
@@ -47,6 +48,17 @@ def gavel(cluster: Cluster, *words: str, code: int = 0) -> str:
 def await_level(cluster: Cluster, level: int) -> None:
     await_that(f'all are at level {level}',
                lambda: all(each.status().get('format_level', 1) == level for each in cluster.members))
+
+
+def start_at_level(cluster: Cluster, level: int) -> None:
+    """Bootstraps the cluster with the program of that level."""
+    start(cluster, *len(cluster.members) * [gaveld_of(level)])
+    await_level(cluster, level)
+
+
+def finalise_upgrade(cluster: Cluster, level: int) -> None:
+    assert f'rose from format level {level} to {NEWEST}' in gavel(cluster, 'upgrade')
+    await_level(cluster, NEWEST)
 
 
 def use_keys(member: Member, name: str) -> None:

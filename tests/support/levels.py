@@ -28,12 +28,20 @@ GIT = ['git', '-C', str(ROOT)]
 
 
 class Unavailable(Exception):
-    """This is no clone with that commit: an archive, or one with a short history."""
+    """A commit is missing, as in an archive or a shallow clone, or a file of a release is."""
 
 
 def release_of(level: int) -> Path:
     """Where a release may lie beside the project."""
     return ROOT.parent / 'shared/releases' / COMMITS[level][:7]
+
+
+def released_file(level: int, name: str) -> Path:
+    """A file of a release that the tests do not build themselves."""
+    file = release_of(level) / name
+    if not file.exists():
+        raise Unavailable(f'there is no {file}')
+    return file
 
 
 @functools.cache
