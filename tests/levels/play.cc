@@ -38,11 +38,11 @@ public:
         if (verb == "script") return begin_script();
         if (verb == "limit") return set_limit(words);
         if (verb == "found") return found(words);
-        if (verb == "access-limits") {
-            return for_each_access_limit([this](std::string_view name, auto field) {
-                std::cout << " limit " << name << ' ' << limits_.*field << '\n';
-            });
-        }
+        const auto print_limit = [this](std::string_view name, auto field) {
+            std::cout << " limit " << name << ' ' << limits_.*field << '\n';
+        };
+        if (verb == "access-limits") return for_each_access_limit(print_limit);
+        if (verb == "sequence-limits") return for_each_sequence_limit(print_limit);
         if (!machine_) throw std::invalid_argument("no state is founded");
         if (verb == "entry") {
             execute(boost::algorithm::unhex(line.substr(verb.size() + 1)));
@@ -73,6 +73,7 @@ private:
         };
         for_each_limit(set);
         for_each_access_limit(set);
+        for_each_sequence_limit(set);
         if (!is_set) throw std::invalid_argument("cannot set the limit " + wanted);
     }
 

@@ -54,7 +54,9 @@ inline constexpr auto timed_limits =
          {"idempotency_ms", &Limits::idempotency_ms},
          {"idempotency_least_ms", &Limits::idempotency_least_ms}});
 inline constexpr std::size_t access_limits = 4;
-static_assert(sizeof(Limits) <= 8 * (counted_limits.size() + timed_limits.size() + access_limits),
+inline constexpr std::size_t sequence_limits = 3;
+static_assert(sizeof(Limits) <= 8 * (counted_limits.size() + timed_limits.size() + access_limits +
+                                     sequence_limits),
               "a new limit needs its name here");
 
 template <class Visit>
@@ -71,6 +73,16 @@ void for_each_access_limit(Visit visit) {
         visit("identities", &Of::identities);
         visit("tokens", &Of::tokens);
         visit("invitations", &Of::invitations);
+    }
+}
+
+// The limits of level 8.
+template <class Visit, class Of = Limits>
+void for_each_sequence_limit(Visit visit) {
+    if constexpr (requires { &Of::client_bytes; }) {
+        visit("idempotency_bytes", &Of::idempotency_bytes);
+        visit("idempotency_reserve_bytes", &Of::idempotency_reserve_bytes);
+        visit("client_bytes", &Of::client_bytes);
     }
 }
 

@@ -116,10 +116,9 @@ Limits limits_of(std::uint64_t seed) {
 void print_drawn_script(FormatLevel level, std::uint64_t seed) {
     constexpr std::array<std::uint64_t, 3> alphas{1, 8, 64};
     Limits limits = limits_of(seed);
-    if (level < access_level) {
-        for_each_access_limit(
-            [&](std::string_view, auto field) { limits.*field = Limits{}.*field; });
-    }
+    const auto reset = [&](std::string_view, auto field) { limits.*field = Limits{}.*field; };
+    if (level < access_level) for_each_access_limit(reset);
+    if (level < sequence_level) for_each_sequence_limit(reset);
     Script script("seed-" + std::to_string(seed), limits, alphas.at(seed % alphas.size()));
     Chance chance(seed, level);
     Trimmer trimmer(~seed, script.machine());

@@ -29,6 +29,7 @@ public:
         };
         for_each_limit(print);
         for_each_access_limit(print);
+        for_each_sequence_limit(print);
         std::cout << "found " << alpha << '\n';
         if (level > statemachine::first_level) run(statemachine::RaiseLevel{level, 1});
     }
@@ -62,5 +63,7 @@ private:
 void print_drawn_script(statemachine::FormatLevel level, std::uint64_t seed);
 // What chance does not come upon: each size at its bound and beyond it, and long stories.
 void print_written_scripts(statemachine::FormatLevel level);
+// The written scripts for the idempotency keys of level 8.
+void print_deduplication_scripts(statemachine::FormatLevel level);
 
 }  // namespace gavel::levels

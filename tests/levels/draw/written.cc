@@ -264,6 +264,40 @@ void print_what_level_6_changed(FormatLevel level) {
     Script::restart();
 }
 
+// Starts at level 6 and repeats one rollback at each later level.
+void print_what_level_7_changed(FormatLevel level) {
+    Script script("level-7", {}, 1, consul_level);
+    const auto run_at_socket = [&script](Command command) {
+        script.run({.command = std::move(command), .caller = {Caller::By::socket}});
+    };
+    run_at_socket(ChangeAccess{EnableAccess{}});
+    run_at_socket(ChangeAccess{SetPolicy{{"p", {{Realm::config, "", verb::read | verb::write}}}}});
+    run_at_socket(ChangeAccess{SetIdentity{{"i", {"p"}}}});
+    run_at_socket(ChangeAccess{AddToken{1, std::string(32, 'd'), "i"}});
+    const Revision old = script.machine().applied();
+    for (const char* value : {"one", "two"}) run_at_socket(PutKey{.key = "k", .value = value});
+    run_at_socket(ErasePast{"k"});
+    const RollBack back{.target = "a", .to = script.machine().applied(), .if_as_at = old};
+    for (FormatLevel at = consul_level; at <= level; ++at) {
+        if (at > consul_level) script.run(RaiseLevel{at, 1});
+        script.run({.command = back, .caller = {.by = Caller::By::token, .token = 1}});
+    }
+}
+
+void print_sessions_opened_by_acquires(FormatLevel level) {
+    Script script("own-sessions", {}, 1, level);
+    for (const std::size_t size : {257U, 256U}) {
+        const std::string name(size, 'n');
+        script.run(AcquireLock{.name = "a", .ttl = 1'000, .session_name = name, .lock_delay = 900});
+        script.run(AcquireLocks{
+            .locks = {{"b"}, {"c"}}, .ttl = 1'000, .session_name = name, .lock_delay = 800});
+    }
+    Script::restart();
+    const Revision last = script.machine().applied();
+    script.run(ExpireSessions{{last - 1, last}, 0});
+    for (const char* lock : {"a", "b"}) script.run(AcquireLock{.name = lock, .ttl = 1'000});
+}
+
 void print_access_at_its_bounds(FormatLevel level) {
     Script script("access", {}, 8, level);
     std::cout << "access-limits\n";
@@ -311,6 +345,12 @@ void print_written_scripts(FormatLevel level) {
     if (level >= signature_level) print_what_level_4_changed(level);
     if (level >= courtesy_level) print_what_level_5_changed(level);
     if (level >= consul_level) print_what_level_6_changed(level);
+    if (level >= sequence_level) {
+        // The recording of level 7 was frozen without this script.
+        print_what_level_7_changed(level);
+        print_sessions_opened_by_acquires(level);
+        print_deduplication_scripts(level);
+    }
 }
 
 }  // namespace gavel::levels

@@ -20,6 +20,7 @@ Entry Chance::entry(const Machine& machine) {
     if (level_ >= access_level) add_level_3(machine, entry);
     if (machine.globals().level >= signature_level) add_level_4(machine, entry);
     if (machine.globals().level >= courtesy_level) add_level_5(entry);
+    if (level_ >= sequence_level) add_level_8(machine, entry);
     if (prng_.chance(10) && !sent_.empty()) return sent_[prng_.below(sent_.size())];
     sent_.push_back(entry);
     if (sent_.size() > 20) sent_.pop_front();
@@ -105,6 +106,35 @@ void Chance::add_level_6(const Machine& machine, Entry& entry) {
         entry.command = command;
         entry.idempotency.reset();
     }
+}
+
+void Chance::add_level_8(const Machine& machine, Entry& entry) {
+    // Clients send sequenced keys before the upgrade, too.
+    if (!std::holds_alternative<ConsulTransact>(entry.command) && percent(25)) {
+        entry.idempotency = IdempotencyKey{percent(70) ? sequenced_key(machine) : name("p", 40),
+                                           percent(90) ? 0U : 1U};
+    }
+    if (machine.globals().level < sequence_level) return;
+    const auto describe_session = [this]<class Kind>(Kind& command) {
+        if constexpr (OneOf<Kind, AcquireLock, AcquireLocks>) {
+            if (command.session != 0) return;
+            if (percent(50)) command.session_name = name("s", 3);
+            if (percent(50)) command.lock_delay = 100;
+        }
+    };
+    std::visit(describe_session, entry.command);
+}
+
+// Usually a client's next write. Some are retries, delayed attempts, or have a revision that is
+// too old or in the future.
+std::string Chance::sequenced_key(const Machine& machine) {
+    const std::string client = name("client-with-number-", 5);
+    std::uint64_t& latest = sequences_.try_emplace(client, 2).first->second;
+    if (percent(80)) ++latest;
+    const std::uint64_t sequence = percent(10) ? latest - 1 : latest;
+    const Revision revision =
+        percent(75) ? machine.applied() + (percent(5) ? 1 : 0) : prng_.below(machine.applied() + 1);
+    return "gavel-seq." + client + '.' + std::to_string(sequence) + '.' + std::to_string(revision);
 }
 
 ConsulOperation Chance::consul_operation(const Machine& machine) {

@@ -40,7 +40,10 @@ inline constexpr Limits tight{.sessions = 5,
                               .policies = 4,
                               .identities = 4,
                               .tokens = 5,
-                              .invitations = 1};
+                              .invitations = 1,
+                              .idempotency_bytes = 1'000,
+                              .idempotency_reserve_bytes = 300,
+                              .client_bytes = 600};
 
 // Random commands over a handful of names, sessions and tokens, many of them senseless, some of
 // them repeats.
@@ -76,6 +79,8 @@ private:
     void add_level_4(const Machine& machine, Entry& entry);
     void add_level_5(Entry& entry);
     void add_level_6(const Machine& machine, Entry& entry);
+    void add_level_8(const Machine& machine, Entry& entry);
+    std::string sequenced_key(const Machine& machine);
     ConsulOperation consul_operation(const Machine& machine);
     Caller caller(const Machine& machine, SessionId session);
     Policy policy();
@@ -92,6 +97,7 @@ private:
     Reading reading_{1, 1};
     std::deque<Entry> sent_;
     std::map<MemberNumber, std::uint64_t> boot_, number_;
+    std::map<std::string, std::uint64_t> sequences_;  // By client id.
 };
 
 }  // namespace gavel::statemachine
