@@ -1,7 +1,7 @@
 cmake_minimum_required(VERSION 3.25)
 set(CMAKE_BUILD_TYPE Release CACHE STRING "Release or Debug")
 set(CMAKE_CXX_FLAGS_RELEASE "-O2 -g1" CACHE STRING "Flags of the release build")
-project(gavel VERSION 0.2.0 LANGUAGES CXX)
+project(gavel VERSION 0.3.0 LANGUAGES CXX)
 
 option(BUILD_TESTING "Build the tests" OFF)
 option(GAVEL_FUZZ "Build the fuzzers; see the preset of that name" OFF)

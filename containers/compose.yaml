@@ -1,7 +1,7 @@
 # Three members on one machine, to try Gavel or to develop against it (docs/containers.md).
 # They speak no TLS, so their ports are published on this machine's loopback only.
 x-member: &member
-  image: localhost/gavel:0.2.0
+  image: localhost/gavel:0.3.0
   restart: unless-stopped
   stop_grace_period: 2m
   read_only: true

@@ -65,7 +65,7 @@ spec:
           labelSelector: {matchLabels: {app: gavel}}
       containers:
         - name: gaveld
-          image: localhost/gavel:0.2.0
+          image: localhost/gavel:0.3.0
           env:
             - name: GAVELD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}

@@ -12,7 +12,7 @@ at 3 'systemctl stop gaveld'
 install_on second 3
 at 3 'systemctl start gaveld'
 
-at 1 "cp /packages/first.deb gavel_0.2.0_amd64.deb
+at 1 "cp /packages/first.deb gavel_0.3.0_amd64.deb
     $(from_page install.md 'sudo apt install ./gavel_' | sed 's/sudo apt/apt --yes/')" >/dev/null 2>&1
 await_ready_at 1
 at 1 'gavel ready --endpoint 127.0.0.1:7400' >/dev/null
