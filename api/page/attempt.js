@@ -23,6 +23,8 @@ export class Attempt {
 
     get isFixed() { return this.isBusy || this.isUnsure; }
 
+    get mayBeWritten() { return this.isUnsure || this.problem?.code === expired; }
+
     /**
      * Null: it is not known to be done, and `explanation` says why.
      * @template T @param {(fields: Record<string, string>) => Promise<T>} write
@@ -37,9 +39,10 @@ export class Attempt {
             return result;
         } catch (error) {
             const {status, code, mayPass} = this.problem = asProblem(error);
-            const isUnknown = code === 'no-answer' ? mayPass : status === 500 || status === 504 || code === expired;
+            const isUnknown = code === 'no-answer' ? mayPass : status === 500 || status === 504;
             const tellsNothing = mayPass || status === 401 || status === 403 || code === 'no-answer' || this.firstToken !== token.get();
-            this.isUnsure = isUnknown || (this.isUnsure && tellsNothing);
+            // No repeat of an expired key can succeed, so the next press starts a new write.
+            this.isUnsure = code !== expired && (isUnknown || (this.isUnsure && tellsNothing));
             return null;
         } finally {
             this.isBusy = false;

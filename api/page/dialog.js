@@ -29,7 +29,7 @@ async function submit() {
     const words = await running;
     if (words && form === mine) dialog.close();
     if (words) done(words);
-    else if (form !== mine) done([mine.act.title, ' ', mine.attempt.isUnsure ? 'No answer came, and it may have been written.' : 'Nothing was written.']);
+    else if (form !== mine) done([mine.act.title, ' ', mine.attempt.mayBeWritten ? 'No answer came, and it may have been written.' : 'Nothing was written.']);
     else redraw();
 }
 

@@ -58,7 +58,7 @@ async function put(draft, text) {
     if (version === null) {
         const isInSight = [...document.forms].some((form) => form.dataset.key === `looking ${base.key}`);
         if (isInSight) return void redraw();
-        return void done([name(base.key), attempt.isUnsure ? ': no answer came, and it may have been written. ' : ' was not written. ', h('a', {href: to('config', base.key)}, 'Back to what you wrote')]);
+        return void done([name(base.key), attempt.mayBeWritten ? ': no answer came, and it may have been written. ' : ' was not written. ', h('a', {href: to('config', base.key)}, 'Back to what you wrote')]);
     }
     drafts.delete(base.key);
     done([name(base.key), ` was put as version ${version}. `, h('a', {href: to('config', base.key, {at: base.revision})}, `Back to version ${base.version}`)]);

@@ -173,16 +173,18 @@ def test_a_write_with_an_expired_key_is_sent_again_only_if_it_was_not_executed(r
 
         change('two', 2)
         tab.sees('was put as version 2')
-        tab.script('retained.push(0, 0)')
+        tab.script('retained.push(0)')
         change('three', 3)
         tab.sees('the cluster no longer remembers')
+        assert value_of(member, 'a') == b'two'
         tab.press('Put version 3')
-        await_that('it is sent again', lambda: tab.script('return retained.length') == 0)
-        rejected, renewed, unknown, repeat = (key.split('.') for key in tab.script('return window.keys'))
+        tab.sees('was put as version 3')
+        rejected, renewed, unknown, fresh = (key.split('.') for key in tab.script('return window.keys'))
         client = rejected[1]
         assert rejected[:3] == ['gavel-seq', client, '1'] and int(rejected[3]) >= revision
         assert renewed == ['gavel-seq', client, '2', str(revision - 1)]
-        assert unknown == repeat and unknown[1:3] == [client, '3'] and value_of(member, 'a') == b'two'
+        assert unknown[1:3] == [client, '3'] and fresh[1:3] == [client, '4']
+        assert value_of(member, 'a') == b'three'
 
 
 def test_users_text_is_text_on_every_view(run: Run) -> None:
