@@ -23,9 +23,15 @@ admission::Decision ClientSequences::admit(const Step& step, const SequencedKey&
     // The floor would not protect a write that executes below the revision in its key.
     if (key.revision >= step.revision) return admission::Refuse{IdempotencyKeyExpired{}};
     if (!latest && key.revision < globals_.clients_floor) {
-        return admission::Refuse{IdempotencyKeyExpired{step.age_clock - globals_.clients_floor_at}};
+        return admission::Refuse{IdempotencyKeyExpired{retained(step.age_clock)}};
     }
     return admission::Record{};
+}
+
+// A write's time is the leader's last clock reading before it, which is seconds old if the leader
+// was paused. Only a later reading is certainly after the evicted writes.
+DurationMs ClientSequences::retained(TimeMs now) const {
+    return now - records_.first_time_after(globals_.clients_floor_at).value_or(now);
 }
 
 void ClientSequences::record(Step& step, const SequencedKey& key, std::uint64_t fingerprint,

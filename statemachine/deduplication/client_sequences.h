@@ -33,6 +33,8 @@ public:
     void check_invariants() const;
 
 private:
+    DurationMs retained(TimeMs now) const;
+
     const Limits& limits_;
     Globals& globals_;
     WriteRecords records_;

@@ -45,6 +45,25 @@ std::optional<WriteRecords::Summary> WriteRecords::oldest() const {
     return Summary{stored->name, revision, stored->at};
 }
 
+// A binary search over revisions, because the age clock never goes back.
+std::optional<TimeMs> WriteRecords::first_time_after(TimeMs time) const {
+    if (by_revision_.empty() || by_revision_.rbegin()->second->at <= time) return std::nullopt;
+    const auto time_from = [this](Revision from) {
+        return by_revision_.lower_bound(from)->second->at;
+    };
+    Revision low = by_revision_.begin()->first;
+    Revision high = by_revision_.rbegin()->first;
+    while (low < high) {
+        const Revision middle = low + (high - low) / 2;
+        if (time_from(middle) > time) {
+            high = middle;
+        } else {
+            low = middle + 1;
+        }
+    }
+    return time_from(low);
+}
+
 void WriteRecords::put(Step& step, const WriteRecord& record) {
     const auto [named, is_new] = by_name_.try_emplace(record.name, record.revision);
     if (!is_new) erase_row(step, std::exchange(named->second, record.revision));

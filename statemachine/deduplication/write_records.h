@@ -34,6 +34,8 @@ public:
     std::optional<WriteRecord> find(const WriteName& name) const;
     Summary summary(Revision revision) const;  // The record must exist.
     std::optional<Summary> oldest() const;
+    // The earliest time of a record that is later than `time`.
+    std::optional<TimeMs> first_time_after(TimeMs time) const;
     std::size_t size() const { return by_revision_.size(); }
     std::uint64_t bytes(KeyPool pool) const { return bytes_.at(static_cast<std::size_t>(pool)); }
 

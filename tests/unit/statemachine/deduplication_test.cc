@@ -126,11 +126,23 @@ TEST_F(SequencedWrite, IsRefusedAfterTheEvictionOfItsClient) {
     clock += 500;
     put(sequenced('b', 1));
     put(sequenced('c', 1));
+    clock += 300;
     driver.restart();
 
-    EXPECT_EQ(put(key).outcome, Outcome(IdempotencyKeyExpired{500}));
+    EXPECT_EQ(put(key).outcome, Outcome(IdempotencyKeyExpired{300}));
     EXPECT_EQ(puts(), 3U);
     EXPECT_EQ(use().clients, 2U);
+}
+
+// The leader resumes after a pause, and proposes two writes before it reads its clock again.
+TEST_F(SequencedWrite, IsNotToldThatAPauseBeforeItsExecutionIsRetained) {
+    put(sequenced('a', 1));
+    put(sequenced('b', 1));
+    clock += 5'000;
+    put(sequenced('c', 1));
+    clock += 10;
+
+    EXPECT_EQ(put(sequenced('a', 1)).outcome, Outcome(IdempotencyKeyExpired{10}));
 }
 
 TEST_F(SequencedWrite, OfANewClientNeedsARevisionAtOrAboveTheFloor) {
