@@ -11,6 +11,7 @@ namespace gavel::cli {
 
 std::string WriteSequence::next_key() {
     first_attempt_ = BootClock::now();
+    if (is_revision_hidden_) return random_id();
     return "gavel-seq." + client_ + '.' + std::to_string(++sequence_) + '.' +
            std::to_string(revision_);
 }
@@ -18,6 +19,7 @@ std::string WriteSequence::next_key() {
 void WriteSequence::observe(std::string_view revision, std::string_view code) {
     std::uint64_t seen = 0;
     std::from_chars(revision.data(), revision.data() + revision.size(), seen);
+    if (code == expired_code && seen == 0) is_revision_hidden_ = true;
     // After a refusal, the revision that is known here may be one of another cluster.
     revision_ = code == expired_code ? seen : std::max(revision_, seen);
 }

@@ -30,6 +30,9 @@ private:
     std::string client_ = random_id();
     std::uint64_t sequence_ = 0;
     std::uint64_t revision_ = 0;
+    // A caller without rights is told no revision, but may still end its own sessions. It needs
+    // plain keys for that once the cluster has evicted clients.
+    bool is_revision_hidden_ = false;
     BootClock::time_point first_attempt_{};
 };
 

@@ -2814,9 +2814,11 @@ components:
 
         - `CLIENT` is a random id of 16 to 64 letters, digits, `-` or `_`. One id has one write open at a time.
           Use several ids for concurrent writes.
-        - `SEQUENCE` starts at 1 and is higher for each new write. It acknowledges all lower numbers, which are
-          never executed afterwards.
+        - `SEQUENCE` starts at 1 and is higher for each new write. It acknowledges all lower numbers. Once its
+          outcome is recorded, they are never executed.
         - `REVISION` is the highest `Gavel-Revision` received before the write's first attempt, or 0.
+        - An optional `.NONCE` follows: 1 to 32 such characters, random for each write. It protects clones of a
+          process, which share their ids. The second clone gets 422 `idempotency-key-reused`, and must take a new id.
 
         422 `idempotency-key-expired` means that the cluster cannot tell whether this write was executed, and will not
         execute it. Use that response's `Gavel-Revision` from then on. If the first attempt was sent less than half of

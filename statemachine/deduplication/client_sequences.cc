@@ -1,20 +1,30 @@
 #include "statemachine/deduplication/client_sequences.h"
 
+#include "base/hash.h"
 #include "base/invariant.h"
 
 namespace gavel::statemachine {
+namespace {
+
+std::uint64_t with_nonce(std::uint64_t fingerprint, const SequencedKey& key) {
+    return key.nonce.empty() ? fingerprint : hash64(key.nonce, fingerprint);
+}
+
+}  // namespace
 
 admission::Decision ClientSequences::admit(const Step& step, const SequencedKey& key,
                                            std::uint64_t fingerprint) const {
+    const std::uint64_t expected = with_nonce(fingerprint, key);
     const auto latest = records_.find(write_name(step.owner(), key.client));
     if (latest && key.sequence == latest->sequence) {
-        return admission::Repeat{latest->fingerprint, latest->revision, latest->outcome};
+        if (latest->fingerprint != expected) return admission::Refuse{IdempotencyKeyReused{}};
+        return admission::Repeat{fingerprint, latest->revision, latest->outcome};
     }
     if (step.owner() != anonymous_id) {
         // The client may have sent its first attempt before it had a token.
         const auto earlier = records_.find(write_name(anonymous_id, key.client));
-        if (earlier && key.sequence == earlier->sequence && fingerprint == earlier->fingerprint) {
-            return admission::Repeat{earlier->fingerprint, earlier->revision, earlier->outcome};
+        if (earlier && key.sequence == earlier->sequence && expected == earlier->fingerprint) {
+            return admission::Repeat{fingerprint, earlier->revision, earlier->outcome};
         }
     }
     if (latest && key.sequence < latest->sequence) {
@@ -38,7 +48,7 @@ void ClientSequences::record(Step& step, const SequencedKey& key, std::uint64_t 
                              const Outcome& outcome) {
     records_.put(step, {.name = write_name(step.owner(), key.client),
                         .sequence = key.sequence,
-                        .fingerprint = fingerprint,
+                        .fingerprint = with_nonce(fingerprint, key),
                         .revision = step.revision,
                         .at = step.age_clock,
                         .outcome = outcome});

@@ -93,6 +93,20 @@ TEST(Client, SendsAWriteAgainWithTheNextKeyWhenTheClusterProvesThatItDidNotRun) 
               first.substr(0, first.size() - 4) + ".2.1");
 }
 
+TEST(Client, FallsBackToAPlainKeyWhenTheClusterHidesItsRevision) {
+    FakeServer server([](const FakeRequest& request) {
+        if (!request.headers.at("idempotency-key").starts_with("gavel-seq."))
+            return test::FakeReply{};
+        auto refusal = problem(422, "idempotency-key-expired", ",\"retained_ms\":600000");
+        refusal.is_member = false;
+        refusal.headers = {{"Gavel-Revision", "0"}};
+        return refusal;
+    });
+    Client client({server.endpoint()});
+
+    EXPECT_TRUE(client.call({.method = "DELETE", .target = "/v1/sessions/s1", .needs_key = true}));
+}
+
 TEST(Client, ReportsAnUnknownOutcomeWhenTheClusterMayHaveForgottenTheWrite) {
     FakeServer server([](const FakeRequest&) {
         return problem(422, "idempotency-key-expired", ",\"retained_ms\":1");

@@ -83,9 +83,10 @@ TEST(SequencedKeyText, IsParsedOnlyInItsExactForm) {
 
     const std::string id(16, 'a');
     for (const std::string& rest :
-         {std::string(), id, id + ".1", id + ".0.1", id + "..1", id + ".1.", id + ".1.2.3",
-          id + ".+1.1", id + ".1.-1", id + ".1.18446744073709551616", id + "!.1.1",
-          std::string(15, 'a') + ".1.1", std::string(65, 'a') + ".1.1"}) {
+         {std::string(), id, id + ".1", id + ".0.1", id + "..1", id + ".1.", id + ".1.2.",
+          id + ".1.2.3.4", id + ".1.2." + std::string(33, 'n'), id + ".+1.1", id + ".1.-1",
+          id + ".1.18446744073709551616", id + "!.1.1", std::string(15, 'a') + ".1.1",
+          std::string(65, 'a') + ".1.1"}) {
         EXPECT_FALSE(parse_sequenced_key("gavel-seq." + rest)) << rest;
     }
     EXPECT_FALSE(parse_sequenced_key("Gavel-seq." + id + ".1.1"));
@@ -103,6 +104,14 @@ TEST_F(SequencedWrite, IsExecutedOnceAcrossARestart) {
     EXPECT_EQ(run(sequenced('a', 1), PutKey{.key = "k"}, 8).outcome,
               Outcome(IdempotencyKeyReused{}));
     EXPECT_EQ(puts(), 1U);
+}
+
+TEST_F(SequencedWrite, OfACloneOfItsClientIsNotTakenForARepeat) {
+    put(sequenced('a', 1) + ".original");
+
+    EXPECT_EQ(put(sequenced('a', 1) + ".clone").outcome, Outcome(IdempotencyKeyReused{}));
+    EXPECT_TRUE(put(sequenced('a', 1) + ".original").repeated);
+    EXPECT_EQ(use().clients, 1U);
 }
 
 TEST_F(SequencedWrite, TakesOneRecordForAllWritesOfAClient) {
