@@ -281,6 +281,7 @@ void Node::Impl::hand_state_over(bool now) {
     rhythm_.on_written(Clock::now());
     bound_snapshots();
     growth_committing_ = growth_to_commit();
+    weight_committing_ = unwritten.weight;
     // Only a writer that has fallen behind is worth the pause in which all rows are collected.
     const bool spares_a_merge = unwritten.weight >= StateRhythm::weight_max &&
                                 volume_ == VolumeIs::roomy &&

@@ -294,6 +294,7 @@ private:
     Clock::time_point alive_at_{};
     Clock::time_point looked_at_{};
     std::uint64_t growth_committing_ = 0;  // What growth_to_commit() gave for the last commit.
+    std::uint64_t weight_committing_ = 0;  // Of the commands in the last commit.
     Clock::time_point filling_until_{};
     std::optional<Clock::time_point> lacks_room_since_{};
     Clock::time_point tend_at_{};

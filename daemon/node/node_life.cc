@@ -372,9 +372,11 @@ void Node::Impl::finish() {
     // What others go on sending would keep the disk busy for ever.
     peers_->stop();
     if (core_) turn();
-    const bool lacks_many =
-        core_ && globals().applied - disk_.durable_applied() > StateRhythm::commands_at_a_stop_max;
-    if (lacks_many && !cannot_write() && disk_.leave_state_behind(core_->replica().chosen_prefix()))
+    const std::uint64_t committing = disk_.state_bytes_coming() > 0 ? weight_committing_ : 0;
+    const bool lacks_much =
+        core_ && StateRhythm::is_too_much_for_a_stop(globals().applied - disk_.durable_applied(),
+                                                     committing + core_->dirty_weight());
+    if (lacks_much && !cannot_write() && disk_.leave_state_behind(core_->replica().chosen_prefix()))
         return once_disk_is_idle([this] { end_loop(); });
     // Twice: an earlier part of the state may be on its way to the disk.
     once_disk_is_idle([this] {

@@ -13,8 +13,8 @@ class StateRhythm {
 public:
     using Time = std::chrono::steady_clock::time_point;
     static constexpr std::uint64_t commands_max = 50'000;
-    // With more, a stop leaves them to the next start: it then takes no longer than a crash.
     static constexpr std::uint64_t commands_at_a_stop_max = 5'000;
+    static constexpr std::uint64_t weight_at_a_stop_max = 8U << 20U;
     static constexpr std::size_t rows_max = 256U << 10U;      // LMDB holds their pages in memory.
     static constexpr std::uint64_t weight_max = 128U << 20U;  // core/weight.h
     // Commands with many rows or large values share few pages, so to gather more saves little. And
@@ -73,6 +73,12 @@ public:
         return now - written_at_ >= (may_be_soon ? brisk : longest);
     }
     void on_written(Time now) { written_at_ = now; }
+
+    // Whether a shutdown leaves the commands that the state on disk lacks to the next start. It
+    // then takes no longer than a crash.
+    static bool is_too_much_for_a_stop(std::uint64_t commands, std::uint64_t weight) {
+        return commands > commands_at_a_stop_max || weight > weight_at_a_stop_max;
+    }
 
     // To be asked at each tick.
     bool allows_rests(const Writing& writing, Time now) {

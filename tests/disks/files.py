@@ -113,7 +113,7 @@ def test_a_start_refuses_a_damaged_file_that_the_log_cannot_make_up_for(run: Run
         member = cluster.members[2]
         for number in range(24):
             cluster.write(f'k{number}', MIB, member)
-        assert member.stop() == 0
+        assert member.stop_with_state_written() == 0
         sound = cluster.folder / 'sound'
         shutil.copytree(member.directory, sound)
         # The log may reach back to a first file that a merge or a snapshot has made.
@@ -159,6 +159,24 @@ def test_a_stop_after_many_commands_waits_for_no_commit_and_forgets_nothing(run:
         member.start()
         assert member.comes_to('/livez')
         assert member.ask('GET', '/v1/config/last?consistency=stale').body == cluster.written['last']
+        cluster.start()
+        cluster.expect_whole()
+
+
+def test_a_stop_after_few_large_values_waits_for_no_commit_and_forgets_nothing(run: Run) -> None:
+    with Cluster(run, 1, seam=True) as cluster:
+        member, = cluster.members
+        cluster.start()
+        await_files(member)
+        member.seam.arm(1, 'stall-alone', '.rows.new')
+        for number in range(9):
+            cluster.write(f'large-{number}', MIB)
+        await_that('a commit stalls', member.seam.fired)
+
+        assert member.stop() == 0 and 'stopped' in member.log().splitlines()[-1]
+
+        member.seam.disarm()
+        cluster.lose_power()
         cluster.start()
         cluster.expect_whole()
 

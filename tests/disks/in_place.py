@@ -30,7 +30,7 @@ def start_beside_a_fraction(cluster: Cluster, keys: int) -> Member:
     cluster.expect_whole()  # Later it takes no new key.
     write_keys(cluster, keys, MIB // 4)
     for _ in range(2):  # The first time, stale rows add their room.
-        assert member.stop() == 0
+        assert member.stop_with_state_written() == 0
         member.leave_room(20 * MIB)
         cluster.start()
         await_that('it has merged', lambda: has_little_stale(member))
@@ -69,7 +69,7 @@ def test_backups_that_keep_the_room_are_cut(run: Run) -> None:
     with Cluster(run, 1, ['--log-map-size=32MiB'], volume_mib=1024) as cluster:
         member = start_beside_a_fraction(cluster, 200)
         link = member.volume / 'link'
-        assert member.stop() == 0
+        assert member.stop_with_state_written() == 0
         os.link(member.row_files()[0], link)
         cluster.start()
         write_keys(cluster, 20, MIB // 4)  # A step that is due meanwhile must not spare later backups.

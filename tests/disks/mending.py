@@ -37,7 +37,7 @@ def start_without_room_for_a_mend(cluster: Cluster) -> None:
     cluster.start()
     for number in range(4):
         cluster.write(f'k{number}', MIB)
-    assert member.stop() == 0
+    assert member.stop_with_state_written() == 0
     member.leave_room(2 * MIB)
     cluster.start()
 
@@ -226,7 +226,7 @@ def test_a_snapshot_that_fits_takes_the_place_of_damaged_files_whose_mend_does_n
         cluster.start()
         for number in range(24):
             cluster.write(f'grown/{number}', MIB, away)
-        assert away.stop() == 0
+        assert away.stop_with_state_written() == 0
         delete_what_has_grown(cluster)
         for number in range(24):  # More than the log holds.
             cluster.write('hot', MIB)

@@ -125,7 +125,7 @@ def test_the_reserve_holds_what_a_delete_writes(run: Run) -> None:
         cluster.start()
         for number in range(130):
             cluster.write(f'grown/{number}', MIB)
-        cluster.stop()
+        assert member.stop_with_state_written() == 0
         cluster.start()
         member.fill_volume()
 

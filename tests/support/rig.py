@@ -83,6 +83,12 @@ class Member:
         self.send(number)
         return self.wait()
 
+    def stop_with_state_written(self) -> int:
+        """After large values, a plain stop may leave the state to the next start."""
+        applied = self.status()['applied']
+        await_that('the state is written', lambda: self.status()['durable_applied'] >= applied)
+        return self.stop()
+
     def kill(self) -> None:
         self.stop(signal.SIGKILL)
 
