@@ -39,7 +39,7 @@ struct ServerOptions {
 
     std::size_t header_bytes_max = 16 * 1024;
     std::size_t body_bytes_max = statemachine::value_bytes_max + 16 * 1024;  // And some slack.
-    std::size_t connections_max = 20'000;
+    std::size_t connections_max = 40'000;
     std::size_t handshakes_max = 1'024;      // Under way on one HTTP thread.
     std::size_t waits_max = 16'384;          // Requests that wait for a lock or a change.
     std::size_t watches_max = 16'384;        // Event streams.

@@ -21,7 +21,7 @@ class LockLine {
 public:
     struct Limits {
         std::uint64_t under_way = 1U << 20U;  // Of weights (core/weight.h), from all lines.
-        std::size_t waiting = 8'192;          // Acquires in one line.
+        std::size_t waiting = 16'384;         // Acquires in one line.
     };
     struct Line {
         std::string lock{};

@@ -140,6 +140,15 @@ TEST_F(CrowdedLock, RefusesWaitsBeyondTheLineButNoRelease) {
     EXPECT_TRUE(cluster.outcome<statemachine::LeftQueue>(cluster.submitted.at(left)));
 }
 
+TEST(DefaultLockLine, HoldsTenThousandClientsThatAskForOneLockAtOnce) {
+    LockLine line({});
+
+    for (std::uint64_t ticket = 1; ticket <= 10'000; ++ticket) {
+        const statemachine::AcquireLock acquire{.name = "a", .wait = 9'000, .ttl = 15'000};
+        ASSERT_THAT(line.hold({{"a"}}, 1, {ticket, {.command = acquire}}), testing::IsEmpty());
+    }
+}
+
 TEST_F(CrowdedLock, LetsItsHolderAndWhoAsksAgainPassTheNewcomers) {
     for (std::size_t who = 64; who < 67; ++who) ask(who);
     ask(5);
