@@ -746,7 +746,9 @@ KeyChanges Machine::key_changes(std::string_view key, Revision before, std::size
 RollBackPlan Machine::plan(const RollBack& command) const {
     return impl_->timeline_.plan(command, applied(), globals().level);
 }
-std::size_t Machine::idempotency_key_count() const { return deduplication_use().plain_keys; }
+std::size_t Machine::idempotency_key_count() const {
+    return impl_->deduplication_.plain_key_count();
+}
 DeduplicationUse Machine::deduplication_use() const { return impl_->deduplication_.use(); }
 std::optional<TimeMs> Machine::next_key_expiry() const {
     return impl_->deduplication_.next_early_expiry();

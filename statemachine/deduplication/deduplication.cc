@@ -45,7 +45,7 @@ void Deduplication::settle(Step& step, const SettledWait& wait) {
 
 DeduplicationUse Deduplication::use() const {
     const bool counts_bytes = globals_.level >= sequence_level;
-    return {.plain_keys = legacy_.count() + plain_.size(),
+    return {.plain_keys = plain_key_count(),
             .clients = clients_.size(),
             .used = counts_bytes ? plain_.shared_bytes() : legacy_.young_count(age_clock(globals_)),
             .capacity = counts_bytes ? limits_.idempotency_bytes : Idempotency::most(limits_)};

@@ -34,6 +34,8 @@ public:
     void settle(Step& step, const SettledWait& wait);
 
     DeduplicationUse use() const;
+    // Unlike use(), this takes constant time at every level.
+    std::size_t plain_key_count() const { return legacy_.count() + plain_.size(); }
     std::optional<TimeMs> next_early_expiry() const;
 
     void load(Ptr<IdempotencyRecord> record, std::uint64_t hash) {
