@@ -160,7 +160,11 @@ struct Status {
     std::uint64_t log_oldest{};  // The first slot that it holds.
     std::uint64_t state_bytes{};
     std::uint64_t state_bytes_max{};
-    std::uint64_t volume_free_bytes{};  // Where its data directory stands.
+    std::uint64_t volume_free_bytes{};   // Where its data directory stands.
+    std::uint64_t state_memory_bytes{};  // An estimate.
+    std::uint64_t state_memory_bytes_max{};
+    std::uint64_t memory_used_bytes{};  // Under the limit that is closest to being reached.
+    std::uint64_t memory_limit_bytes{};
     std::uint64_t history_floor{};
     std::uint64_t idempotency_keys{};
     std::uint64_t idempotency_clients{};  // Client ids of sequenced keys.

@@ -76,6 +76,14 @@ void write_member(Samples& samples, const Status& status) {
     samples.one("gavel_state_bytes_max", "gauge", "Its largest size.", status.state_bytes_max);
     samples.one("gavel_volume_free_bytes", "gauge", "Free on the volume of the data directory.",
                 status.volume_free_bytes);
+    samples.one("gavel_state_memory_bytes", "gauge", "Estimated memory of the state.",
+                status.state_memory_bytes);
+    samples.one("gavel_state_memory_bytes_max", "gauge",
+                "The estimate from which the state may not grow.", status.state_memory_bytes_max);
+    samples.one("gavel_memory_limit_bytes", "gauge",
+                "The memory limit that is closest to being reached.", status.memory_limit_bytes);
+    samples.one("gavel_memory_used_bytes", "gauge", "Unreclaimable memory in use under that limit.",
+                status.memory_used_bytes);
     samples.one("gavel_history_floor", "gauge", "Changes above this revision are kept.",
                 status.history_floor);
     samples.one("gavel_idempotency_keys", "gauge", "That are remembered.", status.idempotency_keys);

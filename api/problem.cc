@@ -96,7 +96,7 @@ constexpr std::array kinds{
     ProblemKind{Code::storage_limit_reached, 507, "storage-limit-reached",
                 "The store of keys is full", false},
     ProblemKind{Code::quota_exceeded, 507, "quota-exceeded", "A quota would be exceeded", false},
-    ProblemKind{Code::storage_full, 507, "storage-full", "A disk has no room for more", false},
+    ProblemKind{Code::storage_full, 507, "storage-full", "Not enough disk space or memory", false},
     ProblemKind{Code::unknown_method, 501, "unknown-method", "Unknown method", false},
     ProblemKind{Code::no_leader, 503, "no-leader", "There is no leader", true},
     ProblemKind{Code::schema_changed, 503, "schema-changed", "The schema keeps changing", true},
@@ -542,7 +542,8 @@ Problem to_problem(const statemachine::Outcome& outcome) {
                    },
                    [](const StorageFull&) {
                        return Problem{Code::storage_full,
-                                      "the state fills the room that a member's disk has for it; "
+                                      "a member has no disk space or memory for a larger state, "
+                                      "and its alarms say which; "
                                       "deletes and smaller values still work"};
                    },
                    [](const IdempotencyKeyReused&) {

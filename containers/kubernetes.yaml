@@ -89,7 +89,8 @@ spec:
           # An election is shorter.
           readinessProbe: {httpGet: {path: /readyz, port: clients}, periodSeconds: 5, timeoutSeconds: 2, failureThreshold: 3}
           # There is no limit on CPU, because a throttled leader looks dead.
-          resources: {requests: {cpu: 500m, memory: 1Gi}, limits: {memory: 1Gi}}
+          # A member reads its memory limit: of 2 GiB, the state may take 864 MiB (docs/operating.md, Memory).
+          resources: {requests: {cpu: 500m, memory: 2Gi}, limits: {memory: 2Gi}}
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

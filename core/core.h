@@ -229,9 +229,12 @@ public:
     void on_overload(bool overloaded);
     void leave_leading();  // Likewise, for any other reason.
 
-    // This member's disk has no room for a larger state: while it leads, or the leader hears of it,
-    // what would add to the state is refused.
+    // This member has no disk space or memory for a larger state: while it leads, or the leader
+    // hears of it, what would add to the state is refused.
     void spare_room(bool spared) { spares_room_ = spared; }
+    // Submits a command that does nothing, unless one of this member's commands is pending. While
+    // room is spared, each command removes some key history.
+    void submit_empty_command();
     // The others are told, and a leader without room lets a member lead that is better off.
     void on_volume(VolumeState state);
     // A fetched state stays here meanwhile. To install one ends this core, which can still serve.

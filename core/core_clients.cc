@@ -55,6 +55,11 @@ void Core::submit(std::uint64_t ticket, api::Submission&& submission) {
     let_heavy_ones_go();
 }
 
+void Core::submit_empty_command() {
+    if (!pending_.empty() || !hears_leader()) return;
+    send_off(0, {.command = statemachine::PinMembers{}, .timeout = std::chrono::seconds(1)});
+}
+
 void Core::let_heavy_ones_go() {
     while (auto next = lock_line_.let_go(now_)) send_off(next->ticket, std::move(next->submission));
     while (auto next = sluice_.let_go(now_)) send_off(next->ticket, std::move(next->submission));

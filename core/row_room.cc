@@ -2,8 +2,6 @@
 
 #include <variant>
 
-#include "statemachine/limits.h"
-
 namespace gavel::core {
 namespace {
 
@@ -34,11 +32,14 @@ struct Content {
     std::uint64_t operator()(const Ptr<Schema>& schema) const {
         return fixed + schema->text.size();
     }
-    std::uint64_t operator()(const Ptr<Session>&) const { return fixed + metadata_bytes_max; }
-    std::uint64_t operator()(const Ptr<Lock>&) const { return fixed + metadata_bytes_max; }
-    std::uint64_t operator()(const Ptr<Holder>&) const { return fixed + metadata_bytes_max; }
+    std::uint64_t operator()(const Ptr<Session>& session) const {
+        return fixed + session->metadata.size();
+    }
+    std::uint64_t operator()(const Ptr<Holder>& holder) const {
+        return fixed + holder->details.metadata.size();
+    }
     std::uint64_t operator()(const Ptr<Waiter>& waiter) const {
-        return fixed + metadata_bytes_max + waiter->caller.bytes();
+        return fixed + waiter->details.metadata.size() + waiter->caller.bytes();
     }
     template <class T>
     std::uint64_t operator()(const Ptr<T>&) const {

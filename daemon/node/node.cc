@@ -55,6 +55,7 @@ const char* logged_name(core::Turn::Named::Fate fate) {
 void Node::Impl::tick() {
     if (stopping_) return;
     watch_volume();
+    memory_.tick(Clock::now());
     haste_.tick();
     guests_.tick(Clock::now());
     go_on_founding();
@@ -63,13 +64,14 @@ void Node::Impl::tick() {
         tell_time();
         // What it proposes itself has to be recorded, too, and the others' votes may suffice.
         core_->on_overload(disk_.is_overloaded());
+        shed_key_history();
         turn();
     }
     if (core_) {
         tend_mark();
         tend_first_access();
         // Of a crowded log only what the durable state holds can go.
-        hand_state_over(disk_.log().is_crowded() || core_->owes_a_commit());
+        hand_state_over(disk_.log().is_crowded() || core_->owes_a_commit() || needs_state_size());
         disk_.tidy_state();  // Last: marks and commits have the writer first.
         core_->on_state_durable(disk_.durable_applied());
         core_->on_log_cut(disk_.log().oldest());
@@ -228,7 +230,10 @@ void Node::Impl::turn() {
     if (turn.snapshot && !leaving_ && may_take(*turn.snapshot)) {
         return begin_anew_from(std::move(*turn.snapshot));
     }
-    if (core_->dirty_bytes() >= disk_.room().for_a_commit() / 2) hand_state_over(true);
+    if (core_->dirty_bytes() >= disk_.room().for_a_commit() / 2 ||
+        core_->dirty_weight() >= memory_.policy().for_unwritten() / 2) {
+        hand_state_over(true);
+    }
 }
 
 void Node::Impl::note_schemas(const statemachine::Machine& machine) {
@@ -296,7 +301,9 @@ bool Node::Impl::writer_may_rest() {
     const bool is_awaited =
         state_wanted_ > disk_.durable_applied() || wanted_level() > disk_.marked() || leaving_;
     const bool needs_room = room_is_tight() || disk_.log().is_crowded() || lacks_room() ||
-                            core_->dirty_bytes() >= disk_.room().for_a_commit() / 4;
+                            core_->dirty_bytes() >= disk_.room().for_a_commit() / 4 ||
+                            core_->dirty_weight() >= memory_.policy().for_unwritten() / 4 ||
+                            needs_state_size();
     return rhythm_.allows_rests({.applied = globals().applied,
                                  .weight = unwritten_weight(),
                                  .is_a_commit = disk_.state_bytes_coming() > 0,

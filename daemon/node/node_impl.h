@@ -29,6 +29,7 @@
 #include "daemon/node/disk.h"
 #include "daemon/node/guest_book.h"
 #include "daemon/node/lobby.h"
+#include "daemon/node/memory_monitor.h"
 #include "daemon/node/node.h"
 #include "daemon/node/state_rhythm.h"
 #include "daemon/peers/haste.h"
@@ -129,7 +130,7 @@ private:
     void hand_state_over(bool now);
     bool writer_may_rest();
 
-    // Room on the disk.
+    // Disk space and memory.
     enum class VolumeIs : std::uint8_t {
         roomy,
         filling,
@@ -161,7 +162,9 @@ private:
     bool room_is_tight() const;
     void tell_room();
     void add_room_to(api::Status& status) const;
-    std::uint64_t state_bytes_allowed() const { return disk_.room().state_map_bytes / 2; }
+    Room expected_room() const;  // Once the unwritten rows are committed.
+    bool needs_state_size() const;
+    void shed_key_history();
 
     // The other members.
     proto::Hello hello() const;
@@ -248,6 +251,7 @@ private:
     Lobby lobby_;
     Clients clients_;
     Disk disk_;
+    MemoryMonitor memory_{std::bind_front(&Disk::run_aside, &disk_)};
     StateRhythm rhythm_{identity_.member, Clock::now()};
     statemachine::Revision state_wanted_ = 0;  // Somebody waits for that slot to be on the disk.
     // What the core found executed beyond the state on the disk when it began.

@@ -40,6 +40,7 @@ Result<std::unique_ptr<Node>, persistence::StorageError> Node::open(Options opti
     // Protobuf sets itself up at its first use. Two threads at once would alarm the thread
     // sanitizer, which does not see into that library.
     std::ignore = proto::decode_globals({});
+    MemoryMonitor::prepare_process();
     statemachine::Machine machine = blank_machine(options, log.identity());
     auto error = load_machine(state, machine);
     if (error && !error->is_final && state.go_back(log.oldest().number, log.last().number)) {

@@ -1,4 +1,4 @@
-// Node: what it does when its maps or its volume fill.
+// Node: what it does when its maps, its volume or its memory fill.
 
 #include <algorithm>
 #include <utility>
@@ -16,6 +16,26 @@ constexpr std::uint64_t few_key_bytes = 2ULL << 20;
 constexpr std::uint64_t history_bytes_on_disk = 3 * statemachine::Limits{}.history_bytes;
 constexpr const char* disk_stalls = "the disk has not finished a write for 10 s or longer";
 constexpr const char* snapshot_waits = "a fetched snapshot waits for this member's disk";
+
+StateCounts count_state(const core::Core& core, const Room& room) {
+    const statemachine::Machine& machine = core.machine();
+    return {.stored_bytes = room.state_bytes,
+            .key_bytes = machine.key_bytes(),
+            .keys = machine.key_count(),
+            .versions = machine.version_count(),
+            .sessions = machine.sessions().size(),
+            .idempotency_keys = machine.idempotency_key_count()};
+}
+
+void add_memory_to(api::Status& status, const MemoryPolicy& memory) {
+    status.state_memory_bytes = memory.state_bytes();
+    status.state_memory_bytes_max = memory.state_share();
+    status.memory_used_bytes = memory.tightest().used;
+    status.memory_limit_bytes = memory.tightest().bytes;
+    core::add_alarm_of_use(status.alarms, "the memory for the state on this member",
+                           status.state_memory_bytes, status.state_memory_bytes_max);
+    if (auto alarm = memory.pressure_alarm()) status.alarms.push_back(*std::move(alarm));
+}
 
 }  // namespace
 
@@ -138,6 +158,7 @@ bool Node::Impl::lacks_room() const {
     if (!core_) return false;
     // Behind a slow disk neither the next commit nor the next start may grow without end.
     const bool is_much = unwritten_weight() > unwritten_weight_max ||
+                         core_->dirty_weight() > memory_.policy().for_unwritten() ||
                          (core_->dirty_bytes() > disk_.room().for_a_commit() &&
                           volume_ != VolumeIs::full_for_the_state);
     if (is_much && !disk_.state_is_idle()) return true;
@@ -158,31 +179,58 @@ bool Node::Impl::is_jammed() const {
 }
 
 bool Node::Impl::room_is_tight() const {
-    return volume_ != VolumeIs::roomy || disk_.state_bytes() > state_bytes_allowed() / 2 ||
+    return volume_ != VolumeIs::roomy || disk_.state_bytes() > disk_.room().map_share() / 2 ||
            options_.log_retain < StateRhythm::commands_max;
+}
+
+// Only a commit shows how large the state is: an unwritten row may replace one of any size. So the
+// estimate raises alarms and starts commits, but never rejects a write or removes key history.
+Room Node::Impl::expected_room() const {
+    const bool commits = disk_.state_bytes_coming() > 0;
+    return disk_.room().with_growth(growth_to_commit() + (commits ? growth_committing_ : 0));
+}
+
+// A commit is due when its result may start or end the rejection of writes.
+bool Node::Impl::needs_state_size() const {
+    if (spares_room_) return true;
+    const Room& room = disk_.room();
+    const Room at_most = room.with_growth(core_->dirty_bytes());
+    const std::uint64_t memory = memory_.policy().state_bytes();
+    const std::uint64_t share = memory_.policy().state_share();
+    return at_most.is_short() != room.is_short() || at_most.fills_map() != room.fills_map() ||
+           (memory < share && memory + core_->dirty_bytes() >= share);
+}
+
+// Deleted values stay in memory as key history, which only commands remove. Without these empty
+// ones, the writes after a large delete would be rejected until they had done that themselves.
+void Node::Impl::shed_key_history() {
+    if (spares_room_ && memory_.policy().state_is_full() && core_->machine().version_count() > 0)
+        core_->submit_empty_command();
 }
 
 void Node::Impl::tell_room() {
     if (!core_) return;
-    Room to_be = disk_.room();
-    to_be.state_bytes += disk_.state_bytes_coming() + core_->dirty_bytes();
-    // What is on its way comes and goes with each commit; the alarm should not.
-    if (to_be.is_filling()) filling_until_ = Clock::now() + std::chrono::seconds(3);
+    const Room& room = disk_.room();
+    memory_.observe_state(count_state(*core_, room));
+    // The estimate rises and falls with each commit; the alarm should not.
+    if (expected_room().is_short()) filling_until_ = Clock::now() + std::chrono::seconds(3);
+    // The volume counts only once watch_volume() has raised its alarm.
+    const bool is_running_out = (room.is_short() && volume_ != VolumeIs::roomy) ||
+                                memory_.policy().pressure() == MemoryPolicy::Pressure::critical;
     using enum core::VolumeState;
-    const bool is_short = to_be.is_short() || volume_ == VolumeIs::full_for_the_state;
+    const bool is_short = is_running_out || volume_ == VolumeIs::full_for_the_state;
     core_->on_volume(stands_still() ? unwritable : is_short ? short_of_room : roomy);
-    // The rest of the map is for pages that a commit writes anew before those they replace are
-    // free, and for a snapshot beside the state that it takes the place of.
-    const bool map_is_full = to_be.state_bytes >= state_bytes_allowed();
-    // One machine's full volume must not keep everybody from locks: a minority falls behind
-    // instead.
-    const bool volumes_are_full = to_be.is_short() && !core_->others_can_go_on();
+    // The operator has set these limits, and a larger state would end this member.
+    const bool has_its_share = room.fills_map() || memory_.policy().state_is_full();
+    // Other programs can fill one machine's volume or memory. That must not keep all clients from
+    // locks: a minority falls behind instead.
+    const bool majority_is_short = is_running_out && !core_->others_can_go_on();
     // The history alone may fill a small room, and only new changes push it out. Where there is
     // nothing to delete, a refusal would be for ever.
     const bool is_only_history =
         core_->machine().key_bytes() + core_->machine().version_bytes() < few_key_bytes &&
         disk_.state_bytes() < history_bytes_on_disk;
-    const bool spares = (map_is_full || volumes_are_full) && !is_only_history;
+    const bool spares = (has_its_share || majority_is_short) && !is_only_history;
     if (std::exchange(spares_room_, spares) != spares) core_->report_soon();
     core_->spare_room(spares);
     const bool is_held_back = lacks_room();
@@ -194,13 +242,17 @@ void Node::Impl::tell_room() {
     } else if (!lacks_room_since_) {
         lacks_room_since_ = Clock::now();
     }
-    core_->bound_open_bytes(disk_.room().for_open_values());
+    core_->bound_open_bytes(std::min(room.for_open_values(), memory_.policy().for_open_values()));
 }
 
 void Node::Impl::add_room_to(api::Status& status) const {
     status.volume_free_bytes = disk_.room().free_bytes();
+    // One commit can take the state from below the alarm's threshold to its whole share.
+    const Room expected = expected_room();
     core::add_alarm_of_use(status.alarms, "the room of the state on this member's disk",
-                           status.state_bytes, state_bytes_allowed());
+                           expected.fills_map() ? expected.state_bytes : status.state_bytes,
+                           expected.map_share());
+    add_memory_to(status, memory_.policy());
     if (volume_ != VolumeIs::roomy) status.alarms.emplace_back(words_for(volume_));
     if (const auto damage = disk_.state().damage())
         status.alarms.push_back(*damage + ": it is written anew from memory where there is room");

@@ -59,4 +59,14 @@ bool Room::is_filling() const {
            is_nearly_gone(space.state);
 }
 
+// The rest of the map is for what a commit writes before the old rows are freed, and for a snapshot
+// next to the state that it replaces.
+std::uint64_t Room::map_share() const { return state_map_bytes / 2; }
+
+Room Room::with_growth(std::uint64_t bytes) const {
+    Room grown = *this;
+    grown.state_bytes += bytes;
+    return grown;
+}
+
 }  // namespace gavel::daemon

@@ -29,6 +29,13 @@ struct Room {
     bool is_short() const;
     // It is short, or may soon be.
     bool is_filling() const;
+
+    // What the state may fill of its map.
+    std::uint64_t map_share() const;
+    bool fills_map() const { return state_bytes >= map_share(); }
+
+    // The same disk with a state that is larger by `bytes`.
+    Room with_growth(std::uint64_t bytes) const;
 };
 
 }  // namespace gavel::daemon

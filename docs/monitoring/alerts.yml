@@ -44,7 +44,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.job }} fails more than 5 % of its requests."
-          description: "503 is overload or no leader, 504 a timeout, and 507 a full state or quota."
+          description: "503 is overload or no leader, 504 a timeout, and 507 a full disk, memory or quota."
       - alert: GavelIsSlow
         expr: >
           histogram_quantile(0.99, sum by (job, instance, le)
@@ -61,6 +61,23 @@ groups:
         annotations:
           summary: "The volume of {{ $labels.instance }} will lack room within six hours."
           description: "Delete keys, remove other files or enlarge the volume."
+      - alert: GavelStateFillsMemory
+        expr: gavel_state_memory_bytes > 0.8 * gavel_state_memory_bytes_max
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The state has used 80 % of the memory that {{ $labels.instance }} has for it."
+          description: "At 100 % the cluster rejects new keys and locks. Delete keys, or raise the memory limit: operating.md."
+      # The second condition excludes a large machine that still has enough memory free.
+      - alert: GavelMemoryIsLow
+        expr: >
+          gavel_memory_used_bytes > 0.8 * gavel_memory_limit_bytes
+          and gavel_memory_limit_bytes - gavel_memory_used_bytes < 1024 ^ 3
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is close to a memory limit."
+          description: "Raise the limit, or stop other processes that share it: operating.md."
       # The second condition spares certificates that live for only a day, and are renewed in time.
       - alert: GavelCertificateEnds
         expr: gavel_certificate_expires_seconds < 24 * 3600 and gavel_certificate_renewal_due == 1

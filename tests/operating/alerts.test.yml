@@ -99,6 +99,32 @@ tests:
         eval_time: 70m
         exp_samples:
           - {labels: '{alertname="GavelVolumeWillFill"}', value: 1}
+  - name: the state fills the memory of one member
+    interval: 1m
+    input_series:
+      - {series: 'gavel_state_memory_bytes{job="gavel",instance="n1"}', values: '810x9'}
+      - {series: 'gavel_state_memory_bytes_max{job="gavel",instance="n1"}', values: '1000x9'}
+      - {series: 'gavel_state_memory_bytes{job="gavel",instance="n2"}', values: '810x9'}
+      - {series: 'gavel_state_memory_bytes_max{job="gavel",instance="n2"}', values: '1100x9'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 3m
+        exp_samples:
+          - {labels: '{alertname="GavelStateFillsMemory"}', value: 1}
+  - name: memory is low in a container, but not in an idle one or on a large machine
+    interval: 1m
+    input_series:
+      - {series: 'gavel_memory_used_bytes{job="gavel",instance="n1"}', values: '900000000x9'}
+      - {series: 'gavel_memory_limit_bytes{job="gavel",instance="n1"}', values: '1000000000x9'}
+      - {series: 'gavel_memory_used_bytes{job="gavel",instance="n2"}', values: '100000000x9'}
+      - {series: 'gavel_memory_limit_bytes{job="gavel",instance="n2"}', values: '1000000000x9'}
+      - {series: 'gavel_memory_used_bytes{job="gavel",instance="n3"}', values: '90000000000x9'}
+      - {series: 'gavel_memory_limit_bytes{job="gavel",instance="n3"}', values: '100000000000x9'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 3m
+        exp_samples:
+          - {labels: '{alertname="GavelMemoryIsLow"}', value: 1}
   - name: a certificate ends
     interval: 1m
     input_series:

@@ -1,0 +1,68 @@
+#pragma once
+
+#include <cstdint>
+#include <limits>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "daemon/node/memory_limits.h"
+
+namespace gavel::daemon {
+
+// What the memory of a state is estimated from.
+struct StateCounts {
+    std::uint64_t stored_bytes{};  // Of all rows on disk, as of the last commit.
+    std::uint64_t key_bytes{};
+    std::uint64_t keys{};
+    std::uint64_t versions{};
+    std::uint64_t sessions{};
+    std::uint64_t idempotency_keys{};
+};
+
+// An estimate, because the size of the process would mislead: it includes requests in flight, a
+// snapshot that is being fetched, and freed pages that the allocator keeps.
+std::uint64_t estimate_memory(const StateCounts& state);
+
+// Decides how much memory the state may take, and whether the memory as a whole is running out
+// (docs/operating.md, Memory). Pure: samples of the limits and of the state come in.
+class MemoryPolicy {
+public:
+    // Describes the measured use, which includes other processes under the same limit.
+    enum class Pressure : std::uint8_t {
+        normal,
+        high,      // Raises an alarm.
+        critical,  // Counts like a volume that has no space for a larger state.
+    };
+
+    // The pressure rises by at most one step for each sample, so an alarm comes first. A sample
+    // without limits changes nothing.
+    void observe(const std::vector<MemoryLimit>& limits);
+    void observe_state(const StateCounts& state);
+
+    Pressure pressure() const { return pressure_; }
+    // The limit that is closest to being reached.
+    const MemoryLimit& tightest() const { return tightest_; }
+    std::optional<std::string> pressure_alarm() const;
+
+    std::uint64_t state_bytes() const { return state_bytes_; }  // The latest estimate.
+    std::uint64_t state_share() const;
+    // The state has reached its share: it must not grow, and key history has to go.
+    bool state_is_full() const { return state_is_full_; }
+
+    // Bounds the weight of the commands whose rows wait in memory for a commit.
+    std::uint64_t for_unwritten() const { return smallest_ / 8; }
+    // Bounds the bytes of the values that a leader has proposed and that are not chosen yet.
+    std::uint64_t for_open_values() const;
+    // Partly used huge pages can take hundreds of MiB that the estimate does not count.
+    bool affords_huge_pages() const { return smallest_ >= 4ULL << 30; }
+
+private:
+    std::uint64_t smallest_ = std::numeric_limits<std::int64_t>::max();
+    MemoryLimit tightest_{};
+    Pressure pressure_ = Pressure::normal;
+    std::uint64_t state_bytes_ = 0;
+    bool state_is_full_ = false;
+};
+
+}  // namespace gavel::daemon

@@ -1,0 +1,121 @@
+#include "daemon/node/memory_policy.h"
+
+#include <gmock/gmock.h>
+
+namespace gavel::daemon {
+namespace {
+
+using Pressure = MemoryPolicy::Pressure;
+
+MemoryLimit cgroup_of_mib(std::uint64_t limit, std::uint64_t used = 0) {
+    return {MemoryLimit::Source::cgroup, limit << 20, used << 20};
+}
+
+MemoryLimit machine_of_mib(std::uint64_t limit, std::uint64_t used = 0) {
+    return {MemoryLimit::Source::machine, limit << 20, used << 20};
+}
+
+std::uint64_t share_mib_under(const std::vector<MemoryLimit>& limits) {
+    MemoryPolicy policy;
+    policy.observe(limits);
+    return policy.state_share() >> 20;
+}
+
+TEST(MemoryPolicy, LeavesSpaceForASecondStateUnderTheSmallestLimit) {
+    EXPECT_EQ(share_mib_under({cgroup_of_mib(1'024)}), 416U);
+    EXPECT_EQ(share_mib_under({machine_of_mib(8'192, 8'000), cgroup_of_mib(2'048)}), 864U);
+    EXPECT_EQ(share_mib_under({machine_of_mib(1'024), cgroup_of_mib(2'048)}), 416U);
+}
+
+TEST(MemoryPolicy, KeepsTheShareWhenOthersUseTheMemory) {
+    EXPECT_EQ(share_mib_under({cgroup_of_mib(1'024, 1'000)}), 416U);
+}
+
+TEST(MemoryPolicy, AllowsProgressUnderAnyLimit) {
+    MemoryPolicy policy;
+    policy.observe({cgroup_of_mib(0)});
+    EXPECT_GT(policy.state_share(), 0U);
+    EXPECT_GT(policy.for_unwritten(), 0U);
+    EXPECT_GT(policy.for_open_values(), 0U);
+}
+
+TEST(MemoryPolicy, BoundsNothingUntilItKnowsALimitAndThenKeepsIt) {
+    MemoryPolicy policy;
+    policy.observe({});
+    EXPECT_GT(policy.state_share(), 1ULL << 50);
+    EXPECT_EQ(policy.pressure(), Pressure::normal);
+
+    policy.observe({cgroup_of_mib(1'024)});
+    policy.observe({});
+    EXPECT_EQ(policy.state_share(), 416U << 20);
+}
+
+TEST(MemoryPolicy, RaisesAnAlarmBeforeThePressureTurnsCritical) {
+    MemoryPolicy policy;
+    policy.observe({cgroup_of_mib(1'000, 800)});
+    EXPECT_EQ(policy.pressure_alarm(), std::nullopt);
+
+    policy.observe({cgroup_of_mib(1'000, 1'010)});
+    EXPECT_EQ(policy.pressure(), Pressure::high);
+    EXPECT_THAT(policy.pressure_alarm(), testing::Optional(testing::HasSubstr("cgroup")));
+
+    policy.observe({cgroup_of_mib(1'000, 900)});
+    EXPECT_EQ(policy.pressure(), Pressure::high);
+    policy.observe({cgroup_of_mib(1'000, 901)});
+    EXPECT_EQ(policy.pressure(), Pressure::critical);
+}
+
+TEST(MemoryPolicy, StaysCriticalUntilClearlyMoreIsFree) {
+    MemoryPolicy policy;
+    policy.observe({cgroup_of_mib(1'000, 950)});
+    policy.observe({cgroup_of_mib(1'000, 950)});
+
+    policy.observe({cgroup_of_mib(1'000, 851)});
+    EXPECT_EQ(policy.pressure(), Pressure::critical);
+    policy.observe({cgroup_of_mib(1'000, 850)});
+    EXPECT_EQ(policy.pressure(), Pressure::high);
+    policy.observe({cgroup_of_mib(1'000, 800)});
+    EXPECT_EQ(policy.pressure(), Pressure::normal);
+}
+
+TEST(MemoryPolicy, IgnoresABusyMachineThatHasAGibibyteFree) {
+    MemoryPolicy policy;
+    policy.observe({machine_of_mib(64'000, 62'900), cgroup_of_mib(500, 100)});
+    EXPECT_EQ(policy.pressure(), Pressure::normal);
+
+    policy.observe({machine_of_mib(64'000, 63'000), cgroup_of_mib(500, 100)});
+    EXPECT_EQ(policy.pressure(), Pressure::high);
+    EXPECT_EQ(policy.tightest(), machine_of_mib(64'000, 63'000));
+}
+
+TEST(MemoryPolicy, KeepsAFullStateFullWhileKeyHistoryCanFreeAQuarterOfItsShare) {
+    MemoryPolicy policy;
+    policy.observe({cgroup_of_mib(256)});
+    const auto is_full_at = [&policy](std::uint64_t mib, std::uint64_t versions) {
+        policy.observe_state({.stored_bytes = (mib << 20) / 5 * 4 + 4, .versions = versions});
+        return policy.state_is_full();
+    };
+
+    EXPECT_FALSE(is_full_at(79, 1));
+    EXPECT_TRUE(is_full_at(80, 1));
+    EXPECT_TRUE(is_full_at(60, 1));
+    EXPECT_FALSE(is_full_at(59, 1));
+    EXPECT_TRUE(is_full_at(80, 0));
+    EXPECT_FALSE(is_full_at(79, 0));
+}
+
+TEST(MemoryEstimate, CountsValuesBeforeTheirCommitAndOnlyOnce) {
+    EXPECT_EQ(estimate_memory({.key_bytes = 4'000}), 5'000U);
+    EXPECT_EQ(estimate_memory({.stored_bytes = 4'000, .key_bytes = 4'000}), 5'000U);
+    EXPECT_EQ(estimate_memory({.stored_bytes = 8'000, .key_bytes = 4'000}), 10'000U);
+}
+
+TEST(MemoryEstimate, CountsTheOverheadOfEachKindOfRow) {
+    EXPECT_EQ(estimate_memory({.keys = 10}), 1'280U);
+    EXPECT_EQ(estimate_memory({.versions = 10}), 5'120U);
+    EXPECT_EQ(estimate_memory({.sessions = 10}), 10'240U);
+    EXPECT_EQ(estimate_memory({.idempotency_keys = 10}), 960U);
+}
+
+}  // namespace
+}  // namespace gavel::daemon
