@@ -3182,10 +3182,10 @@ components:
       type: string
       enum: [exclusive, shared]
     LockLimit:
-      description: At most so many share the lock, a semaphore. Belongs to the lock for as long as anybody shares it or waits to.
+      description: At most so many share the lock, a semaphore. Belongs to the lock for as long as anybody shares it or waits to. At most 4096 below format level 8.
       type: integer
       minimum: 1
-      maximum: 4096
+      maximum: 12288
     Held:
       type: object
       required: [held, name, token, session]

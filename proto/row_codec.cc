@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <memory>
 #include <utility>
 
@@ -12,6 +13,7 @@
 #include "proto/state.pb.h"
 #include "proto/wire.h"
 #include "statemachine/limits.h"
+#include "statemachine/sharing.h"
 
 namespace gavel::proto {
 namespace {
@@ -164,6 +166,25 @@ void put_body(const MemberEvent& from, schema::Event& to) {
     body.set_first_slot(from.first_slot);
 }
 
+// A forced release has one event for each holder, and they come first. From level 8 there may be so
+// many that their texts would overflow a snapshot's row. Then only the first event stores the
+// texts. No older level has that many, so its rows keep their bytes.
+constexpr std::size_t breaks_with_texts_max = holders_max({}, first_level);
+constexpr std::size_t breaks_max = holders_max({}, newest_level);
+
+const LockEvent* break_in(const Event& event) {
+    const auto* lock = std::get_if<LockEvent>(&event.body);
+    return lock != nullptr && lock->change == LockEvent::Change::broken ? lock : nullptr;
+}
+
+// How many of the leading events share the texts of the first one, or 0.
+std::size_t breaks_that_share_texts(const std::vector<Event>& events) {
+    if (events.size() <= breaks_with_texts_max) return 0;
+    const auto count =
+        static_cast<std::size_t>(std::ranges::find(events, nullptr, break_in) - events.begin());
+    return count > breaks_with_texts_max ? count : 0;
+}
+
 void put_into(const Change& from, schema::Change& to) {
     static_assert(fields_of<Change> == 4);
     static_assert(fields_of<Signature> == 3);
@@ -176,12 +197,23 @@ void put_into(const Change& from, schema::Change& to) {
         signature.set_reason(from.signature->reason);
         signature.set_identity(from.signature->identity);
     }
-    for (const auto& event : from.events) {
+    const std::size_t sharing = breaks_that_share_texts(from.events);
+    for (std::size_t i = 0; i < from.events.size(); ++i) {
+        const Event& event = from.events[i];
         auto& listed = *to.add_events();
         listed.set_revision(event.revision);
         listed.set_index(event.index);
         listed.set_last(event.last);
-        std::visit([&listed](const auto& body) { put_body(body, listed); }, event.body);
+        if (i > 0 && i < sharing) {
+            const auto& whole = std::get<LockEvent>(event.body);
+            put_body(LockEvent{.change = whole.change,
+                               .session = whole.session,
+                               .token = whole.token,
+                               .mode = whole.mode},
+                     listed);
+        } else {
+            std::visit([&listed](const auto& body) { put_body(body, listed); }, event.body);
+        }
     }
 }
 
@@ -427,6 +459,16 @@ Change take(schema::Change& from, Check& check) {
         Event& taken = change.events.emplace_back(take(check.known(event), check));
         taken.at = change.at;
         taken.signature = change.signature;
+    }
+    const std::size_t sharing = breaks_that_share_texts(change.events);
+    check.that(sharing <= breaks_max);
+    for (std::size_t i = 1; i < std::min(sharing, breaks_max); ++i) {
+        const auto& first = std::get<LockEvent>(change.events.front().body);
+        auto& later = std::get<LockEvent>(change.events[i].body);
+        later.lock = first.lock;
+        later.author = first.author;
+        later.comment = first.comment;
+        later.identity = first.identity;
     }
     return change;
 }

@@ -7,6 +7,7 @@
 
 #include "base/invariant.h"
 #include "statemachine/row_hash.h"
+#include "statemachine/sharing.h"
 
 namespace gavel::statemachine {
 
@@ -282,7 +283,7 @@ bool Locks::fits(const Entry& entry, LockMode mode, std::uint64_t limit) const {
 }
 
 std::size_t Locks::capacity(std::uint64_t limit) const {
-    const std::size_t most = limits_.holders_per_lock;
+    const std::size_t most = holders_max(limits_, level_);
     return limit == 0 ? most : std::min<std::size_t>(limit, most);
 }
 

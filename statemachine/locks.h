@@ -37,7 +37,9 @@ namespace gavel::statemachine {
 // lock's queue as O(log n).
 class Locks {
 public:
-    Locks(const Limits& limits, Sessions& sessions) : limits_(limits), sessions_(sessions) {}
+    // `level` is that of the state, and changes with it.
+    Locks(const Limits& limits, const FormatLevel& level, Sessions& sessions)
+        : limits_(limits), level_(level), sessions_(sessions) {}
 
     // `idempotency_key` is the command's own, to be settled when the wait ends; may be empty.
     Outcome acquire(Step& step, const AcquireLock& command, std::string_view idempotency_key);
@@ -53,6 +55,8 @@ public:
     std::size_t free_held(Step& step, SessionId session, ReleaseReason reason, DurationMs delay,
                           std::size_t most, Names& touched);
     void hand_on(Step& step, Names touched);
+    // The level has risen, and may let more sessions share a lock.
+    void hand_on_all(Step& step);
     // If that attempt still waits there, it does so by the step's caller and member from now on.
     void change_asker(Step& step, const std::string& lock, SessionId session, Revision attempt);
     // Ends the waits that `may_go_on` refuses. Others move up only by hand_on(), so that none of
@@ -169,6 +173,7 @@ private:
     void check(const std::string& name, const Entry& entry) const;
 
     const Limits& limits_;
+    const FormatLevel& level_;
     Sessions& sessions_;
     Table locks_;
     Claims claims_;

@@ -271,6 +271,12 @@ void Locks::hand_on(Step& step, Names touched) {
     }
 }
 
+void Locks::hand_on_all(Step& step) {
+    Names names;
+    for (const auto& [name, at] : waited_) names.emplace_back(name);
+    hand_on(step, std::move(names));
+}
+
 // Whether the wait is at the front of each queue that it stands in, and each lock would do.
 bool Locks::is_next(Table::iterator at, Revision place) {
     const auto parts = parts_of(at, place);

@@ -155,7 +155,7 @@ public:
     Deduplication deduplication_{limits_, globals_};
     Quotas quotas_{limits_};
     Sessions sessions_{limits_, quotas_};
-    Locks locks_{limits_, sessions_};
+    Locks locks_{limits_, globals_.level, sessions_};
     Versions versions_{limits_};
     Schemas schemas_{limits_};
     Keys keys_{limits_, sessions_, versions_, quotas_, schemas_};
@@ -277,6 +277,7 @@ private:
         if (globals_.level < consul_level && command.level >= consul_level)
             globals_.keys_changed = globals_.sessions_changed = step.revision;
         globals_.level = command.level;
+        if (globals_.level >= sequence_level) locks_.hand_on_all(step);
         return Done{};
     }
 

@@ -14,6 +14,7 @@
 #include "api/resources/resources.h"
 #include "base/complete.h"
 #include "statemachine/limits.h"
+#include "statemachine/sharing.h"
 
 namespace gavel::api {
 namespace {
@@ -23,7 +24,6 @@ using statemachine::SessionId;
 using std::chrono::milliseconds;
 using Wanted = statemachine::AcquireLocks::Wanted;
 
-const std::uint64_t limit_max = statemachine::Limits{}.holders_per_lock;
 constexpr milliseconds leave_after_min = std::chrono::seconds(1);
 constexpr milliseconds leave_after_max = std::chrono::minutes(10);
 
@@ -72,7 +72,8 @@ std::optional<Problem> forbid_session_options(const std::vector<JsonField>& fiel
 }
 
 // Reads "mode" and "limit"; `handled` tells whether it was one of them.
-std::optional<Problem> read_wish(const JsonField& field, LockWish& into, bool& handled) {
+std::optional<Problem> read_wish(const Call& call, const JsonField& field, LockWish& into,
+                                 bool& handled) {
     handled = field.name == "mode" || field.name == "limit";
     if (field.name == "mode") {
         if (field.kind != JsonField::Kind::text) return bad_field("mode", "is not a text");
@@ -82,6 +83,7 @@ std::optional<Problem> read_wish(const JsonField& field, LockWish& into, bool& h
         }
         into.mode = field.text == "shared" ? LockMode::shared : LockMode::exclusive;
     } else if (field.name == "limit") {
+        const auto limit_max = statemachine::holders_max({}, call.services.gateway.level());
         const auto limit =
             field.kind == JsonField::Kind::number ? parse_number(field.raw) : std::nullopt;
         if (!limit || *limit == 0 || *limit > limit_max) {
@@ -142,7 +144,7 @@ Result<statemachine::AcquireLock, Problem> parse_acquire(const Call& call) {
     }
     for (const auto& field : fields) {
         bool handled = false;
-        if (auto problem = read_wish(field, wish, handled)) return *std::move(problem);
+        if (auto problem = read_wish(call, field, wish, handled)) return *std::move(problem);
         if (handled) continue;
         if (field.name == "session") {
             if (auto problem = read_session(field, command.session)) return *std::move(problem);
@@ -173,7 +175,7 @@ Result<statemachine::AcquireLock, Problem> parse_acquire(const Call& call) {
     return command;
 }
 
-Result<Wanted, Problem> parse_wanted(const JsonField& element) {
+Result<Wanted, Problem> parse_wanted(const Call& call, const JsonField& element) {
     if (element.kind != JsonField::Kind::object) {
         return bad_field("locks", "is not a list of objects");
     }
@@ -182,7 +184,7 @@ Result<Wanted, Problem> parse_wanted(const JsonField& element) {
     LockWish wish;
     for (const auto& field : *fields) {
         bool handled = false;
-        if (auto problem = read_wish(field, wish, handled)) return *std::move(problem);
+        if (auto problem = read_wish(call, field, wish, handled)) return *std::move(problem);
         if (handled) continue;
         if (field.name != "name") {
             return bad_field(field.name, "there is no such field; there are: name mode limit");
@@ -197,13 +199,13 @@ Result<Wanted, Problem> parse_wanted(const JsonField& element) {
     return wanted_of(std::move(wish));
 }
 
-Result<std::vector<Wanted>, Problem> parse_locks(const JsonField& field) {
+Result<std::vector<Wanted>, Problem> parse_locks(const Call& call, const JsonField& field) {
     if (field.kind != JsonField::Kind::array) return bad_field("locks", "is not a list");
     const auto elements = parse_json_array(field.raw, statemachine::locks_per_command_max);
     if (!elements) return bad_field("locks", elements.error().why);
     std::vector<Wanted> locks;
     for (const auto& element : *elements) {
-        auto wanted = parse_wanted(element);
+        auto wanted = parse_wanted(call, element);
         if (!wanted) return wanted.error();
         if (std::ranges::count(locks, wanted->name, &Wanted::name) > 0) {
             return bad_field("locks", "names " + wanted->name + " twice");
@@ -225,7 +227,7 @@ Result<statemachine::AcquireLocks, Problem> parse_acquire_several(const Call& ca
         if (field.name == "session") {
             if (auto problem = read_session(field, command.session)) return *std::move(problem);
         } else if (field.name == "locks") {
-            auto locks = parse_locks(field);
+            auto locks = parse_locks(call, field);
             if (!locks) return locks.error();
             command.locks = *std::move(locks);
         } else if (field.name == "wait") {

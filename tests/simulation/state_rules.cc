@@ -5,6 +5,7 @@
 #include <variant>
 #include <vector>
 
+#include "statemachine/sharing.h"
 #include "tests/simulation/failure.h"
 
 namespace gavel::simulation {
@@ -108,8 +109,9 @@ void StateRules::check_ending(const statemachine::Entry& entry,
     // An operator takes one lock from all who share it.
     const auto* release = std::get_if<statemachine::ReleaseLock>(&entry.command);
     const auto& limits = machine_.limits();
-    const std::size_t most =
-        release != nullptr && release->force ? limits.holders_per_lock : limits.ended_per_command;
+    const std::size_t most = release != nullptr && release->force
+                                 ? statemachine::holders_max(limits, machine_.globals().level)
+                                 : limits.ended_per_command;
     expect(static_cast<std::size_t>(freed) <= most, "a command frees no more locks than it may");
     if (!machine_.ending_sessions().empty()) reached_.count("session freed in portions");
     // One that an acquire made is there for what it holds or waits for.

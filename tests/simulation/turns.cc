@@ -4,6 +4,7 @@
 #include <iterator>
 #include <variant>
 
+#include "statemachine/sharing.h"
 #include "tests/simulation/failure.h"
 
 namespace gavel::simulation {
@@ -343,7 +344,7 @@ bool Turns::fits(const Lock& lock, LockMode mode, std::uint64_t limit) const {
     if (lock.holders.empty()) return true;
     const bool shared =
         mode == LockMode::shared && lock.holders.begin()->second.mode == LockMode::shared;
-    const std::size_t most = machine_.limits().holders_per_lock;
+    const std::size_t most = holders_max(machine_.limits(), machine_.globals().level);
     return shared && lock.holders.size() < (limit == 0 ? most : std::min<std::size_t>(limit, most));
 }
 

@@ -4,6 +4,7 @@
 
 #include "proto/codec.h"
 #include "statemachine/limits.h"
+#include "statemachine/sharing.h"
 #include "tests/unit/api/desk.h"
 #include "tests/whole_way/way.h"
 
@@ -51,6 +52,34 @@ TEST_F(LargestChange, TakesALockFromAllWhoShareItAndHandsItToAsManyOthers) {
 
     ASSERT_EQ(taken->status(), 200U) << taken->answer->body;
     EXPECT_EQ(desk.get("/v1/locks/" + lock)->json()["holder_count"], limits.holders_per_lock);
+    store();
+}
+
+TEST_F(LargestChange, TakesALockFromTheLargerCrowdOfLevel8AndStaysInTheHistory) {
+    constexpr std::size_t holders = statemachine::holders_max(limits, statemachine::sequence_level);
+    static_assert(holders >= 10'000);
+    desk.change_access(statemachine::EnableAccess{});
+    const auto admin =
+        desk.enrol(std::string(statemachine::access_name_bytes_max, 'a'), {.is_operator = true});
+    const std::string lock(statemachine::name_bytes_max, 'l');
+    for (std::size_t i = 0; i < holders + limits.grants_per_command; ++i) {
+        desk.gateway.run(statemachine::AcquireLock{.name = lock,
+                                                   .details = {"{}"},
+                                                   .wait = 600'000,
+                                                   .mode = statemachine::LockMode::shared,
+                                                   .ttl = 15'000});
+    }
+    ASSERT_EQ(desk.get("/v1/locks/" + lock)->json()["holder_count"], holders);
+
+    const auto taken = desk.remove(
+        "/v1/locks/" + lock + "?force=true&reason=" + label + "&author=" + label, {admin});
+
+    ASSERT_EQ(taken->status(), 200U) << taken->answer->body;
+    EXPECT_EQ(desk.get("/v1/locks/" + lock)->json()["holder_count"], limits.grants_per_command);
+    desk.gateway.read({.stale = true},
+                      [](const Machine* state, const std::optional<api::Failure>&) {
+                          EXPECT_LT(state->globals().history_floor, state->applied());
+                      });
     store();
 }
 

@@ -12,6 +12,7 @@
 #include "base/hex.h"
 #include "statemachine/access/book.h"
 #include "statemachine/limits.h"
+#include "statemachine/sharing.h"
 
 namespace gavel {
 
@@ -189,9 +190,10 @@ void Requests::add_condition(const Machine& state) {
     add_header(prng_.chance(20) ? "if-match" : "if-none-match", tags);
 }
 
-std::string Requests::mode_and_limit() {
+std::string Requests::mode_and_limit(const Machine& state) {
     if (prng_.chance(50)) return field("mode", text_of(prng_.chance(50) ? "shared" : "exclusive"));
-    return field("limit", std::to_string(around(1, state_limits.holders_per_lock)));
+    return field("limit",
+                 std::to_string(around(1, holders_max(state_limits, state.globals().level))));
 }
 
 void Requests::open_session() {
@@ -216,7 +218,7 @@ void Requests::end_session(const Machine& state) {
 }
 
 void Requests::acquire(const Machine& state) {
-    std::vector<std::string> fields{mode_and_limit()};
+    std::vector<std::string> fields{mode_and_limit(state)};
     std::string query = "?wait=" + duration(milliseconds(0), options_.wait_max);
     if (prng_.chance(20)) {
         query += "&ttl=" + duration(options_.ttl_min, options_.ttl_max);
@@ -236,7 +238,7 @@ void Requests::acquire_several(const Machine& state) {
     for (auto count = around(1, statemachine::locks_per_command_max); count > 0; --count) {
         std::string lock = "l/" + std::to_string(count % 10) + std::to_string(count);
         if (prng_.chance(20)) lock.resize(around(lock.size(), statemachine::name_bytes_max), 'n');
-        locks.push_back('{' + field("name", text_of(lock)) + ',' + mode_and_limit() + '}');
+        locks.push_back('{' + field("name", text_of(lock)) + ',' + mode_and_limit(state) + '}');
     }
     std::vector<std::string> fields{field("locks", '[' + joined(locks) + ']')};
     if (prng_.chance(20)) {

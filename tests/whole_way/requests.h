@@ -40,7 +40,7 @@ private:
     void add_note();
     void add_guard(const statemachine::Machine& state);
     void add_condition(const statemachine::Machine& state);
-    std::string mode_and_limit();
+    std::string mode_and_limit(const statemachine::Machine& state);
 
     void open_session();
     void end_session(const statemachine::Machine& state);

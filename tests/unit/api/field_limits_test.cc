@@ -27,6 +27,14 @@ TEST(FieldLimits, HoldTheLimitOfALockTo4096) {
     EXPECT_EQ(desk.put("/v1/locks/c?ttl=1m", R"({"limit":4097})")->status(), 400U);
 }
 
+TEST(FieldLimits, HoldTheLimitOfALockTo12288FromLevel8) {
+    testing::Desk desk;
+    desk.gateway.raise_level();
+
+    EXPECT_EQ(desk.put("/v1/locks/a?ttl=1m", R"({"limit":12288})")->status(), 201U);
+    EXPECT_EQ(desk.put("/v1/locks/b?ttl=1m", R"({"limit":12289})")->status(), 400U);
+}
+
 TEST(FieldLimits, HoldAWaitToTenMinutes) {
     testing::Desk desk;
     const auto several = [](const std::string& wait) {

@@ -148,6 +148,22 @@ TEST_F(SharedLock, HasOneLimitForAsLongAsAnybodySharesItOrWaitsTo) {
     EXPECT_EQ(machine.lock("l")->limit, 3U);
 }
 
+TEST_F(SharedLock, AdmitsThreeTimesAsManyAsSoonAsTheLevelRisesTo8) {
+    Driver small({.holders_per_lock = 2});
+    const std::uint64_t epoch = small.machine().globals().epochs.back().number;
+    small.share("l", small.open());
+    small.share("l", small.open());
+    for (int i = 0; i < 5; ++i) small.queue_shared("l", small.open());
+
+    small.run(RaiseLevel{files_level, epoch});
+    EXPECT_EQ(small.machine().lock("l")->holder_count, 2U);
+    small.run(RaiseLevel{sequence_level, epoch});
+    small.restart();
+
+    EXPECT_EQ(small.machine().lock("l")->holder_count, 6U);
+    EXPECT_EQ(small.machine().queue_length("l"), 1U);
+}
+
 TEST_F(SharedLock, HasABoundWithoutALimitToo) {
     Driver small({.holders_per_lock = 2});
     const SessionId a = small.open(), b = small.open(), c = small.open();
