@@ -102,6 +102,9 @@ func (m *members) attempt(ctx context.Context, r *request, limit time.Duration) 
 		if revision := got.revision(); revision > m.revision.Load() {
 			m.revision.Store(revision)
 		}
+		if got.isRejection() {
+			r.rejections++
+		}
 		err = got.refusal(m.endpoints[at])
 	case partsOf(err).Code == "bad-file":
 		return nil, err

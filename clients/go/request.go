@@ -19,6 +19,7 @@ type request struct {
 	header         http.Header
 	interrupt      <-chan struct{} // It ends the attempt under way, as a broken connection would.
 	timesSent      int
+	rejections     int           // The attempts that certainly were not executed.
 	failure        error         // Of the attempts so far, in case the context ends the call.
 	took           time.Duration // The attempt that was answered.
 }
@@ -63,6 +64,11 @@ func checkNames(names ...any) error {
 func (a *answer) revision() int64 {
 	revision, _ := strconv.ParseInt(a.header.Get("Gavel-Revision"), 10, 64)
 	return revision
+}
+
+// isRejection reports whether the request certainly was not executed. Of the 5xx, only a member's own 503 says so.
+func (a *answer) isRejection() bool {
+	return a.status/100 == 4 || (a.status == 503 && a.header.Get("Gavel-Revision") != "")
 }
 
 func (a *answer) decode(into any) error {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/base64"
+	"errors"
 	"fmt"
 	"sync"
 	"time"
@@ -12,10 +13,29 @@ import (
 // undoAttempt is the limit of one attempt to learn the outcome of an abandoned write. There is time for two.
 const undoAttempt = 1500 * time.Millisecond
 
+// The zero clientID gets its name when it is first used.
 type clientID struct {
 	name     string
 	sequence uint64
 }
+
+// nextKey returns the idempotency key for a new write.
+func (id *clientID) nextKey(revision int64) (string, error) {
+	// The bytes come from the kernel each time, so clones of a process get different ones.
+	var random [32]byte
+	if _, err := rand.Read(random[:]); err != nil {
+		return "", &Error{Code: "no-randomness", Detail: err.Error(), cause: err}
+	}
+	encode := base64.RawURLEncoding.EncodeToString
+	if id.name == "" {
+		id.name = encode(random[:16])
+	}
+	id.sequence++
+	return fmt.Sprintf("gavel-seq.%s.%d.%d.%s", id.name, id.sequence, revision, encode(random[16:])), nil
+}
+
+// replace discards an id that a clone of this process may be using.
+func (id *clientID) replace() { *id = clientID{} }
 
 // A sequencer sends each write under a client id that has no other write open.
 type sequencer struct {
@@ -24,17 +44,14 @@ type sequencer struct {
 	idle   []*clientID
 }
 
-// write is members.call, but the cluster executes the request at most once. If the call ends with an unknown
-// outcome and undo is not nil, the request is repeated and undo gets its response.
+// write is members.call, but the cluster executes the request at most once. If the call fails, an attempt
+// may have been executed and undo is not nil, the request is repeated and undo gets its response.
 func (s *sequencer) write(ctx context.Context, r *request, patience, limit time.Duration, undo func(*answer)) (*answer, error) {
-	id, err := s.borrow()
-	if err != nil {
-		return nil, err
-	}
+	id := s.borrow()
 	defer s.giveBack(id)
 	got, err := s.send(ctx, id, r, time.Now().Add(patience), limit)
-	status := partsOf(err).Status
-	if err != nil && undo != nil && r.timesSent > 0 && (status == 0 || status == 504) {
+	isFinal := err == nil || (partsOf(err).Status != 0 && !errors.Is(err, ErrUnavailable))
+	if undo != nil && r.timesSent > r.rejections && !isFinal {
 		if late, err := s.client.members.call(context.Background(), r, 2*undoAttempt, undoAttempt); err == nil {
 			undo(late)
 		}
@@ -45,46 +62,50 @@ func (s *sequencer) write(ctx context.Context, r *request, patience, limit time.
 func (s *sequencer) send(ctx context.Context, id *clientID, r *request, end time.Time, limit time.Duration) (*answer, error) {
 	members := s.client.members
 	for revision := members.revision.Load(); ; {
-		id.sequence++
-		r.header.Set("Idempotency-Key", fmt.Sprintf("gavel-seq.%s.%d.%d", id.name, id.sequence, revision))
+		key, err := id.nextKey(revision)
+		if err != nil {
+			return nil, err
+		}
+		r.header.Set("Idempotency-Key", key)
 		began := s.client.now()
 		got, err := members.call(ctx, r, time.Until(end), limit)
-		if err == nil || partsOf(err).Code != "idempotency-key-expired" {
+		rejection := *partsOf(err)
+		if rejection.Code != "idempotency-key-expired" && rejection.Code != "idempotency-key-reused" {
 			return got, err
 		}
+		rejection.kind = ErrUnavailable
 		revision = got.revision()
 		members.revision.Store(revision)
 		var problem struct {
 			RetainedMs int64 `json:"retained_ms"`
 		}
 		_ = got.decode(&problem) // Without the field the outcome is unknown.
-		expired := *partsOf(err)
-		expired.kind = ErrUnavailable
+		switch {
+		case rejection.Code == "idempotency-key-reused": // A clone's write has this sequence number.
+			id.replace()
 		// The cluster remembers all writes of the last retained_ms, so a younger one did not run.
-		if (2 * s.client.since(began)).Milliseconds() >= problem.RetainedMs {
-			expired.Code = "outcome-unknown"
-			expired.Detail = "the cluster no longer remembers whether it executed the write"
-			return nil, &expired
+		case (2 * s.client.since(began)).Milliseconds() >= problem.RetainedMs:
+			id.replace()
+			rejection.Code = "outcome-unknown"
+			rejection.Detail = "the cluster no longer remembers whether it executed the write"
+			return nil, &rejection
 		}
+		r.rejections = r.timesSent
 		if time.Until(end) <= 0 {
-			return nil, &expired
+			return nil, &rejection
 		}
 	}
 }
 
-func (s *sequencer) borrow() (*clientID, error) {
+func (s *sequencer) borrow() *clientID {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
 	if last := len(s.idle) - 1; last >= 0 {
 		id := s.idle[last]
 		s.idle = s.idle[:last]
-		return id, nil
+		return id
 	}
-	var random [16]byte
-	if _, err := rand.Read(random[:]); err != nil {
-		return nil, &Error{Code: "no-randomness", Detail: err.Error(), cause: err}
-	}
-	return &clientID{name: base64.RawURLEncoding.EncodeToString(random[:])}, nil
+	return &clientID{}
 }
 
 func (s *sequencer) giveBack(id *clientID) {

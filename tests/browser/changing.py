@@ -1,5 +1,4 @@
 """docs/page.md: somebody changes a value."""
-from asking import await_that
 from clients import call, hold, open_session, put, value_of, wait_for
 from losing_proxy import LosingProxy
 from parts import Run

@@ -20,11 +20,12 @@ def b64(value: bytes) -> str:
     return base64.b64encode(value).decode()
 
 
-def key_of(request: bytes) -> tuple[bytes, int, int]:
-    """The client id, sequence number and revision of a write."""
-    key = re.search(rb'\r\n(?i:idempotency-key): gavel-seq\.([\w-]{16,64})\.(\d+)\.(\d+)\r\n', request)
+def key_of(request: bytes) -> tuple[bytes, int, int, bytes]:
+    """The client id, sequence number, revision and nonce of a write."""
+    key = re.search(rb'\r\n(?i:idempotency-key): gavel-seq\.([\w-]{16,64})\.(\d+)\.(\d+)\.([\w-]{11,32})\r\n',
+                    request)
     assert key, request
-    return key[1], int(key[2]), int(key[3])
+    return key[1], int(key[2]), int(key[3]), key[4]
 
 
 def snapshot_of(puppet: Puppet, id: str) -> tuple[dict[str, str], Any]:
@@ -83,7 +84,7 @@ def test_writes_share_a_client_id_unless_they_overlap(stage: Stage) -> None:
     assert 'error' not in puppet.take('done', 'slow')
     first, lost, repeat, slow, overlapping = map(key_of, sent[:5])
     client = first[0]
-    assert first == (client, 1, 0) and lost == repeat and lost[:2] == (client, 2) and lost[2] >= revision
+    assert first[:3] == (client, 1, 0) and lost == repeat and lost[:2] == (client, 2) and lost[2] >= revision
     assert slow[:2] == (client, 3) and overlapping[0] != client and overlapping[1] == 1
 
 
@@ -96,7 +97,7 @@ def test_a_write_with_an_expired_key_is_sent_again_only_if_it_was_not_executed(s
     sent = puppet.way.script(expired)
     assert 'error' not in puppet.ask('put', key='k', value='')
     rejected, renewed = map(key_of, sent)
-    assert renewed == (rejected[0], rejected[1] + 1, revision - 1)
+    assert renewed[:3] == (rejected[0], rejected[1] + 1, revision - 1)
 
     # The machine sleeps for more than half of the retained time before the client hears of the rejection.
     def reject_after_a_sleep(request: bytes) -> Rejection:
@@ -111,6 +112,35 @@ def test_a_write_with_an_expired_key_is_sent_again_only_if_it_was_not_executed(s
     assert stage.ask('GET', '/v1/config/k?meta=true')['version'] == 2
 
     puppet.way.judge = lambda _: expired
+    puppet.tell('hold', names=['deploy'], timeout=0)
+    assert puppet.take('ended', seconds=10)['error'] == 'unavailable'
+
+
+@in_each_language
+def test_a_client_id_that_a_clone_uses_is_discarded(stage: Stage) -> None:
+    puppet = stage.puppet()
+
+    def put_after_a_clone(writes_ahead: int) -> tuple[Any, list[bytes]]:
+        """Returns the result, and the client ids of the write before it and of its attempts."""
+        sent = puppet.way.script()
+        assert 'error' not in puppet.ask('put', key='before', value='')
+        client, sequence, revision, nonce = key_of(sent[0])
+        clones = f'gavel-seq.{client.decode()}.{sequence + writes_ahead}.{revision}.clone'
+        assert stage.cluster.members[-1].ask('PUT', '/v1/config/k', b'', {'Idempotency-Key': clones}).ok
+        done = puppet.ask('put', key='k', value='')
+        assert key_of(sent[1])[3] != nonce
+        return done, [key_of(each)[0] for each in sent]
+
+    done, (shared, rejected, fresh) = put_after_a_clone(1)
+    assert 'error' not in done and shared == rejected != fresh
+    assert stage.ask('GET', '/v1/config/k?meta=true')['version'] == 2
+
+    done, (shared, rejected) = put_after_a_clone(2)
+    assert 'outcome-unknown' in done['message'] and shared == rejected == fresh
+    sent = puppet.way.script()
+    assert 'error' not in puppet.ask('put', key='k', value='') and key_of(sent[0])[0] != shared
+
+    puppet.way.judge = lambda _: Rejection(422, 'idempotency-key-reused')
     puppet.tell('hold', names=['deploy'], timeout=0)
     assert puppet.take('ended', seconds=10)['error'] == 'unavailable'
 

@@ -132,6 +132,24 @@ def test_5_a_try_that_times_out_leaves_nothing(stage: Stage) -> None:
 
 
 @in_each_language
+def test_5_a_try_that_is_rejected_after_a_lost_response_leaves_nothing(stage: Stage) -> None:
+    puppet = stage.puppet()
+    sent_at: list[float] = []
+
+    # The repeats are rejected until the 2 s of the try are over.
+    def judge(_: bytes) -> Fate | Rejection:
+        sent_at.append(time.monotonic())
+        if len(sent_at) == 1:
+            return Fate.LOSES_ANSWER
+        return Rejection(503, 'no-leader') if sent_at[-1] < sent_at[0] + 2.5 else Fate.PASSES
+
+    puppet.way.judge = judge
+    puppet.tell('hold', names=['deploy'], ttl=60, timeout=0)
+    assert puppet.take('ended')['error'] == 'unavailable'
+    assert not stage.sessions() and stage.lock()['last_release']['reason'] == 'ended'
+
+
+@in_each_language
 def test_5_a_cancelled_try_that_arrives_late_gets_no_lock(stage: Stage) -> None:
     puppet = stage.puppet()
     sent = puppet.way.script(Fate.IS_HELD_BACK, Fate.STAYS_UNANSWERED)

@@ -17,6 +17,7 @@ const NEVER_SENT = ['ECONNREFUSED', 'ENOENT', 'ENOTFOUND', 'EAI_AGAIN'];
 
 export class Request {
     attempts = 0;  // That may have reached a member.
+    rejections = 0;  // The attempts that certainly were not executed.
     took = 0;  // The attempt that was answered.
     revision = 0;  // The Gavel-Revision of the latest response.
     waits = false;  // The member keeps it open until something happens.
@@ -50,6 +51,11 @@ export class Answer {
 
     json() {
         return JSON.parse(new TextDecoder().decode(this.body));
+    }
+
+    /** After any 5xx but a member's own 503, the request may have been executed. */
+    isRejection() {
+        return (this.status >= 400 && this.status < 500) || (this.status === 503 && Boolean(this.header('gavel-revision')));
     }
 }
 
@@ -178,6 +184,7 @@ export class Members {
             });
             request.revision = Number(answer.header('gavel-revision')) || 0;
             this.revision = Math.max(this.revision, request.revision);
+            if (answer.isRejection()) request.rejections++;
             return judged(endpoint, answer);
         } finally {
             request.took = performance.now() - began;

@@ -38,7 +38,7 @@
  * @typedef {object} OfMainThread
  * @property {(options: ClientOptions) => Settings} settings
  * @property {() => string} name Of this program, for those who look at its sessions.
- * @property {() => string} randomId 16 to 64 characters of [A-Za-z0-9_-].
+ * @property {() => string} randomId 16 to 32 characters of [A-Za-z0-9_-], never from a cache.
  * @property {() => Promise<Keepers>} keepers
  * @property {(code: number) => void} [exit]
  * @property {(settings: Settings, target: string, before: () => void) => () => void} [postAtLeaving]

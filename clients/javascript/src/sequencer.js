@@ -9,6 +9,8 @@ import {PATIENCE} from './members.js';
 
 // The limit of one attempt to learn the outcome of an abandoned write. There is time for two.
 const UNDO_ATTEMPT = 1500;
+const EXPIRED = 'idempotency-key-expired';
+const REUSED = 'idempotency-key-reused';
 
 // Sends each write under a client id that has no other write open.
 export class Sequencer {
@@ -30,16 +32,16 @@ export class Sequencer {
 
     /**
      * As Members.call(), but the cluster executes the request at most once.
-     * If the call ends with an unknown outcome, the request is repeated and `undo` gets its response.
+     * If the call fails and an attempt may have been executed, it is repeated and `undo` gets the response.
      * @param {Request} request @param {Limits} limits @param {(answer: Answer) => Promise<unknown>} [undo]
      */
     async write(request, limits, undo) {
-        const client = this.#idle.pop() ?? {name: this.#randomId(), sequence: 0};
+        const client = this.#idle.pop() ?? this.#newId();
         try {
             return await this.#send(client, request, limits);
         } catch (error) {
-            const isRejected = error instanceof GavelError && ![0, 504].includes(error.status);
-            if (undo && request.attempts > 0 && !isRejected) {
+            const isFinal = error instanceof GavelError && error.status !== 0 && !(error instanceof Unavailable);
+            if (undo && request.attempts > request.rejections && !isFinal) {
                 await this.#members.call(request, {patience: 2 * UNDO_ATTEMPT, limit: UNDO_ATTEMPT}).then(undo, () => {});
             }
             throw error;
@@ -48,24 +50,38 @@ export class Sequencer {
         }
     }
 
+    /** @returns {ClientId} */
+    #newId() {
+        return {name: this.#randomId(), sequence: 0};
+    }
+
+    /** Discards an id that a clone of this process may be using. @param {ClientId} client */
+    #replace(client) {
+        Object.assign(client, this.#newId());
+    }
+
     /** @param {ClientId} client @param {Request} request @param {Limits} limits */
     async #send(client, request, {patience = PATIENCE, limit, signal}) {
         const end = performance.now() + patience;
         for (;;) {
-            request.headers['Idempotency-Key'] = `gavel-seq.${client.name}.${++client.sequence}.${this.#members.revision}`;
+            request.headers['Idempotency-Key'] =
+                `gavel-seq.${client.name}.${++client.sequence}.${this.#members.revision}.${this.#randomId()}`;
             const began = performance.now(), beganWithSleep = this.#clock();
             try {
                 return await this.#members.call(request, {patience: end - began, limit, signal});
             } catch (error) {
-                if (!(error instanceof GavelError) || error.code !== 'idempotency-key-expired') throw error;
+                if (!(error instanceof GavelError) || ![EXPIRED, REUSED].includes(error.code)) throw error;
                 const {code, detail, status, problem} = error;
                 this.#members.revision = request.revision;
                 const age = Math.max(performance.now() - began, this.#clock() - beganWithSleep);
                 // The cluster remembers all writes of the last retained_ms, so a younger one did not run.
-                if (2 * age >= (problem.retained_ms ?? 0)) {
+                const isUnknown = code === EXPIRED && 2 * age >= (problem.retained_ms ?? 0);
+                if (code === REUSED || isUnknown) this.#replace(client);
+                if (isUnknown) {
                     throw new Unavailable('outcome-unknown', 'the cluster no longer remembers whether it executed the write',
                                           status, problem);
                 }
+                request.rejections = request.attempts;
                 if (performance.now() >= end) throw new Unavailable(code, detail, status, problem);
             }
         }

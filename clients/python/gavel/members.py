@@ -81,6 +81,7 @@ class Request:
     body: bytes | None = None
     headers: dict[str, str] = field(default_factory=dict)
     attempts: int = 0  # That may have reached a member.
+    rejections: int = 0  # The attempts that certainly were not executed.
     took: float = 0  # The attempt that was answered.
     is_taken_back: bool = False  # If it is cancelled. Through another member that could come first.
     revision: int = 0  # The Gavel-Revision of the latest response.
@@ -98,6 +99,10 @@ class Answer:
 
     def json(self) -> Any:
         return json.loads(self.body)
+
+    def is_rejection(self) -> bool:
+        """After any 5xx but a member's own 503, the request may have been executed."""
+        return 400 <= self.status < 500 or (self.status == 503 and 'Gavel-Revision' in self.headers)
 
 
 @dataclass(frozen=True)
@@ -186,6 +191,8 @@ class Members:
             with contextlib.suppress(ValueError):
                 request.revision = int(answer.headers.get('Gavel-Revision', ''))
                 self.revision = max(self.revision, request.revision)
+            if answer.is_rejection():
+                request.rejections += 1
             answer = _judged(answer, self.endpoints[at])
             if answer.headers['Gavel-Leader'] == 'none':  # If it is cut off, it tells a watch of nothing.
                 self._present = (at + 1) % len(self.endpoints)

@@ -13,11 +13,20 @@ from .members import ATTEMPT, PATIENCE, Answer, Members, Request, Stop
 UNDO_ATTEMPT = 1.5
 
 
+def _random_id() -> str:
+    """Reads the kernel's generator each time, so clones of a process get different values."""
+    return secrets.token_urlsafe(16)
+
+
 @dataclass
 class _ClientId:
-    name: str = field(default_factory=lambda: secrets.token_urlsafe(16))
+    name: str = field(default_factory=_random_id)
     pid: int = field(default_factory=os.getpid)
     sequence: int = 0
+
+    def replace(self) -> None:
+        """Discards an id that a clone of this process may be using."""
+        self.name, self.sequence = _random_id(), 0
 
 
 class Sequencer:
@@ -31,13 +40,14 @@ class Sequencer:
               stop: Stop | None = None, undo: Callable[[Answer], object] | None = None) -> Answer:
         """As Members.call(), but the cluster executes the request at most once.
 
-        If the call ends with an unknown outcome, the request is repeated and `undo` gets its response."""
+        If the call fails and an attempt may have been executed, it is repeated and `undo` gets the response.
+        """
         client = self._borrow()
         try:
             return self._send(client, request, time.monotonic() + patience, limit, stop)
         except BaseException as error:
-            is_rejected = isinstance(error, GavelError) and error.status not in (0, 504)
-            if undo and request.attempts and not is_rejected:
+            is_final = isinstance(error, GavelError) and error.status and not isinstance(error, Unavailable)
+            if undo and request.attempts > request.rejections and not is_final:
                 with contextlib.suppress(GavelError):
                     undo(self._members.call(request, 2 * UNDO_ATTEMPT, UNDO_ATTEMPT))
             raise
@@ -57,18 +67,23 @@ class Sequencer:
         revision = self._members.revision
         while True:
             client.sequence += 1
-            request.headers['Idempotency-Key'] = f'gavel-seq.{client.name}.{client.sequence}.{revision}'
+            key = f'gavel-seq.{client.name}.{client.sequence}.{revision}.{_random_id()}'
+            request.headers['Idempotency-Key'] = key
             began, began_with_sleep = time.monotonic(), self._clock()
             try:
                 return self._members.call(request, end - began, limit, stop)
             except GavelError as error:
-                if error.code != 'idempotency-key-expired':
+                if error.code not in ('idempotency-key-expired', 'idempotency-key-reused'):
                     raise
                 revision = self._members.revision = request.revision
                 age = max(time.monotonic() - began, self._clock() - began_with_sleep)
+                if error.code == 'idempotency-key-reused':  # A clone's write has this sequence number.
+                    client.replace()
                 # The cluster remembers all writes of the last retained_ms, so a younger one did not run.
-                if 2 * age * 1000 >= error.problem.get('retained_ms', 0):
+                elif 2 * age * 1000 >= error.problem.get('retained_ms', 0):
+                    client.replace()
                     detail = 'the cluster no longer remembers whether it executed the write'
                     raise Unavailable('outcome-unknown', detail, error.status, error.problem) from None
+                request.rejections = request.attempts
                 if time.monotonic() >= end:
                     raise Unavailable(error.code, error.detail, error.status, error.problem) from None

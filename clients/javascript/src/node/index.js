@@ -1,7 +1,7 @@
 // The package as Node loads it.
 
-import {randomUUID} from 'node:crypto';
-import {existsSync} from 'node:fs';
+import {randomBytes} from 'node:crypto';
+import {closeSync, existsSync, openSync, readSync} from 'node:fs';
 import {hostname} from 'node:os';
 import {resolve as absolute} from 'node:path';
 import {Worker, isMainThread} from 'node:worker_threads';
@@ -20,6 +20,25 @@ const OWN_SOCKET = '/run/gavel/gaveld.sock';
 
 /** @type {Promise<Keepers> | undefined} */
 let started;
+
+// Node's generator keeps its state in the process, so clones from a snapshot would get the same values from it.
+function randomId() {
+    const bytes = randomBytes(16);
+    try {
+        if (process.platform !== 'win32') overwriteFromKernel(bytes);
+    } catch { /* A sandbox may hide the device. Node's own bytes remain. */ }
+    return bytes.toString('base64url');
+}
+
+/** @param {Uint8Array} bytes */
+function overwriteFromKernel(bytes) {
+    const device = openSync('/dev/urandom', 'r');
+    try {
+        readSync(device, bytes);
+    } finally {
+        closeSync(device);
+    }
+}
 
 /** @returns {Promise<Keepers>} */
 function startWorker() {
@@ -62,7 +81,7 @@ const platform = {
     ...basics,
     settings,
     name: () => `${hostname()}:${process.pid}`,
-    randomId: () => randomUUID(),
+    randomId,
     keepers: () => started ??= startWorker(),
     exit: isMainThread ? (code) => process.exit(code) : undefined,
 };
