@@ -13,12 +13,22 @@ using linearizability::Register;
 using statemachine::Precondition;
 using statemachine::SessionId;
 
+namespace {
+
+WriteKeys::Style style_of_keys(Prng& prng) {
+    if (prng.chance(60)) return WriteKeys::Style::sequenced;
+    return prng.chance(50) ? WriteKeys::Style::one_shot : WriteKeys::Style::plain;
+}
+
+}  // namespace
+
 Client::Client(World& world, std::uint64_t number)
     : world_(world),
       number_(number),
       prng_(world.settings().seed * 131 + number),
       past_prng_(world.settings().seed * 139 + number),
-      more_(world.settings().seed * 149 + number) {}
+      more_(world.settings().seed * 149 + number),
+      keys_(number, style_of_keys(more_)) {}
 
 void Client::start() { think(); }
 void Client::finish() { finishing_ = true; }
@@ -266,7 +276,7 @@ void Client::keep_alive(SessionId id) {
             world_.histories().sessions.forget(call);
             if (session_ && session_->id == id) keep_alive(id);
         };
-        send(
+        connection_.send(
             [id, ttl](core::Core& core, std::uint64_t ticket) {
                 core.keep_alive(ticket, id, ttl / 2 / millisecond);
             },
@@ -368,23 +378,58 @@ std::chrono::milliseconds Client::timeout() const {
 
 void Client::submit(Operation operation) {
     operation.attempts = static_cast<unsigned>(prng_.between(1, 6));
-    if (prng_.chance(70)) {
-        operation.key = statemachine::IdempotencyKey{
-            std::to_string(number_) + "/" + std::to_string(++last_key_), number_ * 7 + last_key_};
-    }
+    if (prng_.chance(70))
+        operation.key = keys_.begin_write(world_.schedule().now(), seen_revision_);
     attempt(std::make_shared<Operation>(std::move(operation)));
 }
 
 void Client::attempt(const std::shared_ptr<Operation>& operation) {
     const api::Submission submission{operation->command, operation->key, timeout()};
-    send([submission](core::Core& core,
-                      std::uint64_t ticket) { core.submit(ticket, api::Submission(submission)); },
-         [this, operation](const core::Core&, const core::Turn::Answer& answer) -> Copied {
-             const auto& result = std::get<core::Turn::Submitted>(answer).result;
-             return [this, operation, result] { on_result(operation, result); };
-         },
-         [this, operation] { on_result(operation, std::nullopt); },
-         world_.settings().request_timeout + operation->wait_ms * millisecond + second);
+    if (operation->key && !world_.is_healed() &&
+        more_.chance(world_.settings().duplicated_percent)) {
+        operation->may_be_done = true;
+        deliver_duplicate(submission);
+    }
+    connection_.send(
+        [submission](core::Core& core, std::uint64_t ticket) {
+            core.submit(ticket, api::Submission(submission));
+        },
+        [this, operation](const core::Core&, const core::Turn::Answer& answer) -> Copied {
+            const auto& result = std::get<core::Turn::Submitted>(answer).result;
+            return [this, operation, result] { on_result(operation, result); };
+        },
+        [this, operation] { on_result(operation, std::nullopt); },
+        world_.settings().request_timeout + operation->wait_ms * millisecond + second);
+}
+
+// As a proxy does that retries on its own. The copy may arrive before the request or long after it.
+void Client::deliver_duplicate(const api::Submission& submission) {
+    const Time delay = more_.below(more_.chance(50) ? 4 * world_.settings().think : 5 * second);
+    world_.schedule().after(delay, [this, submission] {
+        if (world_.is_healed()) return;
+        world_.counters().count("request duplicated");
+        world_.member(more_.next())
+            .call(
+                [submission](core::Core& core, std::uint64_t ticket) {
+                    core.submit(ticket, api::Submission(submission));
+                },
+                [](const core::Core*, const core::Turn::Answer*) {});
+    });
+}
+
+void Client::on_expired(const std::shared_ptr<Operation>& operation,
+                        statemachine::Revision revision, statemachine::DurationMs retained) {
+    const auto key = keys_.replace_expired(world_.schedule().now(), revision, retained);
+    if (key) {
+        world_.observer().writes().check_resent(*operation->key);
+        operation->key = key;
+        operation->may_be_done = false;
+        if (operation->resends-- > 0) return attempt(operation);
+    } else {
+        world_.counters().count("outcome unknown after a key expired");
+    }
+    operation->gave_up(operation->may_be_done);
+    next();
 }
 
 void Client::on_result(const std::shared_ptr<Operation>& operation,
@@ -395,11 +440,16 @@ void Client::on_result(const std::shared_ptr<Operation>& operation,
                          std::holds_alternative<statemachine::RequestTooOld>(executed->outcome);
     if (executed != nullptr && !too_old) {
         seen_revision_ = std::max(seen_revision_, executed->revision);
+        if (const auto* expired =
+                std::get_if<statemachine::IdempotencyKeyExpired>(&executed->outcome)) {
+            return on_expired(operation, executed->applied, expired->retained);
+        }
         if (statemachine::lacks_room(executed->outcome)) {
             world_.counters().count("client refused for want of room");
             operation->gave_up(operation->may_be_done);
             return next();
         }
+        if (operation->key) world_.observer().writes().check_acknowledged(*operation->key);
         check_grant(operation->command, *executed);
         operation->done(*executed);
         if (operation->key && prng_.chance(15)) ask_again(*operation, *executed);
@@ -410,7 +460,7 @@ void Client::on_result(const std::shared_ptr<Operation>& operation,
     operation->may_be_done = operation->may_be_done || unknown;
     const bool may_repeat = operation->key || !operation->may_be_done;
     if (operation->attempts > 0) --operation->attempts;
-    home_ = prng_.next();
+    connection_.switch_member();
     if (may_repeat && (operation->attempts > 0 || finishing_)) {
         world_.counters().count(unknown ? "request repeated" : "request refused");
         world_.schedule().after(random_think() / 2, [this, operation] { attempt(operation); });
@@ -496,48 +546,23 @@ void Client::check_repeat(const Operation& operation, const api::Executed& first
 // The same request again, long after its answer: it does nothing.
 void Client::ask_again(const Operation& operation, const api::Executed& first) {
     const api::Submission submission{operation.command, operation.key, timeout()};
-    send([submission](core::Core& core,
-                      std::uint64_t ticket) { core.submit(ticket, api::Submission(submission)); },
-         [this, first, operation](const core::Core&, const core::Turn::Answer& answer) -> Copied {
-             const auto& result = std::get<core::Turn::Submitted>(answer).result;
-             const auto* executed = std::get_if<api::Executed>(&result);
-             if (executed == nullptr ||
-                 std::holds_alternative<statemachine::RequestTooOld>(executed->outcome)) {
-                 return [] {};
-             }
-             world_.counters().count("request repeated after its answer");
-             check_repeat(operation, first, *executed);
-             return [] {};
-         },
-         [] {}, world_.settings().request_timeout + operation.wait_ms * millisecond + second);
-}
-
-void Client::send(Member::Ask ask,
-                  std::function<Copied(const core::Core&, const core::Turn::Answer&)> copy,
-                  Copied unknown, Time limit) {
-    auto settled = std::make_shared<bool>(false);
-    const auto settle = [settled](const Copied& then) {
-        if (!std::exchange(*settled, true)) then();
-    };
-    const bool faulty = !world_.is_healed();
-    const bool asked = !faulty || !prng_.chance(world_.settings().lost_percent / 2);
-    const bool answers = !faulty || !prng_.chance(world_.settings().lost_percent / 2);
-    // Most stay with one member for a while.
-    if (prng_.chance(25)) home_ = prng_.next();
-    Member& member = world_.member(home_);
-
-    world_.schedule().after(limit, [settle, unknown] { settle(unknown); });
-    if (!asked) return;
-    world_.schedule().after(
-        world_.network().delay(),
-        [this, &member, settle, answers, unknown, ask = std::move(ask), copy = std::move(copy)] {
-            member.call(ask, [this, settle, answers, unknown, copy](
-                                 const core::Core* core, const core::Turn::Answer* answer) {
-                const Copied then = core == nullptr ? unknown : copy(*core, *answer);
-                if (!answers) return;
-                world_.schedule().after(world_.network().delay(), [settle, then] { settle(then); });
-            });
-        });
+    connection_.send(
+        [submission](core::Core& core, std::uint64_t ticket) {
+            core.submit(ticket, api::Submission(submission));
+        },
+        [this, first, operation](const core::Core&, const core::Turn::Answer& answer) -> Copied {
+            const auto& result = std::get<core::Turn::Submitted>(answer).result;
+            const auto* executed = std::get_if<api::Executed>(&result);
+            if (executed == nullptr ||
+                std::holds_alternative<statemachine::RequestTooOld>(executed->outcome) ||
+                std::holds_alternative<statemachine::IdempotencyKeyExpired>(executed->outcome)) {
+                return [] {};
+            }
+            world_.counters().count("request repeated after its answer");
+            check_repeat(operation, first, *executed);
+            return [] {};
+        },
+        [] {}, world_.settings().request_timeout + operation.wait_ms * millisecond + second);
 }
 
 void Client::read(bool stale, std::function<Copied(const core::Core&)> copy, unsigned attempts) {
@@ -554,7 +579,7 @@ void Client::read(bool stale, std::function<Copied(const core::Core&)> copy, uns
     };
     // What anybody executed before a linearizable read was asked it has to see.
     const auto seen_anywhere = unconfirmed ? 0 : world_.observer().executed_anywhere();
-    send(
+    connection_.send(
         [this, options](core::Core& core, std::uint64_t ticket) {
             const auto& replica = core.replica();
             if (!options.stale && replica.role() == paxos::Role::leader &&

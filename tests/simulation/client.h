@@ -10,8 +10,10 @@
 #include <vector>
 
 #include "base/prng.h"
+#include "tests/simulation/client_connection.h"
 #include "tests/simulation/histories.h"
 #include "tests/simulation/member.h"
+#include "tests/simulation/write_keys.h"
 
 namespace gavel::simulation {
 
@@ -52,7 +54,8 @@ private:
         std::optional<statemachine::IdempotencyKey> key{};
         std::uint64_t wait_ms{};
         unsigned attempts{};
-        bool may_be_done{};  // An attempt of unknown outcome was made.
+        unsigned resends{3};  // Under a new key, after one has expired.
+        bool may_be_done{};   // An attempt of unknown outcome was made.
         std::function<void(const api::Executed&)> done{};
         // It will not be asked again. False: it was never done.
         std::function<void(bool may_be_done)> gave_up{};
@@ -132,6 +135,9 @@ private:
     // Requests.
     void submit(Operation operation);
     void attempt(const std::shared_ptr<Operation>& operation);
+    void deliver_duplicate(const api::Submission& submission);
+    void on_expired(const std::shared_ptr<Operation>& operation, statemachine::Revision revision,
+                    statemachine::DurationMs retained);
     void on_result(const std::shared_ptr<Operation>& operation,
                    const std::optional<api::SubmitResult>& result);
     bool had_all(const statemachine::Command& command, const statemachine::LockGranted& grant,
@@ -140,9 +146,6 @@ private:
     void check_repeat(const Operation& operation, const api::Executed& first,
                       const api::Executed& again) const;
     void ask_again(const Operation& operation, const api::Executed& first);
-    void send(Member::Ask ask,
-              std::function<Copied(const core::Core&, const core::Turn::Answer&)> copy,
-              Copied unknown, Time limit);
     void read(bool stale, std::function<Copied(const core::Core&)> copy, unsigned attempts);
     Time random_think();
     std::chrono::milliseconds timeout() const;
@@ -151,17 +154,17 @@ private:
     std::uint64_t number_;
     Prng prng_;
     Prng past_prng_;
-    std::uint64_t home_ = 0;  // The member it talks to.
+    ClientConnection connection_{world_, prng_};
     bool finishing_ = false;
     bool busy_ = false;
     std::uint64_t last_value_ = 0;
-    std::uint64_t last_key_ = 0;
     std::uint64_t seen_revision_ = 0;
     std::map<std::string, std::uint64_t> key_revisions_;
     std::optional<Session> session_;
     // Of what was added to a client's ways since seeds were first given names: by numbers of its
     // own, so that they mean much of what they meant.
     Prng more_;
+    WriteKeys keys_;
     std::map<std::string, statemachine::Token> old_tokens_;  // The latest that it lost.
     std::vector<std::string> own_locks_{};  // Got by an acquire that made its session.
     statemachine::Token own_token_{};       // Theirs.

@@ -237,6 +237,8 @@ void Observer::execute_chosen() {
                 leaders_.on_leader_start(slot, entry->request.number);
             }
             tell(slot, *entry, applied);
+            writes_.check(*entry, applied);
+            consul_.check(*entry, applied);
             rules_.check(*entry, applied);
             learn(applied.events);
             archive_.note(applied);

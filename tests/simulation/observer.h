@@ -12,6 +12,7 @@
 #include "proto/peer_message.h"
 #include "statemachine/machine.h"
 #include "tests/simulation/archive.h"
+#include "tests/simulation/consul_model.h"
 #include "tests/simulation/epochs.h"
 #include "tests/simulation/known.h"
 #include "tests/simulation/leaders.h"
@@ -21,6 +22,7 @@
 #include "tests/simulation/settings.h"
 #include "tests/simulation/slots.h"
 #include "tests/simulation/state_rules.h"
+#include "tests/simulation/write_ledger.h"
 
 namespace gavel::simulation {
 
@@ -109,6 +111,8 @@ public:
     }
     const Permits& permits() const { return rules_.permits(); }
     const Archive& archive() const { return archive_; }
+    const WriteLedger& writes() const { return writes_; }
+    const ConsulModel& consul() const { return consul_; }
     static std::string text_of(const statemachine::Change& change);
 
     // Every slot up to here is chosen by a durable quorum.
@@ -184,6 +188,8 @@ private:
     Archive archive_;
     Leaders leaders_;
     Levels levels_{settings_, schedule_, reached_};
+    WriteLedger writes_{machine_, reached_};
+    ConsulModel consul_{machine_, settings_, schedule_, reached_};
 };
 
 }  // namespace gavel::simulation

@@ -206,7 +206,14 @@ struct Permits::Asking {
         const bool invites = token != nullptr && !token->invites.empty();
         return invites ? actor.may(Realm::members, verb::write, "") : actor.is_operator;
     }
-    bool operator()(const ConsulTransact&) const { return false; }  // No client here sends one.
+    // The clients here only write single keys.
+    bool operator()(const ConsulTransact& command) const {
+        return std::ranges::all_of(command.operations, [this](const ConsulOperation& one) {
+            using Verb = ConsulOperation::Verb;
+            const bool compares = one.verb == Verb::cas || one.verb == Verb::remove_cas;
+            return writes(one.key) && (!compares || reads(one.key)) && uses(one.session);
+        });
+    }
     bool operator()(const ErasePast&) const { return actor.is_operator; }
     template <OneOf<LeaderStart, ExpireSession, ExpireSessions, LeaveQueue, EndLockDelay,
                     EndKeyDelays, PinMembers, RaiseLevel, NoteTokenUses>

@@ -208,6 +208,10 @@ Room::Sizes Room::wanted(const Command& command) const {
     if (const auto* back = std::get_if<RollBack>(&command)) return wanted(*back);
     Sizes sizes;
     if (const auto* gone = std::get_if<DeletePrefix>(&command)) remove_all(sizes, gone->key);
+    if (const auto* consul = std::get_if<ConsulTransact>(&command)) {
+        for (const auto& one : consul->operations)
+            sizes[one.key] = one.puts() ? size_of_put(one) : 0;
+    }
     return sizes;
 }
 

@@ -4,6 +4,7 @@
 #include <array>
 
 #include "base/prng.h"
+#include "statemachine/deduplication/write_records.h"
 
 namespace gavel::simulation {
 namespace {
@@ -227,6 +228,26 @@ void set_levels(Settings& settings) {
     settings.stays_mixed = prng.chance(30);
 }
 
+// Duplicate requests, and tables of idempotency keys that fill up. These draws have their own
+// generator, so they do not change a seed's other settings.
+void set_idempotency(Settings& settings) {
+    Prng prng(settings.seed ^ 0x6964'656d'70ULL);
+    auto& limits = settings.state_limits;
+    if (prng.chance(60)) settings.duplicated_percent = prng.between(1, 15);
+    // From two rows, where nearly every write evicts, to more than there are clients.
+    if (prng.chance(50)) {
+        limits.client_bytes =
+            statemachine::WriteRecords::record_bytes * prng.between(2, prng.chance(50) ? 12 : 200);
+    }
+    if (prng.chance(20)) limits.idempotency_bytes = prng.between(200, 5'000);
+}
+
+// These draws have their own generator, too.
+void set_consul(Settings& settings) {
+    Prng prng(settings.seed ^ 0x636f'6e73'756cULL);
+    if (prng.chance(50)) settings.consul_clients = prng.between(2, 4);
+}
+
 void set_clients(Settings& settings, Prng& prng) {
     settings.clients = prng.between(2, 10);
     if (prng.chance(20)) settings.clients = prng.between(10, 30);
@@ -267,6 +288,8 @@ Settings Settings::of_seed(std::uint64_t seed) {
     set_loss(settings, prng);
     set_moves(settings);
     set_levels(settings);
+    set_idempotency(settings);
+    set_consul(settings);
     return settings;
 }
 

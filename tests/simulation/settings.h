@@ -104,6 +104,8 @@ struct Settings {
     std::uint64_t bulk_commands{};
     std::uint64_t bulk_largest_percent{};
     std::uint64_t clients{};
+    std::uint64_t consul_clients{};
+    std::uint64_t duplicated_percent{};  // Of keyed requests: a delayed copy reaches some member.
     std::uint64_t watchers{};
     std::uint64_t looks_back_percent{};  // Of what clients do: reads in the past, roll backs.
     std::uint64_t keys{};

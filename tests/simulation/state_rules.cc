@@ -36,6 +36,7 @@ void StateRules::check_guard(const statemachine::Entry& entry,
     const auto guard = std::visit(guard_of, entry.command);
     const bool executed = !std::holds_alternative<RequestTooOld>(applied.outcome) &&
                           !std::holds_alternative<IdempotencyKeyReused>(applied.outcome) &&
+                          !std::holds_alternative<IdempotencyKeyExpired>(applied.outcome) &&
                           !std::holds_alternative<Denied>(applied.outcome) &&
                           !std::holds_alternative<LimitReached>(applied.outcome);
     if (!guard || applied.repeated || !executed) return;

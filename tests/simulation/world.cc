@@ -40,6 +40,9 @@ World::World(const Settings& settings, Trace& trace)
     for (std::uint64_t i = 1; i <= settings.clients; ++i) {
         clients_.push_back(std::make_unique<Client>(*this, i));
     }
+    for (std::uint64_t i = 1; i <= settings.consul_clients; ++i) {
+        consul_clients_.push_back(std::make_unique<ConsulClient>(*this, i));
+    }
     for (std::uint64_t i = 1; i <= settings.watchers; ++i) {
         watchers_.push_back(std::make_unique<Watcher>(*this, i));
     }
@@ -51,6 +54,7 @@ void World::run() {
         schedule_.after(prng_.below(100 * millisecond), [one = member.get()] { one->start(); });
     }
     for (auto& client : clients_) client->start();
+    for (auto& client : consul_clients_) client->start();
     for (auto& watcher : watchers_) watcher->attach();
     tenant_.start();
     warden_.start();

@@ -11,6 +11,7 @@
 #include "base/prng.h"
 #include "tests/simulation/bulk.h"
 #include "tests/simulation/client.h"
+#include "tests/simulation/consul_client.h"
 #include "tests/simulation/crowd.h"
 #include "tests/simulation/handshakes.h"
 #include "tests/simulation/hardship.h"
@@ -126,6 +127,7 @@ private:
     Histories histories_;
     std::vector<std::unique_ptr<Member>> members_;
     std::vector<std::unique_ptr<Client>> clients_;
+    std::vector<std::unique_ptr<ConsulClient>> consul_clients_;
     std::vector<std::unique_ptr<Watcher>> watchers_;
     Bulk bulk_{*this};
     Crowd crowd_{*this};

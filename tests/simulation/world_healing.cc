@@ -145,7 +145,10 @@ bool World::all_agree() const {
 
 void World::demand_end_of_lock_delays() {
     const Time deadline = schedule_.now() + patience();
-    const auto are_over = [this] { return observer_.machine().delayed_locks().empty(); };
+    const auto are_over = [this] {
+        const auto& state = observer_.machine();
+        return state.delayed_locks().empty() && state.ends_of_key_delays().empty();
+    };
     while (!are_over() && schedule_.now() < deadline) {
         run_until(schedule_.now() + 100 * millisecond);
     }

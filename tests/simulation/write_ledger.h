@@ -1,0 +1,53 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+
+#include "statemachine/machine.h"
+#include "tests/simulation/reached.h"
+
+namespace gavel::simulation {
+
+// The oracle of exactly-once writes. It records which keyed writes were executed and, unlike the
+// state machine, forgets none. A logical write is identified by its key's fingerprint (WriteKeys).
+// Owned by the Observer. Each check throws Failure.
+class WriteLedger {
+public:
+    // Both must outlive the ledger.
+    WriteLedger(const statemachine::Machine& machine, Reached& reached)
+        : machine_(machine), reached_(reached) {}
+
+    // The machine has just applied the entry.
+    void check(const statemachine::Entry& entry, const statemachine::Applied& applied);
+    // A client has received the write's outcome.
+    void check_acknowledged(const statemachine::IdempotencyKey& key) const;
+    // A client has concluded from the expiry of this key that its write was not executed.
+    void check_resent(const statemachine::IdempotencyKey& key) const;
+
+private:
+    struct Execution {
+        statemachine::Revision revision{};
+        statemachine::FormatLevel level{};
+    };
+    // What has reached the state of one client id, from the level of sequenced keys on.
+    struct Sequences {
+        std::uint64_t received{};
+        std::uint64_t executed{};
+    };
+
+    void record_execution(const statemachine::IdempotencyKey& key,
+                          const statemachine::Applied& applied);
+    void check_repeat(const statemachine::IdempotencyKey& key,
+                      const statemachine::Applied& applied) const;
+    void check_sequence(const statemachine::IdempotencyKey& key, bool executed, bool expired);
+
+    const statemachine::Machine& machine_;
+    Reached& reached_;
+    std::map<std::uint64_t, Execution> executions_;  // By fingerprint.
+    std::map<std::string, Sequences, std::less<>> clients_;
+    statemachine::Revision floor_ = 0;  // Each eviction raises it.
+};
+
+}  // namespace gavel::simulation
