@@ -232,9 +232,9 @@ public:
     // This member has no disk space or memory for a larger state: while it leads, or the leader
     // hears of it, what would add to the state is refused.
     void spare_room(bool spared) { spares_room_ = spared; }
-    // Submits a command that does nothing, unless one of this member's commands is pending. While
-    // room is spared, each command removes some key history.
-    void submit_empty_command();
+    // Removes some key history by an empty command. A leader can do that without rejecting any
+    // write. Another member can only while it spares room.
+    void shed_key_history();
     // The others are told, and a leader without room lets a member lead that is better off.
     void on_volume(VolumeState state);
     // A fetched state stays here meanwhile. To install one ends this core, which can still serve.
@@ -573,6 +573,7 @@ private:
     std::optional<paxos::Tick> pinned_at_;
     std::optional<paxos::Tick> raised_at_;
     std::optional<paxos::Tick> aged_at_;
+    statemachine::Revision shed_history_at_{};  // The applied slot at the last shed_key_history().
     std::optional<paxos::Tick> promoted_at_;
     std::uint64_t promoted_from_epoch_ = 0;
 

@@ -1,6 +1,7 @@
 #include "daemon/node/memory_policy.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace gavel::daemon {
 namespace {
@@ -14,6 +15,10 @@ constexpr std::uint64_t memory_per_idempotency_key = 96;
 constexpr std::uint64_t idle_member_bytes = 64U << 20;
 // No member runs in less. The floor keeps the bounds that derive from a limit above zero.
 constexpr std::uint64_t memory_limit_min = 16U << 20;
+
+std::uint64_t version_row_bytes(const StateCounts& state) {
+    return state.version_bytes - std::min(state.version_bytes, state.versions * memory_per_version);
+}
 
 std::uint64_t free_under(const MemoryLimit& limit) {
     return limit.bytes - std::min(limit.bytes, limit.used);
@@ -69,12 +74,34 @@ void MemoryPolicy::observe(const std::vector<MemoryLimit>& limits) {
     }
 }
 
-// Deleted values become key history. If only the excess of that were removed, the state would stay
-// at its share after a delete, and every few writes would be rejected.
+// A commit lags by seconds, so keys and key history are counted live. The last commit held at most
+// their peak. The rest of its bytes are other rows.
+std::uint64_t MemoryPolicy::current_row_bytes(const StateCounts& state) {
+    const std::uint64_t content = state.key_bytes + version_row_bytes(state);
+    content_peak_ = std::max(content_peak_, content);
+    if (std::exchange(stored_bytes_, state.stored_bytes) != state.stored_bytes) {
+        other_bytes_ = stored_bytes_ - std::min(stored_bytes_, content_peak_);
+        content_peak_ = content;
+    }
+    return other_bytes_ + content;
+}
+
 void MemoryPolicy::observe_state(const StateCounts& state) {
-    state_bytes_ = estimate_memory(state);
-    const bool sheds_history = state_is_full_ && state.versions > 0;
-    state_is_full_ = state_bytes_ >= (sheds_history ? state_share() / 4 * 3 : state_share());
+    StateCounts current = state;
+    current.stored_bytes = current_row_bytes(state);
+    const std::uint64_t total = estimate_memory(current);
+    current.stored_bytes -= version_row_bytes(state);
+    current.versions = 0;
+    const std::uint64_t without_history = estimate_memory(current);
+
+    // Only a leader sheds history without rejecting writes. A member with a smaller limit than the
+    // leader's passes its share. It then sheds a quarter, so that the rejections do not recur soon.
+    const std::uint64_t share = state_share();
+    const bool is_recovering = state_is_full_ && state.versions > 0;
+    state_is_full_ =
+        without_history >= share || total >= (is_recovering ? share / 4 * 3 : share + share / 8);
+    sheds_history_ = state.versions > 0 && (state_is_full_ || total >= share);
+    state_bytes_ = state_is_full_ || total >= share + share / 16 ? total : without_history;
 }
 
 std::optional<std::string> MemoryPolicy::pressure_alarm() const {

@@ -18,6 +18,7 @@ struct StateCounts {
     std::uint64_t versions{};
     std::uint64_t sessions{};
     std::uint64_t idempotency_keys{};
+    std::uint64_t version_bytes{};  // As the state machine counts them, with their overhead.
 };
 
 // An estimate, because the size of the process would mislead: it includes requests in flight, a
@@ -45,9 +46,13 @@ public:
     const MemoryLimit& tightest() const { return tightest_; }
     std::optional<std::string> pressure_alarm() const;
 
-    std::uint64_t state_bytes() const { return state_bytes_; }  // The latest estimate.
+    // The latest estimate. It leaves out the key history, unless that causes a rejection of writes
+    // or is about to.
+    std::uint64_t state_bytes() const { return state_bytes_; }
     std::uint64_t state_share() const;
-    // The state has reached its share: it must not grow, and key history has to go.
+    // The state with its key history has reached its share, so the oldest history has to go.
+    bool sheds_history() const { return sheds_history_; }
+    // The state must not grow: it has its share without key history, or that is not shed in time.
     bool state_is_full() const { return state_is_full_; }
 
     // Bounds the weight of the commands whose rows wait in memory for a commit.
@@ -58,11 +63,18 @@ public:
     bool affords_huge_pages() const { return smallest_ >= 4ULL << 30; }
 
 private:
+    std::uint64_t current_row_bytes(const StateCounts& state);
+
     std::uint64_t smallest_ = std::numeric_limits<std::int64_t>::max();
     MemoryLimit tightest_{};
     Pressure pressure_ = Pressure::normal;
     std::uint64_t state_bytes_ = 0;
+    bool sheds_history_ = false;
     bool state_is_full_ = false;
+
+    std::uint64_t stored_bytes_ = 0;  // Of the last commit.
+    std::uint64_t other_bytes_ = 0;   // Its rows that are neither keys nor key history.
+    std::uint64_t content_peak_ = 0;  // The most bytes of keys and key history since then.
 };
 
 }  // namespace gavel::daemon

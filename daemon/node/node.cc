@@ -64,7 +64,6 @@ void Node::Impl::tick() {
         tell_time();
         // What it proposes itself has to be recorded, too, and the others' votes may suffice.
         core_->on_overload(disk_.is_overloaded());
-        shed_key_history();
         turn();
     }
     if (core_) {

@@ -164,7 +164,6 @@ private:
     void add_room_to(api::Status& status) const;
     Room expected_room() const;  // Once the unwritten rows are committed.
     bool needs_state_size() const;
-    void shed_key_history();
 
     // The other members.
     proto::Hello hello() const;

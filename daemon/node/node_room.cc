@@ -13,6 +13,7 @@ namespace {
 constexpr std::chrono::milliseconds volume_interval{100};
 constexpr std::uint64_t unwritten_weight_max = 8 * StateRhythm::weight_max;
 constexpr std::uint64_t few_key_bytes = 2ULL << 20;
+constexpr std::size_t few_sessions = 2'000;
 constexpr std::uint64_t history_bytes_on_disk = 3 * statemachine::Limits{}.history_bytes;
 constexpr const char* disk_stalls = "the disk has not finished a write for 10 s or longer";
 constexpr const char* snapshot_waits = "a fetched snapshot waits for this member's disk";
@@ -24,7 +25,8 @@ StateCounts count_state(const core::Core& core, const Room& room) {
             .keys = machine.key_count(),
             .versions = machine.version_count(),
             .sessions = machine.sessions().size(),
-            .idempotency_keys = machine.idempotency_key_count()};
+            .idempotency_keys = machine.idempotency_key_count(),
+            .version_bytes = machine.version_bytes()};
 }
 
 void add_memory_to(api::Status& status, const MemoryPolicy& memory) {
@@ -201,13 +203,6 @@ bool Node::Impl::needs_state_size() const {
            (memory < share && memory + core_->dirty_bytes() >= share);
 }
 
-// Deleted values stay in memory as key history, which only commands remove. Without these empty
-// ones, the writes after a large delete would be rejected until they had done that themselves.
-void Node::Impl::shed_key_history() {
-    if (spares_room_ && memory_.policy().state_is_full() && core_->machine().version_count() > 0)
-        core_->submit_empty_command();
-}
-
 void Node::Impl::tell_room() {
     if (!core_) return;
     const Room& room = disk_.room();
@@ -215,8 +210,8 @@ void Node::Impl::tell_room() {
     // The estimate rises and falls with each commit; the alarm should not.
     if (expected_room().is_short()) filling_until_ = Clock::now() + std::chrono::seconds(3);
     // The volume counts only once watch_volume() has raised its alarm.
-    const bool is_running_out = (room.is_short() && volume_ != VolumeIs::roomy) ||
-                                memory_.policy().pressure() == MemoryPolicy::Pressure::critical;
+    const bool lacks_memory = memory_.policy().pressure() == MemoryPolicy::Pressure::critical;
+    const bool is_running_out = (room.is_short() && volume_ != VolumeIs::roomy) || lacks_memory;
     using enum core::VolumeState;
     const bool is_short = is_running_out || volume_ == VolumeIs::full_for_the_state;
     core_->on_volume(stands_still() ? unwritable : is_short ? short_of_room : roomy);
@@ -229,10 +224,12 @@ void Node::Impl::tell_room() {
     // nothing to delete, a refusal would be for ever.
     const bool is_only_history =
         core_->machine().key_bytes() + core_->machine().version_bytes() < few_key_bytes &&
-        disk_.state_bytes() < history_bytes_on_disk;
+        disk_.state_bytes() < history_bytes_on_disk &&
+        core_->machine().sessions().size() < few_sessions && !lacks_memory;
     const bool spares = (has_its_share || majority_is_short) && !is_only_history;
     if (std::exchange(spares_room_, spares) != spares) core_->report_soon();
     core_->spare_room(spares);
+    if (memory_.policy().sheds_history()) core_->shed_key_history();
     const bool is_held_back = lacks_room();
     core_->hold_back(is_held_back);
     core_->put_snapshots_off(holds_a_snapshot());

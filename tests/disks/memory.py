@@ -127,6 +127,16 @@ def test_full_members_serve_restart_catch_up_and_recover_after_deletes(run: Run)
         cluster.expect_whole()
 
 
+def test_overwrites_cost_the_oldest_key_history_but_no_rejection(run: Run) -> None:
+    with in_cgroups(run, 256 * MIB) as (cluster, _):
+        leader = cluster.leader()
+        for number in range(1600):  # 100 MiB, with a share of 80 MiB.
+            assert cluster.put(f'key/{number % 50}', MIB // 16, leader).ok
+
+        assert 16 * MIB < leader.metric('gavel_version_bytes') < 64 * MIB
+        await_no_alarms(cluster)
+
+
 def test_the_limit_of_one_follower_stops_concurrent_writers_until_it_is_raised(run: Run) -> None:
     with in_cgroups(run, 1024 * MIB) as (cluster, cgroups):
         leader = cluster.leader()

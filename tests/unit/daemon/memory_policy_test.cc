@@ -104,6 +104,37 @@ TEST(MemoryPolicy, KeepsAFullStateFullWhileKeyHistoryCanFreeAQuarterOfItsShare) 
     EXPECT_FALSE(is_full_at(79, 0));
 }
 
+TEST(MemoryPolicy, ShedsKeyHistoryAtTheShareAndRejectsWritesOnlyIfThatFails) {
+    MemoryPolicy policy;
+    policy.observe({cgroup_of_mib(256)});  // The share is 80 MiB.
+    const auto observe_history = [&policy](std::uint64_t mib) {
+        policy.observe_state({.key_bytes = 8U << 20U, .versions = 1, .version_bytes = mib << 20U});
+    };
+
+    observe_history(55);
+    EXPECT_FALSE(policy.sheds_history());
+    observe_history(57);
+    EXPECT_TRUE(policy.sheds_history());
+    EXPECT_EQ(policy.state_bytes(), 10U << 20U) << "history alone raises no alarm";
+    observe_history(62);
+    EXPECT_GT(policy.state_bytes(), policy.state_share());
+    EXPECT_FALSE(policy.state_is_full());
+    observe_history(65);
+    EXPECT_TRUE(policy.state_is_full());
+}
+
+TEST(MemoryPolicy, StopsSheddingKeyHistoryWithoutWaitingForACommit) {
+    MemoryPolicy policy;
+    policy.observe({cgroup_of_mib(256)});
+    policy.observe_state({.stored_bytes = 60U << 20U, .versions = 1, .version_bytes = 70U << 20U});
+    ASSERT_TRUE(policy.sheds_history());
+
+    // A commit that began before the shedding ends after it.
+    policy.observe_state({.stored_bytes = 60U << 20U, .versions = 1, .version_bytes = 70U << 20U});
+    policy.observe_state({.stored_bytes = 70U << 20U, .versions = 1, .version_bytes = 50U << 20U});
+    EXPECT_FALSE(policy.sheds_history());
+}
+
 TEST(MemoryEstimate, CountsValuesBeforeTheirCommitAndOnlyOnce) {
     EXPECT_EQ(estimate_memory({.key_bytes = 4'000}), 5'000U);
     EXPECT_EQ(estimate_memory({.stored_bytes = 4'000, .key_bytes = 4'000}), 5'000U);
