@@ -658,7 +658,8 @@ void see_access(Rounds& rounds) {
         const bool erases = route.template_text() == "/v1/history" && route.method == M::remove;
         if (!erases && !route.template_text().starts_with("/v1/access")) continue;
         const auto [target, body] = testing::sample_of(route);
-        Desk desk({}, {.idempotency_keys = 1}, {testing::a_member(1)});
+        Desk desk({}, {.idempotency_bytes = 1, .idempotency_reserve_bytes = 0},
+                  {testing::a_member(1)});
         desk.wire.is_operator_at_socket = true;
         desk.gateway.refuses_what_the_level_lacks = true;
         rounds.see(desk, route.method, target, body);
@@ -688,7 +689,8 @@ void see_access(Rounds& rounds) {
     }
     Desk full({}, {.idempotency_keys = 1, .policies = 2, .identities = 1}, {testing::a_member(1)});
     full.wire.is_operator_at_socket = true;
-    full.gateway.raise_level();
+    // From level 8 on, a full table of keys no longer stops this request.
+    full.gateway.run(statemachine::RaiseLevel{statemachine::files_level, 1});
     full.put("/v1/config/other", "1", {{"idempotency-key", "another"}});
     rounds.see(full, M::post, "/v1/access/enable", "", key);
     full.change_access(statemachine::EnableAccess{});
