@@ -523,7 +523,7 @@ TEST(Session, IsEndedUnderOneKeyThoughTheAnswerIsLost) {
 
     EXPECT_EQ(ran.out + ran.err, "ended session s12\n");
     ASSERT_EQ(keys.size(), 2U);
-    EXPECT_EQ(keys[0].size(), 32U);
+    EXPECT_TRUE(keys[0].starts_with("gavel-seq."));
     EXPECT_EQ(keys[0], keys[1]);
 }
 
