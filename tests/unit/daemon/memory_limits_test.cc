@@ -19,7 +19,9 @@ protected:
         std::filesystem::create_directories((root_.path() / name).parent_path());
         std::ofstream(root_.path() / name) << text;
     }
-    Found read(std::uint64_t mapped_min = 0) const { return read_memory_limits(root_.path(), mapped_min); }
+    Found read(std::uint64_t mapped_min = 0) const {
+        return read_memory_limits(root_.path(), mapped_min);
+    }
 
 private:
     persistence::ScratchFolder root_;
