@@ -84,7 +84,7 @@ struct GrpcConnection::Callbacks {
         GrpcConnection& self = owner(pointer);
         if (stream_id != self.stream_id_) return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
         const std::size_t size = std::min(capacity, self.unsent_.size());
-        std::memcpy(into, self.unsent_.data(), size);
+        std::copy_n(self.unsent_.begin(), size, into);
         self.unsent_.erase(0, size);
         if (self.unsent_.empty()) *flags |= NGHTTP2_DATA_FLAG_EOF;
         if (self.received_) *flags |= NGHTTP2_DATA_FLAG_NO_END_STREAM;

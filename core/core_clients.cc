@@ -55,19 +55,6 @@ void Core::submit(std::uint64_t ticket, api::Submission&& submission) {
     let_heavy_ones_go();
 }
 
-// Each command that is marked with `spares_room` removes some key history.
-void Core::shed_key_history() {
-    if (!leader_started_) {
-        if (!spares_room_ || !pending_.empty() || !hears_leader()) return;
-        send_off(0, {.command = statemachine::PinMembers{}, .timeout = std::chrono::seconds(1)});
-    } else if (room_for_own() > 0 && shed_history_at_ != machine_.applied()) {
-        shed_history_at_ = machine_.applied();
-        queue_.emplace_back(proto::encode(
-            statemachine::Entry{.command = statemachine::PinMembers{}, .spares_room = true}));
-        queue_bytes_ += queue_.back().size();
-    }
-}
-
 void Core::let_heavy_ones_go() {
     while (auto next = lock_line_.let_go(now_)) send_off(next->ticket, std::move(next->submission));
     while (auto next = sluice_.let_go(now_)) send_off(next->ticket, std::move(next->submission));

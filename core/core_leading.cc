@@ -8,6 +8,16 @@
 #include "statemachine/access/book.h"
 
 namespace gavel::core {
+namespace {
+
+// Recognises the leader's own empty command from Core::shed_key_history(), which is always marked.
+bool sheds_history(const Bytes& entry) {
+    static const std::string empty =
+        proto::encode(statemachine::Entry{.command = statemachine::PinMembers{}});
+    return entry.view() == empty;
+}
+
+}  // namespace
 
 void Core::on_role(const paxos::RoleReport& role) {
     turn_.roles.push_back(role);
@@ -117,6 +127,17 @@ void Core::propose_own(statemachine::Command command, statemachine::FormatLevel 
     queue_.emplace_back(*std::move(entry));
 }
 
+// Each command that is marked with `spares_room` removes some key history.
+void Core::shed_key_history() {
+    if (!leader_started_) {
+        if (!spares_room_ || !pending_.empty() || !hears_leader()) return;
+        send_off(0, {.command = statemachine::PinMembers{}, .timeout = std::chrono::seconds(1)});
+    } else if (room_for_own() > 0 && shed_history_at_ != machine_.applied()) {
+        shed_history_at_ = machine_.applied();
+        propose_own(statemachine::PinMembers{});
+    }
+}
+
 void Core::hold_back(bool held) {
     if (!held) {
         held_back_since_.reset();
@@ -171,8 +192,8 @@ void Core::pump() {
         queue_bytes_ -= entry.size();
         open_bytes_ += open_sizes_.emplace_back(entry.size());
         ++proposals_;
-        step(paxos::Propose{
-            {Bytes(proto::with_stamp(entry.view(), stamp(), spares_room, reading()))}});
+        step(paxos::Propose{{Bytes(proto::with_stamp(
+            entry.view(), stamp(), spares_room || sheds_history(entry), reading()))}});
     }
 }
 

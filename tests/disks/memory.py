@@ -70,7 +70,9 @@ def fill(cluster: Cluster) -> None:
 
 
 def is_still_full(cluster: Cluster) -> bool:
-    """A value or two may have left the watch history meanwhile."""
+    """The estimate counts the watch history only once that is committed. A value or two may have left it."""
+    for member in cluster.members:
+        member.await_state_written()
     return any(is_rejected(cluster.put(f'large/more/{number}', MIB)) for number in range(4))
 
 

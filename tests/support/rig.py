@@ -83,10 +83,13 @@ class Member:
         self.send(number)
         return self.wait()
 
-    def stop_with_state_written(self) -> int:
-        """After large values, a plain stop may leave the state to the next start."""
+    def await_state_written(self) -> None:
         applied = self.status()['applied']
         await_that('the state is written', lambda: self.status()['durable_applied'] >= applied)
+
+    def stop_with_state_written(self) -> int:
+        """After large values, a plain stop may leave the state to the next start."""
+        self.await_state_written()
         return self.stop()
 
     def kill(self) -> None:

@@ -126,6 +126,22 @@ TEST(Alarms, OfQuotasAreRaisedInTwoSteps) {
     EXPECT_THAT(alarms(), Not(Contains(HasSubstr("everything"))));
 }
 
+TEST(KeyHistory, IsShedByALeaderWhetherOrNotItRejectsWrites) {
+    for (const bool rejects : {false, true}) {
+        CoreCluster cluster(3);
+        const auto leader = cluster.leader();
+        for (const char* value : {"1", "2"}) cluster.submit(leader, put("a", value));
+        ASSERT_EQ(cluster.core(leader).machine().version_count(), 1U);
+
+        cluster.core(leader).spare_room(rejects);
+        cluster.core(leader).shed_key_history();
+        const auto created = cluster.submit(leader, put("b", "1"));
+
+        EXPECT_EQ(cluster.core(leader).machine().version_count(), 0U);
+        EXPECT_EQ(cluster.outcome<statemachine::KeyPut>(created).has_value(), !rejects);
+    }
+}
+
 TEST(Alarms, OfIdempotencyKeysComeBeforeTheyAreRefused) {
     CoreCluster cluster(1, {}, {}, {}, {}, statemachine::files_level);
     const auto leader = cluster.leader();
