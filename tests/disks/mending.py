@@ -32,14 +32,17 @@ def merge_all(cluster: Cluster, member: Member) -> None:
                and member.ask('DELETE', '/v1/history?key=hot').ok and not first.exists())
 
 
-def start_without_room_for_a_mend(cluster: Cluster) -> None:
+def start_without_room_for_a_mend(cluster: Cluster) -> Path:
+    """Returns the newest file from before that start, which commits a small one at once."""
     member, = cluster.members
     cluster.start()
     for number in range(4):
         cluster.write(f'k{number}', MIB)
     assert member.stop_with_state_written() == 0
+    newest = member.row_files()[-1]
     member.leave_room(2 * MIB)
     cluster.start()
+    return newest
 
 
 def test_a_damaged_file_spoils_no_backup_and_is_written_anew(run: Run) -> None:
@@ -91,8 +94,7 @@ def test_each_call_of_the_mend_fails(run: Run) -> None:
 def test_a_stop_without_room_for_the_mend_tells_of_the_damage(run: Run) -> None:
     with Cluster(run, 1, volume_mib=160) as cluster:
         member, = cluster.members
-        start_without_room_for_a_mend(cluster)
-        damage_the_front(member.row_files()[-1])
+        damage_the_front(start_without_room_for_a_mend(cluster))
         assert not member.ask('GET', '/v1/backup').ok
 
         for command in 'member can-stop', 'restart -- false', 'restart --rescue -- false':
@@ -106,8 +108,7 @@ def test_a_rescue_restarts_a_damaged_member_that_has_died_and_none_that_is_silen
     for signal, is_restarted in ('STOP', False), ('KILL', True):
         with Cluster(run, 1, volume_mib=160) as cluster:
             member, = cluster.members
-            start_without_room_for_a_mend(cluster)
-            damage_the_front(member.row_files()[-1])
+            damage_the_front(start_without_room_for_a_mend(cluster))
             assert member.process and not member.ask('GET', '/v1/backup').ok
             (member.directory / 'log/journal').unlink()
             await_that('it is not ready', lambda: not member.ask('GET', '/readyz').ok)
@@ -123,8 +124,7 @@ def test_a_rescue_restarts_a_damaged_member_that_has_died_and_none_that_is_silen
 def test_a_member_with_a_damaged_file_answers_while_its_reserve_stalls(run: Run) -> None:
     with Cluster(run, 1, seam=True, volume_mib=160) as cluster:
         member, = cluster.members
-        start_without_room_for_a_mend(cluster)
-        damage_the_front(member.row_files()[-1])
+        damage_the_front(start_without_room_for_a_mend(cluster))
         assert not member.ask('GET', '/v1/backup').ok
         member.seam.arm(1, 'stall-alone', 'reserve:root%data%state%reserve')
 
