@@ -201,7 +201,7 @@ void ConsulClient::read() {
         indexes_[key] = found ? found->modified : 0;
         schedule_next();
     };
-    const ClientConnection::Action failed = [this] { schedule_next(); };
+    ClientConnection::Action failed = [this] { schedule_next(); };
     connection_.send(
         [](core::Core& core, std::uint64_t ticket) {
             core.read(ticket, {.timeout = consul_timeout});
