@@ -21,6 +21,10 @@ const rejectionTime = time.Second
 // For this long the client remembers that the cluster is below format level 8.
 const oldClusterTime = time.Minute
 
+// An acquire that opens its own session may be executed after the call has failed. Its lock is then blocked
+// for the TTL plus the lock delay, so above this sum the client opens the session first.
+const longestOrphanedHold = 30 * time.Second
+
 // errLateness stands for the timeout until the queue is left. Only then is there time to look up the holder.
 var errLateness = errors.New("gavel: the time is up")
 
@@ -63,7 +67,7 @@ func (c *Client) acquire(ctx context.Context, names []string, w wish) (lock *Loc
 }
 
 func (a *acquiring) inOwn(ctx context.Context) (*Lock, error) {
-	if until := a.client.oldClusterUntil.Load(); until == nil || a.client.clock() >= *until {
+	if a.mayUseOneRequest() {
 		if lock, err := a.inOneRequest(ctx); lock != nil || err != nil {
 			return lock, err
 		}
@@ -94,6 +98,11 @@ func (a *acquiring) inOwn(ctx context.Context) (*Lock, error) {
 			return nil, err
 		}
 	}
+}
+
+func (a *acquiring) mayUseOneRequest() bool {
+	until := a.client.oldClusterUntil.Load()
+	return a.ttl+a.lockDelay <= longestOrphanedHold && (until == nil || a.client.clock() >= *until)
 }
 
 // inOneRequest is a try that opens its own session. Without a lock or an error, the acquire continues with

@@ -173,7 +173,7 @@ def test_8_the_error_of_the_block_comes_before_the_loss_and_the_failed_release(s
 def test_10_a_lock_that_an_operator_took_is_lost_and_fenced_off(stage: Stage) -> None:
     puppet = stage.puppet()
     for order in ('guarded', 'confirm', 'leave'):
-        token = puppet.hold(ttl=60)['token']
+        token = puppet.hold(ttl=30)['token']
         assert stage.lock()['holders'][0]['token'] == token and 'error' not in puppet.ask('guarded')
         stage.ask('DELETE', '/v1/config/guarded')
         stage.ask('DELETE', '/v1/locks/deploy?force=true&reason=test')
@@ -181,7 +181,7 @@ def test_10_a_lock_that_an_operator_took_is_lost_and_fenced_off(stage: Stage) ->
         assert puppet.end() == 'lost' and not stage.ask('GET', '/v1/config?prefix=')['items']
 
     # The session lives on with the other lock.
-    puppet.tell('hold', 'both', names=['one', 'two'], ttl=60)
+    puppet.tell('hold', 'both', names=['one', 'two'], ttl=30)
     puppet.take('held', 'both')
     stage.ask('DELETE', '/v1/locks/one?force=true&reason=test')
     assert puppet.end('leave', 'both') == 'lost' and not stage.sessions()

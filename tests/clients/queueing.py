@@ -104,9 +104,10 @@ def test_5_an_acquire_that_is_cancelled_at_any_request_leaves_nothing(stage: Sta
 def test_5_a_lost_answer_makes_no_second_session(stage: Stage) -> None:
     puppet, numbers = stage.puppet(), itertools.count()
     puppet.way.judge = lambda _: Fate.PASSES if next(numbers) % 2 else Fate.LOSES_ANSWER
-    session = puppet.hold(ttl=60)['session']
-    assert [each['id'] for each in stage.sessions()] == [session]
-    assert puppet.end() is None and not stage.sessions()
+    for ttl in (30, 60):  # With the longer TTL, the session is opened by a request of its own.
+        session = puppet.hold(ttl=ttl)['session']
+        assert [each['id'] for each in stage.sessions()] == [session]
+        assert puppet.end() is None and not stage.sessions()
 
 
 @in_each_language

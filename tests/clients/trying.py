@@ -7,6 +7,7 @@ from gate import Fate, Rejection
 from puppet import Puppet, Stage, in_each_language
 
 LAST_LEVEL_WITH_THREE_REQUESTS = 7
+TTL = 30  # The longest with which a try opens its own session.
 ACQUIRE, OPEN, CLOSE = 'PUT /v1/locks', 'POST /v1/sessions', 'DELETE /v1/sessions'
 
 
@@ -15,12 +16,12 @@ def routes(sent: list[bytes]) -> list[str]:
 
 
 def requests_of_a_hold(stage: Stage, puppet: Puppet, *fates: Fate | Rejection,
-                       **options: object) -> list[str]:
+                       ttl: int = TTL, **options: object) -> list[str]:
     sent = puppet.way.script(*fates)
-    session = puppet.hold('deploy', 'a', ttl=60, **options)['session']
+    session = puppet.hold('deploy', 'a', ttl=ttl, **options)['session']
     [shown] = stage.sessions()
     assert shown['id'] == session and shown['name'].endswith(f':{puppet.process.pid}'), shown
-    assert shown['ttl'] == '60s' and shown['lock_delay'] == f'{options.get("lock_delay", 0)}s', shown
+    assert shown['ttl'] == f'{ttl}s' and shown['lock_delay'] == f'{options.get("lock_delay", 0)}s', shown
     assert puppet.end() is None and not stage.sessions()
     return routes(sent)
 
@@ -29,10 +30,10 @@ def requests_of_a_hold(stage: Stage, puppet: Puppet, *fates: Fate | Rejection,
 def test_a_free_lock_takes_two_requests(stage: Stage) -> None:
     puppet = stage.puppet()
     assert requests_of_a_hold(stage, puppet) == [ACQUIRE, CLOSE]
-    assert requests_of_a_hold(stage, puppet, lock_delay=7, limit=2) == [ACQUIRE, CLOSE]
+    assert requests_of_a_hold(stage, puppet, ttl=TTL - 7, lock_delay=7, limit=2) == [ACQUIRE, CLOSE]
 
     sent = puppet.way.script()
-    puppet.tell('hold', names=['one', 'two'], ttl=60, lock_delay=7)
+    puppet.tell('hold', names=['one', 'two'], ttl=TTL - 7, lock_delay=7)
     session = puppet.take('held')['session']
     assert routes(sent) == ['POST /v1/locks'] and stage.sessions()[0]['lock_delay'] == '7s'
     assert [stage.lock(name)['holders'][0]['session'] for name in ('one', 'two')] == [session] * 2
@@ -44,7 +45,7 @@ def test_a_held_lock_is_tried_once_and_then_waited_for(stage: Stage) -> None:
     holder = stage.ask('PUT', '/v1/locks/deploy?ttl=5m')['session']
     puppet = stage.puppet()
     sent = puppet.way.script()
-    puppet.tell('hold', names=['deploy'], ttl=60)
+    puppet.tell('hold', names=['deploy'], ttl=TTL)
     stage.await_queue(1)
     stage.ask('DELETE', f'/v1/sessions/{holder}')
     puppet.take('held')
@@ -57,7 +58,7 @@ def test_an_older_cluster_takes_three_requests_and_is_checked_once_a_minute(stag
     assert requests_of_a_hold(stage, puppet, timeout=0) == [ACQUIRE, *three]
     assert requests_of_a_hold(stage, puppet) == three
     puppet.ask('sleep', seconds=61)
-    assert requests_of_a_hold(stage, puppet, lock_delay=7) == [ACQUIRE, *three]
+    assert requests_of_a_hold(stage, puppet, ttl=TTL - 7, lock_delay=7) == [ACQUIRE, *three]
     puppet.ask('sleep', seconds=61)
     assert requests_of_a_hold(stage, puppet, Rejection(409, 'needs-level')) == [ACQUIRE, *three]
     puppet.ask('sleep', seconds=61)
@@ -85,9 +86,9 @@ def test_1_the_lease_counts_from_before_the_first_attempt(stage: Stage) -> None:
         return Fate.LOSES_ANSWER
 
     puppet.way.judge = judge
-    puppet.tell('hold', names=['deploy'], ttl=60)
+    puppet.tell('hold', names=['deploy'], ttl=TTL)
     assert puppet.way.has_answer.wait(20)
-    puppet.ask('sleep', 'clock', seconds=31)
+    puppet.ask('sleep', 'clock', seconds=TTL // 2 + 1)
     puppet.way.lets_answers_go.set()
     await_that('keep-alives have failed', lambda: len(keep_alives) >= 2, 10)
     assert not puppet.has('held')
@@ -111,7 +112,7 @@ def test_4_a_repeat_whose_grant_is_over_acquires_again(stage: Stage) -> None:
         return Fate.LOSES_ANSWER
 
     puppet.way.judge = lose_the_response
-    token = puppet.hold(ttl=60)['token']
+    token = puppet.hold(ttl=TTL)['token']
     assert stage.lock()['holders'][0]['token'] == token > revoked[0] and len(stage.sessions()) == 1
 
 
@@ -126,7 +127,7 @@ def test_5_a_try_that_times_out_leaves_nothing(stage: Stage) -> None:
         return Fate.STAYS_UNANSWERED if sent_at[-1] < sent_at[0] + 2.2 else Fate.PASSES
 
     puppet.way.judge = judge
-    puppet.tell('hold', names=['deploy'], ttl=60, timeout=0)
+    puppet.tell('hold', names=['deploy'], ttl=TTL, timeout=0)
     assert puppet.take('ended')['error'] == 'unavailable'
     assert stage.lock()['last_release']['reason'] == 'ended' and not stage.sessions()
 
@@ -144,7 +145,7 @@ def test_5_a_try_that_is_rejected_after_a_lost_response_leaves_nothing(stage: St
         return Rejection(503, 'no-leader') if sent_at[-1] < sent_at[0] + 2.5 else Fate.PASSES
 
     puppet.way.judge = judge
-    puppet.tell('hold', names=['deploy'], ttl=60, timeout=0)
+    puppet.tell('hold', names=['deploy'], ttl=TTL, timeout=0)
     assert puppet.take('ended')['error'] == 'unavailable'
     assert not stage.sessions() and stage.lock()['last_release']['reason'] == 'ended'
 
@@ -153,8 +154,19 @@ def test_5_a_try_that_is_rejected_after_a_lost_response_leaves_nothing(stage: St
 def test_5_a_cancelled_try_that_arrives_late_gets_no_lock(stage: Stage) -> None:
     puppet = stage.puppet()
     sent = puppet.way.script(Fate.IS_HELD_BACK, Fate.STAYS_UNANSWERED)
-    puppet.tell('hold', names=['deploy'], ttl=60)
+    puppet.tell('hold', names=['deploy'], ttl=TTL)
     await_that('the try is repeated', lambda: len(sent) == 2)
     assert puppet.end('cancel') == 'cancelled' and puppet.way.held_back
     puppet.way.deliver()
     assert not stage.lock()['held'] and not stage.sessions()
+
+
+@in_each_language
+def test_5_a_first_request_that_arrives_after_the_failure_gets_no_long_lock(stage: Stage) -> None:
+    puppet = stage.puppet()
+    puppet.way.judge = lambda _: Fate.IS_HELD_BACK
+    for number, (ttl, lock_delay) in enumerate([(3600, 0), (TTL, 1)], 1):
+        puppet.tell('hold', names=['deploy'], ttl=ttl, lock_delay=lock_delay, timeout=0)
+        assert puppet.take('ended')['error'] == 'unavailable'
+        puppet.way.deliver()
+        assert not stage.lock()['held'] and len(stage.sessions()) == number

@@ -4,7 +4,7 @@ import {GavelError, LockTimeout, Unavailable, codeOf} from './errors.js';
 import {Lock} from './lock.js';
 import {ATTEMPT, LONGEST_WAIT, PATIENCE, Request, duration, inPath, withJson} from './members.js';
 import {Session, openByAcquire, openSession} from './session.js';
-import {after, pause} from './waiting.js';
+import {after, pause, unlessAborted} from './waiting.js';
 
 /** @import {LockOptions} from '../index.js' */
 /** @import {Context} from './client.js' */
@@ -16,6 +16,9 @@ const LEAVE_AFTER = '60s';
 const REJECTION_TIME = 1000;
 // For this long the client remembers that the cluster is below format level 8.
 const OLD_CLUSTER_TIME = 60_000;
+// An acquire that opens its own session may be executed after the call has failed. Its lock is then blocked
+// for the TTL plus the lock delay, so above this sum the client opens the session first.
+const LONGEST_ORPHANED_HOLD = 30_000;
 
 // One acquire. Whatever ends it without a lock takes its place in the queue away.
 export class Acquire {
@@ -45,13 +48,20 @@ export class Acquire {
     async run() {
         this.#options.signal?.throwIfAborted();
         if (this.#options.session) return this.#inShared(this.#options.session);
-        let lock = this.#clock() >= this.#context.oldClusterUntil ? await this.#inOneRequest() : undefined;
+        let lock = await this.#mayUseOneRequest() ? await this.#inOneRequest() : undefined;
         // A wrong address must not look like a queue. Later a cluster that is away is waited for.
         for (let patience = this.#isHeld() ? Infinity : PATIENCE; !lock; patience = Infinity) {
             const session = await openSession(this.#context, this.#options, true, this.#patience(patience));
             lock = await this.#inOwn(session, () => this.#in(session));
         }
         return lock;
+    }
+
+    async #mayUseOneRequest() {
+        const {platform, oldClusterUntil} = this.#context, {lockDelay, signal} = this.#options;
+        // The default TTL depends on whether a worker can be started.
+        const ttl = this.#options.ttl ?? (await unlessAborted(platform.keepers(), signal)).ttl;
+        return ttl + (lockDelay ?? 0) <= LONGEST_ORPHANED_HOLD && this.#clock() >= oldClusterUntil;
     }
 
     // A try that opens its own session. Undefined: the acquire continues with a separate session.

@@ -19,6 +19,9 @@ LEAVE_AFTER = '60s'
 REJECTION_TIME = 1.0
 # For this long the client remembers that the cluster is below format level 8.
 OLD_CLUSTER_TIME = 60.0
+# An acquire that opens its own session may be executed after the call has failed. Its lock is then blocked
+# for the TTL plus the lock delay, so above this sum the client opens the session first.
+LONGEST_ORPHANED_HOLD = 30.0
 
 
 def _is_from_old_cluster(refusal: GavelError) -> bool:
@@ -44,7 +47,7 @@ class Acquire:
     def run(self) -> Lock:
         if session := self._options.session:
             return self._in_shared(session)
-        if self._context.clock() >= self._context.old_cluster_until and (lock := self._in_one_request()):
+        if self._may_use_one_request() and (lock := self._in_one_request()):
             return lock
         # A wrong address must not look like a queue. Later a cluster that is away is waited for.
         patience = math.inf if self._is_held() else PATIENCE
@@ -54,6 +57,10 @@ class Acquire:
             if lock := self._in_own(session, self._in):
                 return lock
             patience = math.inf
+
+    def _may_use_one_request(self) -> bool:
+        return (self._ttl + self._options.lock_delay <= LONGEST_ORPHANED_HOLD
+                and self._context.clock() >= self._context.old_cluster_until)
 
     def _in_one_request(self) -> Lock | None:
         """A try that opens its own session. None: the acquire continues with a separate session."""
