@@ -80,14 +80,21 @@ func (s *sequencer) send(ctx context.Context, id *clientID, r *request, end time
 			RetainedMs int64 `json:"retained_ms"`
 		}
 		_ = got.decode(&problem) // Without the field the outcome is unknown.
-		switch {
-		case rejection.Code == "idempotency-key-reused": // A clone's write has this sequence number.
+		var isUnknown bool
+		isReused := rejection.Code == "idempotency-key-reused"
+		if isReused {
+			// The key was used by a clone, or by an unanswered attempt that a proxy rewrote.
+			isUnknown = r.timesSent > r.rejections
+		} else {
+			// The cluster remembers all writes of the last retained_ms, so a younger one did not run.
+			isUnknown = (2 * s.client.since(began)).Milliseconds() >= problem.RetainedMs
+		}
+		if isReused || isUnknown {
 			id.replace()
-		// The cluster remembers all writes of the last retained_ms, so a younger one did not run.
-		case (2 * s.client.since(began)).Milliseconds() >= problem.RetainedMs:
-			id.replace()
+		}
+		if isUnknown {
 			rejection.Code = "outcome-unknown"
-			rejection.Detail = "the cluster no longer remembers whether it executed the write"
+			rejection.Detail = "the cluster cannot tell whether it executed the write"
 			return nil, &rejection
 		}
 		r.rejections = r.timesSent

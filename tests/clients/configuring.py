@@ -146,6 +146,16 @@ def test_a_client_id_that_a_clone_uses_is_discarded(stage: Stage) -> None:
 
 
 @in_each_language
+def test_a_write_whose_key_is_reused_after_a_lost_response_is_not_sent_again(stage: Stage) -> None:
+    puppet = stage.puppet()
+    sent = puppet.way.script(Fate.LOSES_ANSWER, Rejection(422, 'idempotency-key-reused'))
+    done = puppet.ask('put', key='k', value='')
+    assert stage.ask('GET', '/v1/config/k?meta=true')['version'] == 1
+    assert done['error'] == 'unavailable' and 'outcome-unknown' in done['message'], done
+    assert 'error' not in puppet.ask('put', key='k', value='') and key_of(sent[2])[0] != key_of(sent[0])[0]
+
+
+@in_each_language
 def test_a_watch_gives_whole_revisions_once_through_outages_and_resets(stage: Stage) -> None:
     def put_all(keys: list[str]) -> int:
         then = [{'put': {'key': key, 'value': 'v'}} for key in keys]

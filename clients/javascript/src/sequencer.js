@@ -74,11 +74,14 @@ export class Sequencer {
                 const {code, detail, status, problem} = error;
                 this.#members.revision = request.revision;
                 const age = Math.max(performance.now() - began, this.#clock() - beganWithSleep);
-                // The cluster remembers all writes of the last retained_ms, so a younger one did not run.
-                const isUnknown = code === EXPIRED && 2 * age >= (problem.retained_ms ?? 0);
+                const isUnknown = code === REUSED
+                    // The key was used by a clone, or by an unanswered attempt that a proxy rewrote.
+                    ? request.attempts > request.rejections
+                    // The cluster remembers all writes of the last retained_ms, so a younger one did not run.
+                    : 2 * age >= (problem.retained_ms ?? 0);
                 if (code === REUSED || isUnknown) this.#replace(client);
                 if (isUnknown) {
-                    throw new Unavailable('outcome-unknown', 'the cluster no longer remembers whether it executed the write',
+                    throw new Unavailable('outcome-unknown', 'the cluster cannot tell whether it executed the write',
                                           status, problem);
                 }
                 request.rejections = request.attempts;

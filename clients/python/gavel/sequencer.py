@@ -77,12 +77,17 @@ class Sequencer:
                     raise
                 revision = self._members.revision = request.revision
                 age = max(time.monotonic() - began, self._clock() - began_with_sleep)
-                if error.code == 'idempotency-key-reused':  # A clone's write has this sequence number.
+                is_reused = error.code == 'idempotency-key-reused'
+                if is_reused:
+                    # The key was used by a clone, or by an unanswered attempt that a proxy rewrote.
+                    is_unknown = request.attempts > request.rejections
+                else:
+                    # The cluster remembers all writes of the last retained_ms, so a younger one did not run.
+                    is_unknown = 2 * age * 1000 >= error.problem.get('retained_ms', 0)
+                if is_reused or is_unknown:
                     client.replace()
-                # The cluster remembers all writes of the last retained_ms, so a younger one did not run.
-                elif 2 * age * 1000 >= error.problem.get('retained_ms', 0):
-                    client.replace()
-                    detail = 'the cluster no longer remembers whether it executed the write'
+                if is_unknown:
+                    detail = 'the cluster cannot tell whether it executed the write'
                     raise Unavailable('outcome-unknown', detail, error.status, error.problem) from None
                 request.rejections = request.attempts
                 if time.monotonic() >= end:
