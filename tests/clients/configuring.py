@@ -91,13 +91,19 @@ def test_writes_share_a_client_id_unless_they_overlap(stage: Stage) -> None:
 @in_each_language
 def test_a_write_with_an_expired_key_is_sent_again_only_if_it_was_not_executed(stage: Stage) -> None:
     puppet = stage.puppet()
-    revision = puppet.ask('put', key='k', value='')['revision']
-    # After a restore, the cluster's revision can be lower than the client's.
-    expired = Rejection(422, 'idempotency-key-expired', {'retained_ms': 100_000}, revision - 1)
+    assert 'error' not in puppet.ask('put', key='k', value='')
+    revision = stage.ask('PUT', '/v1/config/other')['revision']
+    # The cluster has evicted the client id, and has advanced past the revision in the key.
+    expired = Rejection(422, 'idempotency-key-expired', {'retained_ms': 100_000}, revision)
     sent = puppet.way.script(expired)
     assert 'error' not in puppet.ask('put', key='k', value='')
     rejected, renewed = map(key_of, sent)
-    assert renewed[:3] == (rejected[0], rejected[1] + 1, revision - 1)
+    assert renewed[:3] == (rejected[0], rejected[1] + 1, revision)
+
+    # A cluster that was bootstrapped again can be behind the revision in the key. It retains nothing then.
+    sent = puppet.way.script(Rejection(422, 'idempotency-key-expired', {'retained_ms': 0}, revision - 1))
+    assert 'outcome-unknown' in puppet.ask('put', key='k', value='')['message']
+    assert 'error' not in puppet.ask('put', key='next', value='') and key_of(sent[1])[2] == revision - 1
 
     # The machine sleeps for more than half of the retained time before the client hears of the rejection.
     def reject_after_a_sleep(request: bytes) -> Rejection:
