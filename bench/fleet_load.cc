@@ -16,6 +16,9 @@ namespace {
 constexpr std::size_t fleet_group_size = 40;
 constexpr std::size_t rivals_in_group = 4;
 constexpr auto brief_hold = std::chrono::milliseconds(100);
+// Additional pairs of clients take turns at a lock and hold it for two TTLs. Only their locks
+// depend on keep-alives, and only they have a rival waiting throughout a change of leaders.
+constexpr std::size_t clients_per_long_pair = 500;
 
 constexpr auto publish_interval = std::chrono::seconds(1);
 constexpr auto fleet_drain_max = std::chrono::seconds(30);
@@ -102,6 +105,10 @@ public:
         for (std::size_t i = 0; i < clients; ++i) {
             lockers_.emplace_back(fleet_, i, plan_of(i, clients)).start();
         }
+        const std::size_t pairs = clients / clients_per_long_pair;
+        for (std::size_t i = 0; i < 2 * pairs; ++i) {
+            lockers_.emplace_back(fleet_, clients + i, long_plan(clients, i / 2, pairs)).start();
+        }
         for (std::size_t i = 0; i < options.watchers; ++i) {
             watchers_.emplace_back(fleet_, i).start_at(spread(i, options.watchers));
         }
@@ -131,7 +138,19 @@ private:
         const bool holds_long = place == fleet_group_size - 1;
         return {.lock = lock,
                 .first_due = spread(lock, clients),
-                .hold = holds_long ? fleet_.options.lock_interval * 7 / 10 : brief_hold};
+                .hold = holds_long ? fleet_.options.lock_interval * 7 / 10 : brief_hold,
+                .interval = fleet_.options.lock_interval};
+    }
+
+    FleetLocker::Plan long_plan(std::size_t first_lock, std::size_t pair, std::size_t pairs) const {
+        const Clock::duration hold = 2 * fleet_.options.session_ttl;
+        const Clock::duration interval = 2 * hold + fleet_.options.lock_interval;
+        const auto offset =
+            interval / static_cast<std::int64_t>(pairs) * static_cast<std::int64_t>(pair);
+        return {.lock = first_lock + pair,
+                .first_due = fleet_.begin + offset,
+                .hold = hold,
+                .interval = interval};
     }
 
     std::ptrdiff_t unfinished_lockers() const {

@@ -1,5 +1,7 @@
 #include "bench/fleet_locker.h"
 
+#include <algorithm>
+
 namespace gavel::bench {
 
 FleetLocker::FleetLocker(Fleet& fleet, std::size_t index, Plan plan)
@@ -47,7 +49,7 @@ void FleetLocker::hold_if_lease_is_fresh() {
     Histogram& latency = lock_.was_contended() ? fleet_.contended_acquires : fleet_.result.latency;
     latency.record((now - due_).count());
     fleet_.exclusion.begin_hold(plan_.lock, token_);
-    round_timer_.expires_after(plan_.hold);
+    round_timer_.expires_at(std::min(now + plan_.hold, fleet_.end));
     round_timer_.async_wait([this](auto) { end_hold(); });
 }
 
@@ -62,7 +64,7 @@ void FleetLocker::release() {
     phase_ = Phase::releasing;
     keep_alive_timer_.cancel();
     keep_alive_connection_.close();
-    due_ += fleet_.options.lock_interval;
+    due_ += plan_.interval;
     if (lock_.session().empty()) return await_next_round();
     lock_.release([this, was_held, sent = Clock::now()](const Reply& reply) {
         on_released(reply, sent, was_held);

@@ -15,6 +15,7 @@ public:
         std::uint64_t lock{};
         Clock::time_point first_due{};
         Clock::duration hold{};
+        Clock::duration interval{};  // From one round's start to the next.
     };
 
     FleetLocker(Fleet& fleet, std::size_t index, Plan plan);

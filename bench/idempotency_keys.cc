@@ -8,7 +8,7 @@ namespace gavel::bench {
 
 namespace {
 
-std::string random_client_id() {
+std::string random_id() {
     constexpr std::string_view letters =
         "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_-";
     thread_local std::mt19937_64 generator = [] {
@@ -23,14 +23,15 @@ std::string random_client_id() {
 
 }  // namespace
 
-IdempotencyKeys::IdempotencyKeys(KeyMode mode) : mode_(mode), client_(random_client_id()) {}
+IdempotencyKeys::IdempotencyKeys(KeyMode mode) : mode_(mode), client_(random_id()) {}
 
 std::string IdempotencyKeys::next(Clock::time_point now) {
     if (mode_ == KeyMode::none) return {};
     first_attempt_ = now;
     const std::string sequence = std::to_string(++sequence_);
     if (mode_ == KeyMode::plain) return client_ + "-" + sequence;
-    return "gavel-seq." + client_ + "." + sequence + "." + std::to_string(revision_);
+    const std::string nonce = random_id();
+    return "gavel-seq." + client_ + "." + sequence + "." + std::to_string(revision_) + "." + nonce;
 }
 
 void IdempotencyKeys::observe(std::uint64_t revision) { revision_ = std::max(revision_, revision); }

@@ -92,13 +92,14 @@ TEST_F(ScriptedMembers, EachWriteHasTheNextSequenceNumberAndTheHighestRevision) 
     connection.write(put_, record());
     accept_at(0);
     const std::string first = key_of(next_request());
-    ASSERT_THAT(first, MatchesRegex(R"(gavel-seq\.[A-Za-z0-9_-]{16,64}\.1\.0)"));
+    ASSERT_THAT(first,
+                MatchesRegex(R"(gavel-seq\.[A-Za-z0-9_-]{16,64}\.1\.0\.[A-Za-z0-9_-]{1,32})"));
     respond(200, 7, "{}");
     ASSERT_EQ(outcome(), "ok");
 
     connection.write(put_, record());
 
-    EXPECT_EQ(key_of(next_request()), first.substr(0, first.size() - 3) + "2.7");
+    EXPECT_THAT(key_of(next_request()), StartsWith(first.substr(0, first.find(".1.0.")) + ".2.7."));
 }
 
 TEST_F(ScriptedMembers, ARetryGoesToTheNextMemberWithTheSameKey) {
@@ -122,7 +123,7 @@ TEST_F(ScriptedMembers, AnExpiredKeyIsReplacedOnlyIfTheWriteCannotHaveRun) {
     next_request();
 
     respond(409, 50, R"({"code":"idempotency-key-expired","retained_ms":600000})");
-    EXPECT_THAT(key_of(next_request()), testing::EndsWith(".2.50"));
+    EXPECT_THAT(key_of(next_request()), HasSubstr(".2.50."));
 
     respond(409, 60, R"({"code":"idempotency-key-expired","retained_ms":0})");
     EXPECT_EQ(outcome(), "outcome-unknown");
