@@ -2806,7 +2806,7 @@ components:
         Makes the write safe to retry: a repeat with the same key gets the first outcome. A lock, key or session
         that the first attempt gave and that is gone by then is not said to be there.
 
-        A **plain key** is any text. It is kept for at least ten minutes, in a table that all clients share.
+        A **plain key** is any text without the exact form below. It is kept for at least ten minutes, in a table that all clients share.
 
         A **sequenced key** has the form `gavel-seq.CLIENT.SEQUENCE.REVISION`. From format level 8 on, the cluster keeps
         one record for each client instead of one for each write, and never refuses such a key for lack of space.
@@ -2820,8 +2820,8 @@ components:
         - An optional `.NONCE` follows: 1 to 32 such characters, random for each write. It protects clones of a
           process, which share their ids. The second clone gets 422 `idempotency-key-reused`, and must take a new id.
 
-        422 `idempotency-key-expired` means that the cluster cannot tell whether this write was executed, and will not
-        execute it. Use that response's `Gavel-Revision` from then on. If the first attempt was sent less than half of
+        422 `idempotency-key-expired` means that the cluster cannot tell whether this write was executed, and did not
+        execute this attempt. Use that response's `Gavel-Revision` from then on. If the first attempt was sent less than half of
         `retained_ms` ago, the write was not executed: send it again with the next `SEQUENCE`. This can happen to
         the first write of a new client. Otherwise the outcome is unknown.
       schema: {type: string, pattern: '^[!-~]{1,255}$'}

@@ -219,8 +219,8 @@ struct IdempotencyKeyReused {
     bool operator==(const IdempotencyKeyReused&) const = default;
 };
 
-// The state can no longer tell whether the write with this sequenced key was executed. It is not
-// executed now or later.
+// The state can no longer tell whether the write with this sequenced key was executed, so it does
+// not execute this attempt.
 struct IdempotencyKeyExpired {
     DurationMs retained{};  // The write was not executed within this time before the refusal.
     bool operator==(const IdempotencyKeyExpired&) const = default;

@@ -26,6 +26,9 @@ admission::Decision ClientSequences::admit(const Step& step, const SequencedKey&
         if (earlier && key.sequence == earlier->sequence && expected == earlier->fingerprint) {
             return admission::Repeat{fingerprint, earlier->revision, earlier->outcome};
         }
+        if (earlier && key.sequence < earlier->sequence) {
+            return admission::Refuse{IdempotencyKeyExpired{}};
+        }
     }
     if (latest && key.sequence < latest->sequence) {
         return admission::Refuse{IdempotencyKeyExpired{}};

@@ -244,6 +244,15 @@ TEST_F(Deduplicating, KeepsIdentitiesApartButFindsAnAttemptWithoutAToken) {
     EXPECT_EQ(puts(), 6U);
 }
 
+TEST_F(SequencedWrite, ThatWasAcknowledgedWithoutATokenIsNotExecutedWithOne) {
+    put(sequenced('a', 1));
+    put(sequenced('a', 2));
+    caller = writer("app");
+
+    EXPECT_EQ(put(sequenced('a', 1)).outcome, Outcome(IdempotencyKeyExpired{}));
+    EXPECT_EQ(puts(), 2U);
+}
+
 TEST_F(PlainKeyedWrite, KeepsALargeOutcomeAndCountsItsBytes) {
     const Transact transaction{.then = {PutOperation{.key = "k"}, GetOperation{"k"}}};
     const Applied first = run("t", transaction);
