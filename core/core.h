@@ -232,9 +232,12 @@ public:
     // This member has no disk space or memory for a larger state: while it leads, or the leader
     // hears of it, what would add to the state is refused.
     void spare_room(bool spared) { spares_room_ = spared; }
-    // Removes some key history by an empty command. A leader can do that without rejecting any
-    // write. Another member can only while it spares room.
-    void shed_key_history();
+    // The state is close to its share on this member, so the plain idempotency keys of its clients
+    // must not take the rest.
+    void on_low_storage(bool is_low) { storage_is_low_ = is_low; }
+    // Removes the oldest versions of keys by empty commands. A leader removes about so many without
+    // rejecting any write. Another member removes a few, and only while it spares room.
+    void shed_key_history(std::size_t versions);
     // The others are told, and a leader without room lets a member lead that is better off.
     void on_volume(VolumeState state);
     // A fetched state stays here meanwhile. To install one ends this core, which can still serve.
@@ -550,6 +553,7 @@ private:
     std::size_t open_bytes_ = 0;
     std::size_t open_bytes_max_ = SIZE_MAX;
     bool spares_room_ = false;
+    bool storage_is_low_ = false;
     std::optional<paxos::Tick> held_back_since_;
     bool overloaded_ = false;
     VolumeState volume_ = VolumeState::roomy;
@@ -573,7 +577,7 @@ private:
     std::optional<paxos::Tick> pinned_at_;
     std::optional<paxos::Tick> raised_at_;
     std::optional<paxos::Tick> aged_at_;
-    statemachine::Revision shed_history_at_{};  // The applied slot at the last shed_key_history().
+    statemachine::Revision shedding_until_{};  // The last slot that shed_key_history() has filled.
     std::optional<paxos::Tick> promoted_at_;
     std::uint64_t promoted_from_epoch_ = 0;
 

@@ -87,6 +87,8 @@ void Core::send_off(std::uint64_t ticket, api::Submission&& submission) {
             return refuse(Failure::Kind::overloaded);
         }
     }
+    if (submission.idempotency && machine_.globals().level >= statemachine::sequence_level)
+        submission.idempotency->storage_is_low = storage_is_low_;
     const std::uint64_t number = ++last_number_;
     const statemachine::Entry entry{.request = {config_.self.number, config_.boot, number},
                                     .idempotency = std::move(submission.idempotency),

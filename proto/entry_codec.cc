@@ -749,7 +749,7 @@ Command take_command(schema::Entry& from, Check& check) {
 Entry take(schema::Entry& from, Check& check) {
     static_assert(fields_of<Entry> == 7);
     static_assert(fields_of<RequestId> == 3);
-    static_assert(fields_of<IdempotencyKey> == 2);
+    static_assert(fields_of<IdempotencyKey> == 3);
     check.that(from.has_stamp());
     Entry entry{.request = {.member = check.member(from.member()),
                             .boot = from.boot(),
@@ -761,7 +761,8 @@ Entry take(schema::Entry& from, Check& check) {
         auto& idempotency = check.known(*from.mutable_idempotency());
         entry.idempotency =
             IdempotencyKey{.key = check.text(idempotency.mutable_key(), idempotency_key_bytes_max),
-                           .fingerprint = idempotency.fingerprint()};
+                           .fingerprint = idempotency.fingerprint(),
+                           .storage_is_low = idempotency.storage_is_low()};
     }
     if (from.has_reading()) {
         static_assert(fields_of<Reading> == 2);
@@ -777,7 +778,7 @@ Entry take(schema::Entry& from, Check& check) {
 std::string encode_by_schema(const Entry& entry) {
     static_assert(fields_of<Entry> == 7);
     static_assert(fields_of<RequestId> == 3);
-    static_assert(fields_of<IdempotencyKey> == 2);
+    static_assert(fields_of<IdempotencyKey> == 3);
     Scratch<schema::Entry> message;
     message->set_member(entry.request.member);
     message->set_boot(entry.request.boot);
@@ -786,6 +787,7 @@ std::string encode_by_schema(const Entry& entry) {
         auto& idempotency = *message->mutable_idempotency();
         idempotency.set_key(entry.idempotency->key);
         idempotency.set_fingerprint(entry.idempotency->fingerprint);
+        idempotency.set_storage_is_low(entry.idempotency->storage_is_low);
     }
     std::visit([&message](const auto& command) { put(command, *message); }, entry.command);
     put_caller(entry.caller, *message);

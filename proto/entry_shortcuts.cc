@@ -16,7 +16,7 @@ namespace {
 using namespace statemachine;  // NOLINT(google-build-using-namespace)
 
 static_assert(fields_of<Entry> == 7 && fields_of<RequestId> == 3 &&
-              fields_of<IdempotencyKey> == 2 && fields_of<Caller> == 3 && fields_of<Reading> == 2);
+              fields_of<IdempotencyKey> == 3 && fields_of<Caller> == 3 && fields_of<Reading> == 2);
 static_assert(fields_of<PutKey> == 9 && fields_of<AcquireLock> == 10 &&
               fields_of<LockDetails> == 1 && fields_of<ReleaseLock> == 7);
 
@@ -84,6 +84,8 @@ std::string written_entry(const Entry& entry, const auto& command) {
                 fields.text(schema::IdempotencyKey::kKeyFieldNumber, key.key);
                 if (key.fingerprint != 0)
                     fields.fixed(schema::IdempotencyKey::kFingerprintFieldNumber, key.fingerprint);
+                fields.number(schema::IdempotencyKey::kStorageIsLowFieldNumber,
+                              key.storage_is_low ? 1 : 0);
             });
         }
         write_command(to, command);
@@ -174,6 +176,7 @@ bool decode_by_shortcut(std::string_view bytes, Entry& into) {
         once.key = own.text(schema::IdempotencyKey::kKeyFieldNumber, idempotency_key_bytes_max);
         once.fingerprint = own.fixed(schema::IdempotencyKey::kFingerprintFieldNumber).value_or(0);
         own.demand(once.fingerprint != 0);
+        once.storage_is_low = own.number(schema::IdempotencyKey::kStorageIsLowFieldNumber, 1) != 0;
     });
     if (!read_command_if_there<PutKey>(fields, Schema::kPutKeyFieldNumber, into.command) &&
         !read_command_if_there<AcquireLock>(fields, Schema::kAcquireLockFieldNumber,

@@ -124,10 +124,12 @@ FormatLevel newest_level_in(std::string_view version) {
 }
 
 FormatLevel level_of(const Entry& entry) {
-    static_assert(fields_of<Entry> == 7);
+    static_assert(fields_of<Entry> == 7 && fields_of<IdempotencyKey> == 3);
     const FormatLevel of_reading = entry.reading ? 2 : 1;
-    return std::max(entry.caller != Caller{} ? access_level : of_reading,
-                    std::visit(LevelOfCommand{}, entry.command));
+    const bool storage_is_low = entry.idempotency && entry.idempotency->storage_is_low;
+    return std::max({entry.caller != Caller{} ? access_level : of_reading,
+                     storage_is_low ? sequence_level : first_level,
+                     std::visit(LevelOfCommand{}, entry.command)});
 }
 
 FormatLevel level_of(const PeerMessage& message) {

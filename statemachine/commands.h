@@ -417,6 +417,9 @@ using Command = std::variant<LeaderStart, OpenSession, EndSession, ExpireSession
 struct IdempotencyKey {
     std::string key{};
     std::uint64_t fingerprint{};
+    // From level 8 on: the state is close to its share of memory or disk space on the member that
+    // received the request.
+    bool storage_is_low{};
     bool operator==(const IdempotencyKey&) const = default;
 };
 

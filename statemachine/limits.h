@@ -59,6 +59,9 @@ struct Limits {
     std::uint64_t client_bytes = 32ULL << 20;
 };
 
+// The oldest versions of keys that a command removes if it is marked with Entry::spares_room.
+inline constexpr std::size_t versions_shed_per_command = 64;
+
 // Bounds of single fields, of lists and of whole commands. Whatever lets something in (the API, the
 // options) refuses what is beyond them, and so does whatever decodes it again (proto/): both take
 // the numbers from here. A member that could not decode what was chosen would end.

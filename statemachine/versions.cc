@@ -11,7 +11,6 @@ namespace gavel::statemachine {
 namespace {
 
 constexpr int versions_expired_per_command_max = 8;
-constexpr int made_room_for_per_command = 64;
 
 // What a piece takes beside its texts, about, in memory: the value, its name in the order of being
 // forgotten, its place in the past. A number of our own and not a sizeof, as for the history.
@@ -144,7 +143,8 @@ void Versions::expire(Step& step) {
 
 void Versions::make_room(Step& step) {
     put_in_order();
-    for (int i = 0; i < made_room_for_per_command && !turns_.empty(); ++i) forget_next(step);
+    for (std::size_t i = 0; i < versions_shed_per_command && !turns_.empty(); ++i)
+        forget_next(step);
 }
 
 void Versions::trim(Step& step) {

@@ -65,7 +65,8 @@ Disk::Disk(persistence::LogStore log, persistence::StateStore state,
       room_{.space = volume_.look(state_.look()),
             .log_map_bytes = log_.map_bytes(),
             .state_map_bytes = state_.map_bytes(),
-            .state_bytes = state_.bytes_used()},
+            .state_bytes = state_.bytes_used(),
+            .state_is_in_files = state_.is_in_files()},
       durable_applied_(durable_applied) {
     log_.set_room(room_.for_log());
 }
@@ -242,11 +243,17 @@ void Disk::start_state() {
         }
         post_([this, applied = batch->globals.applied] {
             state_busy_ = writes_rows_ = false;
-            room_.state_bytes = state_.bytes_used();
+            measure_state();
             state_bytes_coming_ = 0;
             durable_applied_ = applied;
         });
     });
+}
+
+// Called when the writer has finished, so that both values describe the same store.
+void Disk::measure_state() {
+    room_.state_bytes = state_.bytes_used();
+    room_.state_is_in_files = state_.is_in_files();
 }
 
 // On the writer's thread, between small steps of its work.
@@ -267,7 +274,7 @@ void Disk::tidy_state() {
         if (state_.is_in_files() && !was_in_files) log::info("the state has moved to files");
         post_([this] {
             state_busy_ = writes_rows_ = false;
-            room_.state_bytes = state_.bytes_used();
+            measure_state();
         });
     });
 }
@@ -345,7 +352,7 @@ void Disk::install(const statemachine::Machine& snapshot, std::chrono::seconds p
         }
         post_([this, applied, fresh, done] {
             state_busy_ = false;
-            room_.state_bytes = state_.bytes_used();
+            measure_state();
             durable_applied_ = applied;
             done(std::move(*fresh));
         });

@@ -150,6 +150,7 @@ private:
     void start_keeping();
     void keep_soon();
     void start_state();
+    void measure_state();
     void make_way();
     void on_log_durable(Batch batch);
 

@@ -89,19 +89,34 @@ std::uint64_t MemoryPolicy::current_row_bytes(const StateCounts& state) {
 void MemoryPolicy::observe_state(const StateCounts& state) {
     StateCounts current = state;
     current.stored_bytes = current_row_bytes(state);
-    const std::uint64_t total = estimate_memory(current);
+    with_history_ = estimate_memory(current);
     current.stored_bytes -= version_row_bytes(state);
     current.versions = 0;
-    const std::uint64_t without_history = estimate_memory(current);
+    without_history_ = estimate_memory(current);
 
     // Only a leader sheds history without rejecting writes. A member with a smaller limit than the
     // leader's passes its share. It then sheds a quarter, so that the rejections do not recur soon.
     const std::uint64_t share = state_share();
+    const std::uint64_t recovered = share / 4 * 3;
     const bool is_recovering = state_is_full_ && state.versions > 0;
-    state_is_full_ =
-        without_history >= share || total >= (is_recovering ? share / 4 * 3 : share + share / 8);
-    sheds_history_ = state.versions > 0 && (state_is_full_ || total >= share);
-    state_bytes_ = state_is_full_ || total >= share + share / 16 ? total : without_history;
+    state_is_full_ = without_history_ >= share ||
+                     with_history_ >= (is_recovering ? recovered : share + share / 8);
+
+    const std::uint64_t target = state_is_full_ ? recovered : share;
+    excess_versions_ = 0;
+    if (state.versions > 0 && with_history_ >= target) {
+        const std::uint64_t per_version = (with_history_ - without_history_) / state.versions;
+        excess_versions_ = std::min(state.versions, (with_history_ - target) / per_version + 1);
+    }
+}
+
+std::uint64_t MemoryPolicy::state_bytes() const {
+    const std::uint64_t share = state_share();
+    return state_is_full_ || with_history_ >= share + share / 16 ? with_history_ : without_history_;
+}
+
+bool MemoryPolicy::state_adds_to_pressure() const {
+    return pressure_ == Pressure::critical && with_history_ >= critical_margin(tightest_) / 2;
 }
 
 std::optional<std::string> MemoryPolicy::pressure_alarm() const {

@@ -33,7 +33,7 @@ public:
     enum class Pressure : std::uint8_t {
         normal,
         high,      // Raises an alarm.
-        critical,  // Counts like a volume that has no space for a larger state.
+        critical,  // A leader hands over.
     };
 
     // The pressure rises by at most one step for each sample, so an alarm comes first. A sample
@@ -48,12 +48,17 @@ public:
 
     // The latest estimate. It leaves out the key history, unless that causes a rejection of writes
     // or is about to.
-    std::uint64_t state_bytes() const { return state_bytes_; }
+    std::uint64_t state_bytes() const;
     std::uint64_t state_share() const;
-    // The state with its key history has reached its share, so the oldest history has to go.
-    bool sheds_history() const { return sheds_history_; }
+    // How many of the oldest versions of keys have to go for the state to fit its share.
+    std::uint64_t excess_versions() const { return excess_versions_; }
+    // The state without key history is close to its share, and has raised its alarm.
+    bool state_is_nearly_full() const { return without_history_ >= state_share() / 8 * 7; }
     // The state must not grow: it has its share without key history, or that is not shed in time.
     bool state_is_full() const { return state_is_full_; }
+    // The pressure is critical, and the state is large enough to matter. Rejecting the writes of a
+    // smaller state and removing its history would not help against other processes.
+    bool state_adds_to_pressure() const;
 
     // Bounds the weight of the commands whose rows wait in memory for a commit.
     std::uint64_t for_unwritten() const { return smallest_ / 8; }
@@ -68,8 +73,9 @@ private:
     std::uint64_t smallest_ = std::numeric_limits<std::int64_t>::max();
     MemoryLimit tightest_{};
     Pressure pressure_ = Pressure::normal;
-    std::uint64_t state_bytes_ = 0;
-    bool sheds_history_ = false;
+    std::uint64_t with_history_ = 0;  // The two estimates of the state.
+    std::uint64_t without_history_ = 0;
+    std::uint64_t excess_versions_ = 0;
     bool state_is_full_ = false;
 
     std::uint64_t stored_bytes_ = 0;  // Of the last commit.

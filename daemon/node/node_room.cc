@@ -20,7 +20,8 @@ constexpr const char* snapshot_waits = "a fetched snapshot waits for this member
 
 StateCounts count_state(const core::Core& core, const Room& room) {
     const statemachine::Machine& machine = core.machine();
-    return {.stored_bytes = room.state_bytes,
+    // LMDB's size counts whole pages, which can be twice the bytes of their rows.
+    return {.stored_bytes = room.state_is_in_files ? room.state_bytes : 0,
             .key_bytes = machine.key_bytes(),
             .keys = machine.key_count(),
             .versions = machine.version_count(),
@@ -207,16 +208,19 @@ void Node::Impl::tell_room() {
     if (!core_) return;
     const Room& room = disk_.room();
     memory_.observe_state(count_state(*core_, room));
+    const MemoryPolicy& memory = memory_.policy();
     // The estimate rises and falls with each commit; the alarm should not.
     if (expected_room().is_short()) filling_until_ = Clock::now() + std::chrono::seconds(3);
     // The volume counts only once watch_volume() has raised its alarm.
-    const bool lacks_memory = memory_.policy().pressure() == MemoryPolicy::Pressure::critical;
-    const bool is_running_out = (room.is_short() && volume_ != VolumeIs::roomy) || lacks_memory;
+    const bool volume_counts = volume_ != VolumeIs::roomy;
+    const bool lacks_memory = memory.state_adds_to_pressure();
+    const bool is_running_out = (volume_counts && room.is_short()) || lacks_memory;
     using enum core::VolumeState;
-    const bool is_short = is_running_out || volume_ == VolumeIs::full_for_the_state;
+    const bool is_short = is_running_out || volume_ == VolumeIs::full_for_the_state ||
+                          memory.pressure() == MemoryPolicy::Pressure::critical;
     core_->on_volume(stands_still() ? unwritable : is_short ? short_of_room : roomy);
     // The operator has set these limits, and a larger state would end this member.
-    const bool has_its_share = room.fills_map() || memory_.policy().state_is_full();
+    const bool has_its_share = room.fills_map() || memory.state_is_full();
     // Other programs can fill one machine's volume or memory. That must not keep all clients from
     // locks: a minority falls behind instead.
     const bool majority_is_short = is_running_out && !core_->others_can_go_on();
@@ -229,7 +233,11 @@ void Node::Impl::tell_room() {
     const bool spares = (has_its_share || majority_is_short) && !is_only_history;
     if (std::exchange(spares_room_, spares) != spares) core_->report_soon();
     core_->spare_room(spares);
-    if (memory_.policy().sheds_history()) core_->shed_key_history();
+    // As for memory, storage is low from seven eighths of the share.
+    const Room soon = room.with_growth(room.state_bytes / 7);
+    core_->on_low_storage(memory.state_is_nearly_full() || soon.fills_map() ||
+                          (volume_counts && soon.is_short()));
+    if (memory.excess_versions() > 0) core_->shed_key_history(memory.excess_versions());
     const bool is_held_back = lacks_room();
     core_->hold_back(is_held_back);
     core_->put_snapshots_off(holds_a_snapshot());
@@ -239,7 +247,7 @@ void Node::Impl::tell_room() {
     } else if (!lacks_room_since_) {
         lacks_room_since_ = Clock::now();
     }
-    core_->bound_open_bytes(std::min(room.for_open_values(), memory_.policy().for_open_values()));
+    core_->bound_open_bytes(std::min(room.for_open_values(), memory.for_open_values()));
 }
 
 void Node::Impl::add_room_to(api::Status& status) const {

@@ -13,6 +13,7 @@ struct Room {
     std::uint64_t log_map_bytes{};
     std::uint64_t state_map_bytes{};
     std::uint64_t state_bytes{};  // In use on the disk.
+    bool state_is_in_files{};     // Otherwise state_bytes counts LMDB's pages.
 
     // What the log's file may come to.
     std::uint64_t for_log() const;

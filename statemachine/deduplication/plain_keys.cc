@@ -80,8 +80,10 @@ admission::Decision PlainKeys::admit(Step& step, const IdempotencyKey& key,
         if (is_idempotent(command)) return admission::SkipRecord{};
         return admission::Refuse{LimitReached{LimitReached::What::own_idempotency_keys}};
     }
-    // While a member is short of disk space or memory, overwrites must not fill it with keys.
-    const bool lacks_storage = step.spares_room && records_.size() >= limits_.idempotency_keys;
+    // The table stops growing before the state has its share of memory or disk space, because
+    // sessions and locks are rejected from then on.
+    const bool lacks_storage =
+        (key.storage_is_low || step.spares_room) && records_.size() >= limits_.idempotency_keys;
     if (!lacks_storage && shared_bytes() < limits_.idempotency_bytes) return admission::Record{};
 
     const KeyPool reserve = std::visit(ReserveOf{}, command);
@@ -90,7 +92,6 @@ admission::Decision PlainKeys::admit(Step& step, const IdempotencyKey& key,
     }
     // At worst a repeat opens a second session. No client keeps that alive, so it expires.
     if (reserve == KeyPool::locks || is_idempotent(command)) return admission::SkipRecord{};
-    if (lacks_storage) return admission::Refuse{StorageFull{}};
     return admission::Refuse{LimitReached{LimitReached::What::idempotency_keys}};
 }
 

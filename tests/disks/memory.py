@@ -12,7 +12,7 @@ from pathlib import Path
 
 from asking import Answer, await_that
 from cgroups import Cgroup, scratch_cgroup
-from levels import Unavailable
+from levels import RELEASES, Unavailable, gaveld_of, released_file
 from parts import Run
 from rig import MIB, SANITIZED, Cluster, Member
 
@@ -30,11 +30,12 @@ def launch_with(member: Member, launcher: Sequence[str]) -> None:
 
 
 @contextlib.contextmanager
-def in_cgroups(run: Run, limit: int, *options: str) -> Iterator[tuple[Cluster, dict[Member, Cgroup]]]:
-    """Three running members. Each limit is on the parent of the member's cgroup, as for a pod."""
+def in_cgroups(run: Run, limit: int, *options: str,
+               size: int = 3) -> Iterator[tuple[Cluster, dict[Member, Cgroup]]]:
+    """Running members. Each limit is on the parent of the member's cgroup, as for a pod."""
     if subprocess.check_output(['stat', '-fc%T', tempfile.gettempdir()]).strip() == b'tmpfs':
         raise Unavailable('data directories in tmpfs would count as memory')
-    with scratch_cgroup() as top, Cluster(run, options=options) as cluster:
+    with scratch_cgroup() as top, Cluster(run, size, options) as cluster:
         cgroups = {member: top.child(member.name) for member in cluster.members}
         for member, cgroup in cgroups.items():
             cgroup.limit(limit)
@@ -87,6 +88,11 @@ def delete(cluster: Cluster, folder: str) -> None:
                        if not key.startswith(f'{folder}/')}
 
 
+def put_many(member: Member, folder: str, count: int, value: str) -> Answer:
+    puts = [{'put': {'key': f'{folder}/{number}', 'value': value}} for number in range(count)]
+    return member.ask('POST', '/v1/transactions', json.dumps({'then': puts}).encode())
+
+
 def await_no_alarms(cluster: Cluster) -> None:
     await_that('the alarms end', lambda: not any(
         member.has_alarm('memory') or member.has_alarm(REJECTION_ALARM) for member in cluster.members))
@@ -99,8 +105,7 @@ def test_full_members_serve_restart_catch_up_and_recover_after_deletes(run: Run)
         session = first.ask('POST', '/v1/sessions', b'{"ttl":"10m"}').json()['id']
         assert first.ask('PUT', '/v1/locks/held', json.dumps({'session': session}).encode()).ok
         for batch in range(8):
-            puts = [{'put': {'key': f'small/{batch}/{number}', 'value': 'v'}} for number in range(125)]
-            assert first.ask('POST', '/v1/transactions', json.dumps({'then': puts}).encode()).ok
+            assert put_many(first, f'small/{batch}', 125, 'v').ok
         assert first.metric('gavel_memory_limit_bytes') == 256 * MIB
         assert first.process
         assert 'THP_enabled:\t1' not in Path(f'/proc/{first.process.pid}/status').read_text()
@@ -139,6 +144,50 @@ def test_overwrites_cost_the_oldest_key_history_but_no_rejection(run: Run) -> No
         await_no_alarms(cluster)
 
 
+def test_concurrent_transactions_do_not_outrun_the_removal_of_key_history(run: Run) -> None:
+    with in_cgroups(run, 256 * MIB) as (cluster, _):
+        leader = cluster.leader()
+
+        def overwrite(writer: int) -> None:
+            for turn in range(160):  # All writers together replace 128,000 values, or 100 MiB.
+                assert put_many(leader, f'key/{writer}/{turn % 2}', 100, f'{turn:256}').ok
+                assert turn % 8 or leader.ask('PUT', f'/v1/locks/{writer}/{turn}?ttl=5s').ok
+
+        with ThreadPoolExecutor(8) as pool:
+            list(pool.map(overwrite, range(8)))
+
+        assert 16 * MIB < leader.metric('gavel_version_bytes') < 64 * MIB
+
+
+def test_plain_idempotency_keys_leave_memory_for_locks_and_other_writes(run: Run) -> None:
+    with Cluster(run, 1) as cluster:
+        member = cluster.members[0]
+        launch_with(member, ['prlimit', f'--stack={8 * MIB}', f'--data={448 * MIB}'])
+        cluster.start()
+        # This leaves 25 MiB, or some 130,000 keys, below seven eighths of the share.
+        keys_max = member.metric('gavel_state_memory_bytes_max') // 8 * 7 - 25 * MIB
+        for number in range(keys_max // 5 * 4 // MIB):
+            cluster.write(f'large/{number}', MIB)
+
+        def run_program(program: Path, command: str, *words: str) -> bytes:
+            return subprocess.check_output([program, command, f'--endpoint=127.0.0.1:{member.port}', *words])
+
+        def load_is_limited() -> bool:
+            options = '--json', '--keys=1', '--clients=128', '--idempotency=plain', '--duration=2s'
+            result = json.loads(run_program(run.programs / 'gavel-bench', 'put', *options))[0]
+            assert 'storage-full' not in result['error_codes']
+            return 'limit-reached' in result['error_codes'] | result['retries']
+
+        await_that('plain keys are refused', load_is_limited, 180)
+
+        assert member.has_alarm(STATE_ALARM) and not member.has_alarm(REJECTION_ALARM)
+        assert member.ask('PUT', '/v1/locks/free?ttl=1m', headers={'Idempotency-Key': 'lock'}).ok
+        run_program(run.programs / 'gavel', 'put', 'new', 'value')
+        for level in RELEASES:
+            for command in 'lock job -- true', 'session new', f'rm large/{level}':
+                run_program(released_file(level, 'gavel'), *command.split())
+
+
 def test_the_limit_of_one_follower_stops_concurrent_writers_until_it_is_raised(run: Run) -> None:
     with in_cgroups(run, 1024 * MIB) as (cluster, cgroups):
         leader = cluster.leader()
@@ -156,25 +205,66 @@ def test_the_limit_of_one_follower_stops_concurrent_writers_until_it_is_raised(r
         cluster.expect_whole()
 
 
+@contextlib.contextmanager
+def exhausted(member: Member, cgroup: Cgroup) -> Iterator[None]:
+    """Another process takes nearly all of a limit of 512 MiB."""
+    # A process cannot run in a cgroup v2 that has children.
+    with neighbour(cgroup.child('neighbour'), 476 * MIB - member.metric('gavel_memory_used_bytes')):
+        await_that('it raises an alarm', lambda: member.has_alarm('almost out of memory'))
+        yield
+
+
 def test_other_processes_stop_growth_only_when_they_exhaust_a_majority(run: Run) -> None:
     with in_cgroups(run, 512 * MIB) as (cluster, cgroups):
-        for number in range(3):
+        _first, second, third = cluster.members
+        for number in range(24):
             cluster.write(f'large/{number}', MIB)
+        for member in cluster.members:
+            member.await_state_written()
 
-        with contextlib.ExitStack() as neighbours:
-            def exhaust(member: Member) -> None:
-                # A process cannot run in a cgroup v2 that has children.
-                size = 476 * MIB - member.metric('gavel_memory_used_bytes')
-                neighbours.enter_context(neighbour(cgroups[member].child('neighbour'), size))
-                await_that('it raises an alarm', lambda: member.has_alarm('almost out of memory'))
-
-            exhaust(cluster.members[1])
+        with exhausted(second, cgroups[second]):
             cluster.write('new')
-            exhaust(cluster.members[2])
-            await_rejection(cluster)
+            with exhausted(third, cgroups[third]):
+                await_rejection(cluster)
 
         await_no_alarms(cluster)
         assert cluster.put('again').ok
+
+
+def test_other_processes_cost_a_small_state_neither_writes_nor_history(run: Run) -> None:
+    with in_cgroups(run, 512 * MIB, size=1) as (cluster, cgroups):
+        member = cluster.members[0]
+        for _ in range(5):
+            cluster.write('edited')
+
+        with exhausted(member, cgroups[member]):
+            cluster.write('new')
+            cluster.write('newer')
+
+        assert member.metric('gavel_versions') == 4
+
+
+def test_the_pages_of_lmdb_do_not_count_as_memory_before_or_during_the_upgrade(run: Run) -> None:
+    with scratch_cgroup() as cgroup, Cluster(run, 1) as cluster:
+        member = cluster.members[0]
+        member.gaveld = gaveld_of(1)
+        cluster.start()
+        for _ in range(5):
+            cluster.write('edited')
+        for batch in range(140):  # Each value takes a page of its own, which is twice its size.
+            assert put_many(member, f'key/{batch}', 100, 'v' * 2100).ok
+        cluster.stop()
+
+        cgroup.limit(256 * MIB)
+        member.gaveld = run.programs / 'gaveld'
+        launch_with(member, cgroup.launcher())
+        cluster.start()
+        cluster.write('before')
+        subprocess.check_output([run.programs / 'gavel', 'upgrade', f'--endpoint=127.0.0.1:{member.port}'])
+        await_that('the state moves to files', member.has_settled)
+        cluster.write('after')
+
+        assert member.metric('gavel_versions') == 4
 
 
 def test_a_member_under_a_resource_limit_rejects_growth_and_restarts(run: Run) -> None:

@@ -594,6 +594,9 @@ void Member::tick() {
     });
     const std::uint64_t run = run_;
     core_->spare_room(around_.schedule.now() < lacks_room_until_);
+    // Storage stays low for a while after the shortage.
+    core_->on_low_storage(lacks_room_until_ != 0 &&
+                          around_.schedule.now() < lacks_room_until_ + 2'000 * millisecond);
     core_->tick(monotonic(), wall());
     turn();
     if (run != run_) return;

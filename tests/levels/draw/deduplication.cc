@@ -108,6 +108,7 @@ void print_expiry_of_many_keys(FormatLevel level) {
     for (int i = 0; i < 1'040; ++i) script.run(std::to_string(i), DeleteKey{.key = "k"});
     script.run_entry(
         {.idempotency = {{"no space", 1}}, .command = PutKey{.key = "k"}, .spares_room = true});
+    script.run_entry({.idempotency = {{"low", 1, true}}, .command = PutKey{.key = "k"}});
     script.wait(9 * minute_ms);
     script.run("0", DeleteKey{.key = "k"});
     script.wait(minute_ms);

@@ -134,11 +134,49 @@ TEST(KeyHistory, IsShedByALeaderWhetherOrNotItRejectsWrites) {
         ASSERT_EQ(cluster.core(leader).machine().version_count(), 1U);
 
         cluster.core(leader).spare_room(rejects);
-        cluster.core(leader).shed_key_history();
+        cluster.core(leader).shed_key_history(1);
         const auto created = cluster.submit(leader, put("b", "1"));
 
         EXPECT_EQ(cluster.core(leader).machine().version_count(), 0U);
         EXPECT_EQ(cluster.outcome<statemachine::KeyPut>(created).has_value(), !rejects);
+    }
+}
+
+TEST(KeyHistory, IsShedInOneBatchThatIsNotRepeatedWhileItIsOpen) {
+    CoreCluster cluster(3);
+    const auto leader = cluster.leader();
+    for (int i = 0; i < 305; ++i)
+        cluster.submit(leader, put(std::to_string(i % 5), std::to_string(i)));
+    ASSERT_EQ(cluster.core(leader).machine().version_count(), 300U);
+
+    for (int call = 0; call < 2; ++call) cluster.core(leader).shed_key_history(128);
+    cluster.run_for(100);
+    EXPECT_EQ(cluster.core(leader).machine().version_count(), 172U);
+
+    cluster.core(leader).shed_key_history(1);
+    cluster.run_for(100);
+    EXPECT_EQ(cluster.core(leader).machine().version_count(), 108U);
+}
+
+TEST(LowStorage, StopsTheGrowthOfPlainKeysFromLevelEightOn) {
+    for (const auto level : {statemachine::files_level, statemachine::sequence_level}) {
+        CoreCluster cluster(3, {}, {}, {}, {.idempotency_keys = 10}, level);
+        const auto follower = cluster.follower();
+        cluster.run_for(3'000);
+        const auto is_put = [&](int key) {
+            const auto result =
+                cluster.submit(follower, put("k", "v"), 2'000,
+                               statemachine::IdempotencyKey{std::to_string(key), 1});
+            return cluster.outcome<KeyPut>(result).has_value();
+        };
+
+        cluster.core(follower).on_low_storage(true);
+        EXPECT_TRUE(is_put(0)) << level;
+        for (int key = 1; key < 10; ++key) is_put(key);
+        EXPECT_FALSE(is_put(10)) << level;
+
+        cluster.core(follower).on_low_storage(false);
+        EXPECT_EQ(is_put(10), level == statemachine::sequence_level);
     }
 }
 

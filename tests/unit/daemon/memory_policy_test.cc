@@ -112,9 +112,9 @@ TEST(MemoryPolicy, ShedsKeyHistoryAtTheShareAndRejectsWritesOnlyIfThatFails) {
     };
 
     observe_history(55);
-    EXPECT_FALSE(policy.sheds_history());
+    EXPECT_EQ(policy.excess_versions(), 0U);
     observe_history(57);
-    EXPECT_TRUE(policy.sheds_history());
+    EXPECT_EQ(policy.excess_versions(), 1U);
     EXPECT_EQ(policy.state_bytes(), 10U << 20U) << "history alone raises no alarm";
     observe_history(62);
     EXPECT_GT(policy.state_bytes(), policy.state_share());
@@ -127,12 +127,45 @@ TEST(MemoryPolicy, StopsSheddingKeyHistoryWithoutWaitingForACommit) {
     MemoryPolicy policy;
     policy.observe({cgroup_of_mib(256)});
     policy.observe_state({.stored_bytes = 60U << 20U, .versions = 1, .version_bytes = 70U << 20U});
-    ASSERT_TRUE(policy.sheds_history());
+    ASSERT_EQ(policy.excess_versions(), 1U);
 
     // A commit that began before the shedding ends after it.
     policy.observe_state({.stored_bytes = 60U << 20U, .versions = 1, .version_bytes = 70U << 20U});
     policy.observe_state({.stored_bytes = 70U << 20U, .versions = 1, .version_bytes = 50U << 20U});
-    EXPECT_FALSE(policy.sheds_history());
+    EXPECT_EQ(policy.excess_versions(), 0U);
+}
+
+TEST(MemoryPolicy, ShedsAsManyVersionsAsExceedTheShare) {
+    MemoryPolicy policy;
+    policy.observe({cgroup_of_mib(256)});
+    constexpr std::uint64_t fitting = (80U << 20U) / 512;
+    policy.observe_state({.versions = fitting + 5'000, .version_bytes = (fitting + 5'000) * 512});
+
+    EXPECT_EQ(policy.excess_versions(), 5'001U);
+}
+
+TEST(MemoryPolicy, CallsTheStateNearlyFullBetweenItsAlarmAndItsShare) {
+    MemoryPolicy policy;
+    policy.observe({cgroup_of_mib(256)});
+    policy.observe_state({.key_bytes = 55U << 20U, .versions = 1, .version_bytes = 8U << 20U});
+    EXPECT_FALSE(policy.state_is_nearly_full()) << "key history can be removed";
+
+    policy.observe_state({.key_bytes = 56U << 20U});
+    EXPECT_TRUE(policy.state_is_nearly_full());
+    EXPECT_FALSE(policy.state_is_full());
+}
+
+TEST(MemoryPolicy, DoesNotBlameASmallStateForThePressureOfOtherProcesses) {
+    MemoryPolicy policy;
+    policy.observe({cgroup_of_mib(1'000, 950)});
+    policy.observe({cgroup_of_mib(1'000, 950)});
+    policy.observe_state({.key_bytes = 39U << 20U});
+    EXPECT_FALSE(policy.state_adds_to_pressure());
+
+    policy.observe_state({.key_bytes = 40U << 20U});
+    EXPECT_TRUE(policy.state_adds_to_pressure());
+    policy.observe({cgroup_of_mib(1'000, 850)});
+    EXPECT_FALSE(policy.state_adds_to_pressure());
 }
 
 TEST(MemoryEstimate, CountsValuesBeforeTheirCommitAndOnlyOnce) {

@@ -55,9 +55,10 @@ TEST(CodecAtLevelThree, NeitherWritesNorReadsWhatLevelFourBrought) {
     EXPECT_EQ(level_of(PeerMessage(Condition{})), 4U);
 }
 
-TEST(CodecAtLevelSeven, NeitherWritesNorReadsTheSessionOptionsOfAnAcquire) {
+TEST(CodecAtLevelSeven, NeitherWritesNorReadsWhatLevelEightBrought) {
     for (const Entry& entry :
-         {Entry{.command = AcquireLock{.session_name = "s"}},
+         {Entry{.idempotency = IdempotencyKey{"k", 1, true}, .command = PutKey{.key = "k"}},
+          Entry{.command = AcquireLock{.session_name = "s"}},
           Entry{.command = AcquireLocks{.locks = {{.name = "a"}}, .lock_delay = 1}}}) {
         EXPECT_FALSE(encode_at(7, entry));
         const std::string bytes = encode_at(8, entry).value();

@@ -21,7 +21,8 @@ public:
                     .stamp = signed_number(),
                     .command = command(),
                     .spares_room = prng_.chance(20)};
-        if (prng_.chance(50)) entry.idempotency = {text(idempotency_key_bytes_max), number()};
+        if (prng_.chance(50))
+            entry.idempotency = {text(idempotency_key_bytes_max), number(), prng_.chance(20)};
         if (prng_.chance(50)) entry.reading = Reading{number(), signed_number()};
         if (prng_.chance(40)) entry.caller = {.by = Caller::By::token, .token = number()};
         if (prng_.chance(5)) entry.caller = {.by = Caller::By::certificate, .names = {"cn:a"}};

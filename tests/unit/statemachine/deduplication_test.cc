@@ -30,7 +30,7 @@ protected:
     Applied run(Command command) { return driver.run(entry(std::move(command))); }
     Applied run(const std::string& key, Command command, std::uint64_t fingerprint = 7) {
         Entry keyed = entry(std::move(command));
-        keyed.idempotency = IdempotencyKey{key, fingerprint};
+        keyed.idempotency = IdempotencyKey{key, fingerprint, storage_is_low};
         keyed.caller = caller;
         keyed.spares_room = spares_room;
         return driver.run(keyed);
@@ -68,6 +68,7 @@ protected:
     DurationMs clock = 1;
     Caller caller{};
     bool spares_room = false;
+    bool storage_is_low = false;
     TokenId tokens = 0;
 };
 
@@ -326,8 +327,22 @@ TEST_F(PlainKeyedWrite, DoesNotFillAMemberThatIsShortOfStorage) {
     spares_room = true;
     EXPECT_EQ(put("2").outcome, Outcome(KeyPut{.version = 2}));
 
-    EXPECT_EQ(put("3").outcome, Outcome(StorageFull{}));
+    EXPECT_EQ(put("3").outcome, full);
     EXPECT_EQ(run("4", DeleteKey{.key = "k"}).outcome, Outcome(KeyDeleted{}));
+}
+
+TEST_F(PlainKeyedWrite, IsTheOnlyKindThatLowStorageRefuses) {
+    driver = Driver({.idempotency_keys = 2});
+    raise_to(sequence_level);
+    storage_is_low = true;
+    for (const char* key : {"1", "2"}) put(key);
+
+    EXPECT_EQ(put("3").outcome, full);
+    EXPECT_TRUE(put("2").repeated);
+    EXPECT_EQ(run(sequenced('a', 1), PutKey{.key = "new"}).outcome,
+              Outcome(KeyPut{.version = 1, .created = true}));
+    EXPECT_TRUE(std::holds_alternative<LockGranted>(
+        run("4", AcquireLock{.name = "l", .ttl = 1'000}).outcome));
 }
 
 TEST_F(PlainKeyedWrite, CountsAgainstTheLimitOfItsIdentity) {
