@@ -235,9 +235,10 @@ public:
     // The state is close to its share on this member, so the plain idempotency keys of its clients
     // must not take the rest.
     void on_low_storage(bool is_low) { storage_is_low_ = is_low; }
-    // Removes the oldest versions of keys by empty commands. A leader removes about so many without
-    // rejecting any write. Another member removes a few, and only while it spares room.
-    void shed_key_history(std::size_t versions);
+    // Removes the oldest versions of keys by empty commands. A leader frees at least `bytes`
+    // without rejecting any write. Another member removes a few versions, and only while it spares
+    // room.
+    void shed_key_history(std::uint64_t bytes);
     // The others are told, and a leader without room lets a member lead that is better off.
     void on_volume(VolumeState state);
     // A fetched state stays here meanwhile. To install one ends this core, which can still serve.

@@ -128,17 +128,18 @@ void Core::propose_own(statemachine::Command command, statemachine::FormatLevel 
 }
 
 // Each command that is marked with `spares_room` removes some key history.
-void Core::shed_key_history(std::size_t versions) {
+void Core::shed_key_history(std::uint64_t bytes) {
     if (!leader_started_) {
         if (!spares_room_ || !pending_.empty() || !hears_leader()) return;
         send_off(0, {.command = statemachine::PinMembers{}, .timeout = std::chrono::seconds(1)});
         return;
     }
-    // The caller's count is out of date until the previous commands have been executed or lost.
+    // The caller's figure is out of date until the previous commands have been executed or lost.
     const statemachine::Revision last_filled =
         replica_.chosen_prefix().number + replica_.open_slots() + queue_.size();
     if (machine_.applied() < std::min(shedding_until_, last_filled)) return;
     constexpr std::size_t per_command = statemachine::versions_shed_per_command;
+    const std::size_t versions = machine_.count_oldest_versions(bytes);
     const std::size_t commands =
         std::min((versions + per_command - 1) / per_command, room_for_own());
     for (std::size_t i = 0; i < commands; ++i) propose_own(statemachine::PinMembers{});

@@ -756,6 +756,9 @@ std::optional<TimeMs> Machine::next_key_expiry() const {
 }
 std::size_t Machine::version_count() const { return impl_->versions_.size(); }
 std::uint64_t Machine::version_bytes() const { return impl_->versions_.bytes(); }
+std::size_t Machine::count_oldest_versions(std::uint64_t bytes) const {
+    return impl_->versions_.count_oldest(bytes);
+}
 
 std::vector<Ptr<Schema>> Machine::schemas() const { return impl_->schemas_.all(); }
 

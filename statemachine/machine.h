@@ -171,6 +171,8 @@ public:
     std::optional<TimeMs> next_key_expiry() const;
     std::size_t version_count() const;
     std::uint64_t version_bytes() const;
+    // How many of the oldest versions it takes to free this many of version_bytes().
+    std::size_t count_oldest_versions(std::uint64_t bytes) const;
     // By prefix.
     std::vector<Ptr<Schema>> schemas() const;
     struct QuotaView {

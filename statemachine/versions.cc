@@ -147,6 +147,15 @@ void Versions::make_room(Step& step) {
         forget_next(step);
 }
 
+std::size_t Versions::count_oldest(std::uint64_t bytes) const {
+    std::size_t count = 0;
+    std::uint64_t freed = 0;
+    for (auto turn = turns_.begin(); turn != turns_.end() && freed < bytes; ++turn, ++count) {
+        freed += footprint(*std::ranges::find(turn->record->past, turn, &Piece::turn)->version);
+    }
+    return count;
+}
+
 void Versions::trim(Step& step) {
     put_in_order();
     while (bytes_ > limits_.version_bytes) forget_next(step);

@@ -83,6 +83,8 @@ public:
     Revision floor() const { return floor_; }
     std::uint64_t bytes() const { return bytes_; }
     std::size_t size() const { return turns_.size(); }
+    // How many of the oldest versions it takes to free this many bytes.
+    std::size_t count_oldest(std::uint64_t bytes) const;
 
     // Null: nothing is kept of that key's past.
     const Past* find(std::string_view key) const;

@@ -103,11 +103,8 @@ void MemoryPolicy::observe_state(const StateCounts& state) {
                      with_history_ >= (is_recovering ? recovered : share + share / 8);
 
     const std::uint64_t target = state_is_full_ ? recovered : share;
-    excess_versions_ = 0;
-    if (state.versions > 0 && with_history_ >= target) {
-        const std::uint64_t per_version = (with_history_ - without_history_) / state.versions;
-        excess_versions_ = std::min(state.versions, (with_history_ - target) / per_version + 1);
-    }
+    excess_history_ =
+        state.versions > 0 && with_history_ >= target ? with_history_ - target + 1 : 0;
 }
 
 std::uint64_t MemoryPolicy::state_bytes() const {

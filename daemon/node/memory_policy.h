@@ -50,8 +50,8 @@ public:
     // or is about to.
     std::uint64_t state_bytes() const;
     std::uint64_t state_share() const;
-    // How many of the oldest versions of keys have to go for the state to fit its share.
-    std::uint64_t excess_versions() const { return excess_versions_; }
+    // The bytes of key history that have to go for the state to fit its share.
+    std::uint64_t excess_history() const { return excess_history_; }
     // The state without key history is close to its share, and has raised its alarm.
     bool state_is_nearly_full() const { return without_history_ >= state_share() / 8 * 7; }
     // The state must not grow: it has its share without key history, or that is not shed in time.
@@ -75,7 +75,7 @@ private:
     Pressure pressure_ = Pressure::normal;
     std::uint64_t with_history_ = 0;  // The two estimates of the state.
     std::uint64_t without_history_ = 0;
-    std::uint64_t excess_versions_ = 0;
+    std::uint64_t excess_history_ = 0;
     bool state_is_full_ = false;
 
     std::uint64_t stored_bytes_ = 0;  // Of the last commit.

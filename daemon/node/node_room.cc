@@ -237,7 +237,7 @@ void Node::Impl::tell_room() {
     const Room soon = room.with_growth(room.state_bytes / 7);
     core_->on_low_storage(memory.state_is_nearly_full() || soon.fills_map() ||
                           (volume_counts && soon.is_short()));
-    if (memory.excess_versions() > 0) core_->shed_key_history(memory.excess_versions());
+    if (memory.excess_history() > 0) core_->shed_key_history(memory.excess_history());
     const bool is_held_back = lacks_room();
     core_->hold_back(is_held_back);
     core_->put_snapshots_off(holds_a_snapshot());

@@ -149,13 +149,26 @@ TEST(KeyHistory, IsShedInOneBatchThatIsNotRepeatedWhileItIsOpen) {
         cluster.submit(leader, put(std::to_string(i % 5), std::to_string(i)));
     ASSERT_EQ(cluster.core(leader).machine().version_count(), 300U);
 
-    for (int call = 0; call < 2; ++call) cluster.core(leader).shed_key_history(128);
+    const std::uint64_t third = cluster.core(leader).machine().version_bytes() / 3;
+    for (int call = 0; call < 2; ++call) cluster.core(leader).shed_key_history(third);
     cluster.run_for(100);
     EXPECT_EQ(cluster.core(leader).machine().version_count(), 172U);
 
     cluster.core(leader).shed_key_history(1);
     cluster.run_for(100);
     EXPECT_EQ(cluster.core(leader).machine().version_count(), 108U);
+}
+
+TEST(KeyHistory, IsShedByTheSizeOfItsOldestVersionsAndNotOfTheAverage) {
+    CoreCluster cluster(1);
+    const auto leader = cluster.leader();
+    for (int i = 0; i < 3; ++i) cluster.submit(leader, put("large", std::string(200'000, 'v')));
+    for (int i = 0; i < 305; ++i) cluster.submit(leader, put(std::to_string(i % 5), "v"));
+
+    cluster.core(leader).shed_key_history(400'000);
+    cluster.run_for(100);
+
+    EXPECT_EQ(cluster.core(leader).machine().version_count(), 302U - 64U);
 }
 
 TEST(LowStorage, StopsTheGrowthOfPlainKeysFromLevelEightOn) {

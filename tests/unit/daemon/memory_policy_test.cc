@@ -112,9 +112,9 @@ TEST(MemoryPolicy, ShedsKeyHistoryAtTheShareAndRejectsWritesOnlyIfThatFails) {
     };
 
     observe_history(55);
-    EXPECT_EQ(policy.excess_versions(), 0U);
+    EXPECT_EQ(policy.excess_history(), 0U);
     observe_history(57);
-    EXPECT_EQ(policy.excess_versions(), 1U);
+    EXPECT_GT(policy.excess_history(), 0U);
     EXPECT_EQ(policy.state_bytes(), 10U << 20U) << "history alone raises no alarm";
     observe_history(62);
     EXPECT_GT(policy.state_bytes(), policy.state_share());
@@ -127,21 +127,21 @@ TEST(MemoryPolicy, StopsSheddingKeyHistoryWithoutWaitingForACommit) {
     MemoryPolicy policy;
     policy.observe({cgroup_of_mib(256)});
     policy.observe_state({.stored_bytes = 60U << 20U, .versions = 1, .version_bytes = 70U << 20U});
-    ASSERT_EQ(policy.excess_versions(), 1U);
+    ASSERT_GT(policy.excess_history(), 0U);
 
     // A commit that began before the shedding ends after it.
     policy.observe_state({.stored_bytes = 60U << 20U, .versions = 1, .version_bytes = 70U << 20U});
     policy.observe_state({.stored_bytes = 70U << 20U, .versions = 1, .version_bytes = 50U << 20U});
-    EXPECT_EQ(policy.excess_versions(), 0U);
+    EXPECT_EQ(policy.excess_history(), 0U);
 }
 
-TEST(MemoryPolicy, ShedsAsManyVersionsAsExceedTheShare) {
+TEST(MemoryPolicy, ShedsAsMuchHistoryAsExceedsTheShare) {
     MemoryPolicy policy;
     policy.observe({cgroup_of_mib(256)});
     constexpr std::uint64_t fitting = (80U << 20U) / 512;
     policy.observe_state({.versions = fitting + 5'000, .version_bytes = (fitting + 5'000) * 512});
 
-    EXPECT_EQ(policy.excess_versions(), 5'001U);
+    EXPECT_EQ(policy.excess_history(), 5'000U * 512 + 1);
 }
 
 TEST(MemoryPolicy, CallsTheStateNearlyFullBetweenItsAlarmAndItsShare) {
