@@ -11,6 +11,8 @@ namespace {
 // The leader's own commands remove more, so that an idle cluster empties a full table in minutes.
 constexpr std::size_t keys_expired_by_a_client = 8;
 constexpr std::size_t keys_expired_by_the_leader = 1'024;
+// While storage is low, all reserves together must fit into what is left of the state's share.
+constexpr std::uint64_t low_storage_reserve_divisor = 16;
 
 // The reserve that a command may use. KeyPool::shared: it has none.
 struct ReserveOf {
@@ -87,7 +89,9 @@ admission::Decision PlainKeys::admit(Step& step, const IdempotencyKey& key,
     if (!lacks_storage && shared_bytes() < limits_.idempotency_bytes) return admission::Record{};
 
     const KeyPool reserve = std::visit(ReserveOf{}, command);
-    if (reserve != KeyPool::shared && records_.bytes(reserve) < limits_.idempotency_reserve_bytes) {
+    const std::uint64_t reserve_bytes =
+        limits_.idempotency_reserve_bytes / (lacks_storage ? low_storage_reserve_divisor : 1);
+    if (reserve != KeyPool::shared && records_.bytes(reserve) < reserve_bytes) {
         return admission::Record{reserve};
     }
     // At worst a repeat opens a second session. No client keeps that alive, so it expires.

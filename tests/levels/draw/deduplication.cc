@@ -103,6 +103,13 @@ void print_full_table_and_reserves(FormatLevel level) {
     Script::restart();
 }
 
+void print_reserves_under_low_storage(FormatLevel level) {
+    KeyedScript script("low-storage", {.idempotency_keys = 1, .idempotency_reserve_bytes = 2'832},
+                       level);
+    for (const char* key : {"a", "b", "c", "refused"})
+        script.run_entry({.idempotency = {{key, 1, true}}, .command = DeleteKey{.key = "k"}});
+}
+
 void print_expiry_of_many_keys(FormatLevel level) {
     KeyedScript script("expiry", {.request_window = 4, .idempotency_keys = 4}, level);
     for (int i = 0; i < 1'040; ++i) script.run(std::to_string(i), DeleteKey{.key = "k"});
@@ -172,6 +179,7 @@ void print_deduplication_scripts(FormatLevel level) {
     print_key_syntax(level);
     print_client_evictions(level);
     print_full_table_and_reserves(level);
+    print_reserves_under_low_storage(level);
     print_expiry_of_many_keys(level);
     print_waits_with_keys(level);
     print_keys_of_identities(level);

@@ -345,6 +345,19 @@ TEST_F(PlainKeyedWrite, IsTheOnlyKindThatLowStorageRefuses) {
         run("4", AcquireLock{.name = "l", .ttl = 1'000}).outcome));
 }
 
+TEST_F(PlainKeyedWrite, OfLocksTakesOnlyASixteenthOfItsReserveWhileStorageIsLow) {
+    driver = Driver({.idempotency_keys = 1, .idempotency_reserve_bytes = 32 * record});
+    raise_to(sequence_level);
+    storage_is_low = true;
+    put("1");
+
+    for (const char* name : {"a", "b", "c", "d"}) {
+        EXPECT_TRUE(std::holds_alternative<LockGranted>(
+            run(name, AcquireLock{.name = name, .ttl = 1'000}).outcome));
+    }
+    EXPECT_EQ(use().plain_keys, 3U);
+}
+
 TEST_F(PlainKeyedWrite, CountsAgainstTheLimitOfItsIdentity) {
     caller = writer("app", {.idempotency_keys = 1});
     put("1");
