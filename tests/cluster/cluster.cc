@@ -147,6 +147,13 @@ std::string Cluster::log(std::size_t member) const {
     return contents((folder_ / members_.at(member).name).string() + ".log.err");
 }
 
+void Cluster::await_ready() {
+    for (std::size_t i = 0; i < size(); ++i) {
+        EXPECT_TRUE(eventually([&] { return client(i).call("GET", "/readyz").ok(); }))
+            << members_[i].name << " does not become ready";
+    }
+}
+
 std::size_t Cluster::leader(std::vector<std::size_t> without) {
     std::size_t found = 0;
     const bool agreed = eventually([&] {

@@ -99,6 +99,8 @@ public:
     // it.
     std::size_t leader(std::vector<std::size_t> without = {});
     std::size_t follower();
+    // A new cluster elects a leader first, and becomes ready only after raising its format level.
+    void await_ready();
 
 private:
     struct Member {
@@ -122,6 +124,7 @@ public:
     explicit RunningCluster(std::size_t members = 3, std::vector<std::string> further_options = {})
         : Cluster(members, std::move(further_options)) {
         start_all();
+        await_ready();
         leader();
     }
 };

@@ -64,6 +64,7 @@ std::string without_ampersand(const std::string& command) {
 Reader::Reader(Members members) {
     if (members == Members::run) {
         cluster_.start_all();
+        cluster_.await_ready();
         cluster_.leader();
         EXPECT_TRUE(eventually([this] { return acquainted(); })) << "members do not hear of others";
     }
