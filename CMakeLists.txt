@@ -18,7 +18,6 @@ set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 set(CMAKE_FIND_PACKAGE_PREFER_CONFIG OFF)
 
 include(cmake/Tools.cmake)
-include(cmake/Profile.cmake)
 include(cmake/Dependencies.cmake)
 
 # One target per room; a target links only what the map in docs/architecture.md allows. The dearest

@@ -19,7 +19,6 @@ target_compile_definitions(gavel-asio PUBLIC
 # party may end a program by how it cuts its bytes.
 target_compile_definitions(gavel-asio PRIVATE BOOST_DISABLE_ASSERTS)
 target_link_libraries(gavel-asio PUBLIC Boost::headers Threads::Threads)
-gavel_profiled(gavel-asio)
 
 # A seventh less time per command than with the C library's allocator, at the same memory
 # (docs/performance.md). Sanitizers bring allocators of their own.

@@ -79,11 +79,7 @@ function(gavel_room name)
   if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND name MATCHES "^(api|core|daemon|paxos|persistence|proto|statemachine)$")
     target_compile_options(gavel-${name} PRIVATE -fno-plt)
     # A unit uses up the growth that g++ allows for inlining. Even string_view::substr() stays a call then.
-    # With a profile the busy calls have that growth first.
-    if(NOT gavel_profile STREQUAL use)
-      target_compile_options(gavel-${name} PRIVATE --param=inline-unit-growth=300)
-    endif()
-    gavel_profiled(gavel-${name})
+    target_compile_options(gavel-${name} PRIVATE --param=inline-unit-growth=300)
     # The program still runs on any x86-64. Tuned for none, g++ clears small objects with `rep stos`,
     # which is slow to begin. Many Intel servers decode a jump across 32 bytes anew each time.
     if(CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64 AND NOT CMAKE_CXX_FLAGS MATCHES "-m(arch|tune)=")

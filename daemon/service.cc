@@ -46,16 +46,22 @@ constexpr int removed_signal = SIGUSR1;  // From this process to itself: it is n
 constexpr int exit_for_good = 78;        // EX_CONFIG of sysexits.h.
 constexpr milliseconds hand_over_patience{2'000};
 constexpr milliseconds drain_bound{5'000};
-#ifdef GAVEL_LOOKS_FOR_LEAKS
-constexpr bool looks_for_leaks = true;  // The sanitizer does so at an ordinary exit.
-#else
-constexpr bool looks_for_leaks = false;
-#endif
 constexpr std::size_t own_descriptors = 128;  // Peers, the files of the directory, the log.
 
 // Below these a member works, but forgets the past of keys early or makes others fetch its state.
 constexpr std::uint64_t log_map_bytes_advised = 256ULL << 20;
 constexpr std::uint64_t state_map_bytes_advised = 512ULL << 20;
+
+// LeakSanitizer runs only at an ordinary exit.
+bool looks_for_leaks() {
+#ifdef GAVEL_LOOKS_FOR_LEAKS
+    const char* options = std::getenv("ASAN_OPTIONS");
+    return options == nullptr ||
+           std::string_view(options).find("detect_leaks=0") == std::string_view::npos;
+#else
+    return false;
+#endif
+}
 
 // A member keeps to its maps by cutting and refusing. What was chosen it must store all the same,
 // and a leader with larger maps may have chosen much. So LMDB gets room for the largest state
@@ -415,7 +421,7 @@ int run_service(Options options, const ReadOptionsAgain& read_again) {
     log::stop();
     server.reset();
     // The node would wait for a commit under way, and free a large state key by key.
-    if (!looks_for_leaks) std::_Exit(code);
+    if (!looks_for_leaks()) std::_Exit(code);
     return code;
 }
 

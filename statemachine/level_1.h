@@ -4,7 +4,7 @@
 #include "statemachine/state.h"
 
 // The rules of level 1 that level 2 replaced. They stay while data of that level opens, and
-// tests/levels/ holds them to what the release did.
+// tests/conformance/levels/ holds them to what the release did.
 namespace gavel::statemachine::level_1 {
 
 constexpr bool governs(FormatLevel level) { return level == 1; }

@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// A mock is a member that grants every lock. Real members are for tests/clients.
+// A mock is a member that grants every lock. Real members are for tests/e2e/clients.
 type mock struct {
 	*Client
 	slept atomic.Int64

@@ -1,6 +1,7 @@
 # Real processes on loopback. They mostly wait, so they run side by side.
 gavel_test_binary(cluster *.cc gavel-cli gavel-persistence gavel-simulation ${json}
-  OPTIMISED PROPERTIES LABELS cluster COST 5)
+  OPTIMISED FULL All/Page.* ClusterBackupTakenSlowly.* ClusterLog.* ClusterQuota.* ClusterSnapshot.*
+    ClusterWatchSnapshot.* ClusterHistory.* Failover.* LockRuns.*)
 add_dependencies(cluster gaveld gavel)
 # Each section of a page is a test: found anew, at the link, when a page has changed.
 file(GLOB pages CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/*.md ${CMAKE_SOURCE_DIR}/docs/*.md

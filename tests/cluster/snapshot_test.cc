@@ -9,7 +9,6 @@
 #include "tests/cluster/bulk.h"
 #include "tests/cluster/cluster.h"
 #include "tests/cluster/workload.h"
-#include "tests/support/slow_line.h"
 
 namespace gavel::test {
 namespace {
@@ -212,32 +211,6 @@ TEST(ClusterLog, DoesNotOutrunTheStateUntilItsMapIsFull) {
     EXPECT_TRUE(
         eventually([&] { return metric(cluster.client(0), "gavel_log_bytes") <= most / 2; }));
     EXPECT_GT(metric(cluster.client(0), "gavel_log_oldest_slot"), 200);
-}
-
-// It cannot cut what it accepts meanwhile, and a full log would end it, and every later start.
-TEST(ClusterSnapshot, ThatComesSlowlyLeavesRoomInTheLog) {
-    constexpr std::size_t away = 2;
-    Cluster cluster(3, for_large_values({"--log-map-size=64MiB"}));
-    const int behind_the_line = free_port();
-    SlowLine line(cluster.peer_port(away), behind_the_line);
-    cluster.set_peer_port(away, behind_the_line);
-    cluster.start_all();
-    cluster.leader();
-    const Answer start = cluster.client(away).call("PUT", "/v1/config/start", "0");
-    cluster.kill(away);
-    const std::size_t leader = cluster.leader();
-    write_large_values(cluster, leader, 48, 2);
-    ASSERT_TRUE(eventually([&] { return is_cut(cluster, away, start.json().at("revision")); }));
-    line.set_delay(200ms);
-    cluster.start(away);
-    cluster.leader();
-
-    write_large_values(cluster, leader, 90, 1);
-    line.set_delay(0ms);
-
-    const double latest = metric(cluster.client(leader), "gavel_applied_slot");
-    EXPECT_TRUE(eventually(
-        [&] { return metric(cluster.client(away), "gavel_applied_slot") >= latest; }, 60s));
 }
 
 }  // namespace

@@ -16,15 +16,9 @@ add_executable(gavel-sim main.cc)
 target_link_libraries(gavel-sim PRIVATE gavel-simulation)
 gavel_allocator(gavel-sim)
 
-add_test(NAME simulation-campaign COMMAND gavel-sim --seeds 500)
-# The longest tests start first, so that the others run beside them.
-set_tests_properties(simulation-campaign PROPERTIES TIMEOUT 1800 COST 200)
-
-gavel_test_binary(simulation-tests *_test.cc gavel-simulation OPTIMISED PROPERTIES TIMEOUT 300
+gavel_test_binary(simulation-tests *_test.cc gavel-simulation OPTIMISED FULL *
   WITH ../unit/statemachine/chance.cc ../unit/statemachine/chance_access.cc
     ../unit/statemachine/driver.cc)
 add_dependencies(simulation-tests gavel-sim)
 
-add_test(NAME simulation-prove
-  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/prove_test.py $<TARGET_FILE_DIR:gavel-sim>)
-set_tests_properties(simulation-prove PROPERTIES TIMEOUT 300)
+add_subdirectory(scenarios)

@@ -4,14 +4,13 @@ import select
 import signal
 import subprocess
 import tempfile
-from contextlib import ExitStack, closing, suppress
-from http.client import HTTPConnection
+from contextlib import ExitStack, suppress
 from pathlib import Path
 from typing import Any
 
-from asking import Answer, ask, await_that
-from parts import Run
-from ports import free_ports
+from support.asking import Answer, await_that
+from support.cluster import Cluster
+from support.run import Run
 
 
 def lives(pid: int) -> bool:
@@ -24,17 +23,16 @@ class Desk(ExitStack):
     def __init__(self, run: Run) -> None:
         super().__init__()
         self.folder = Path(self.enter_context(tempfile.TemporaryDirectory(prefix='gavel-desk-')))
-        self.port, peer_port = free_ports(2)
+        cluster = self.enter_context(Cluster(run, 1))
+        cluster.start()
+        self.member, = cluster.members
+        self.port = self.member.port
         self.environment = {'PATH': f'{run.programs}:{os.environ["PATH"]}', 'HOME': str(self.folder),
                             'GAVEL_ENDPOINTS': f'127.0.0.1:{self.port}', 'TERM': 'xterm', 'LANG': 'C.UTF-8'}
         self.environment |= {name: os.environ[name] for name in os.environ if name.endswith('SAN_OPTIONS')}
-        self.member = self.start('gaveld', f'--listen=127.0.0.1:{self.port}',
-                                 f'--peer-listen=127.0.0.1:{peer_port}')
-        await_that('the member serves', lambda: self.ask('GET', '/readyz').ok)
 
     def ask(self, method: str, target: str, body: bytes = b'') -> Answer:
-        with closing(HTTPConnection('127.0.0.1', self.port, 30)) as connection:
-            return ask(connection, method, target, body)
+        return self.member.ask(method, target, body)
 
     def is_held(self, lock: str) -> bool:
         return bool(self.ask('GET', f'/v1/locks/{lock}').json().get('held'))

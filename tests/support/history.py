@@ -4,7 +4,7 @@ import math
 import time
 from typing import NamedTuple
 
-from asking import Answer
+from support.asking import Answer
 
 
 class Operation(NamedTuple):

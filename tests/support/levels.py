@@ -4,9 +4,10 @@ import functools
 import os
 import shutil
 import subprocess
+import unittest
 from pathlib import Path
 
-from checkout import HUGE_PAGES, ROOT
+from support.checkout import HUGE_PAGES, ROOT
 
 # docs/storage.md names them, too.
 COMMITS = {1: '705a2b5cf90c5fa4f82aabcfa76594997e2759d2',
@@ -27,8 +28,8 @@ USUALLY_BUILT = sorted({*RELEASES, LAST_LEVEL_IN_TABLES, NEWEST - 1})
 GIT = ['git', '-C', str(ROOT)]
 
 
-class Unavailable(Exception):
-    """A commit is missing, as in an archive or a shallow clone, or a file of a release is."""
+class Unavailable(unittest.SkipTest):
+    """A commit or a file of a release is missing. pytest reports the test as skipped."""
 
 
 def release_of(level: int) -> Path:
@@ -88,7 +89,7 @@ def built(level: int, program: str) -> Path:
         configure = ['-S', str(source), '-B', str(build), '-G', 'Ninja', '-DBUILD_TESTING=OFF',
                      '-DCMAKE_BUILD_TYPE=Release', f'-DCMAKE_CXX_COMPILER={compiler}',
                      f'-DCMAKE_CXX_FLAGS_RELEASE={flags}',
-                     f'-DCMAKE_PROJECT_gavel_INCLUDE={ROOT}/tests/levels/player.cmake']
+                     f'-DCMAKE_PROJECT_gavel_INCLUDE={ROOT}/tests/conformance/levels/player.cmake']
         jobs = os.environ.get('JOBS') or str(os.cpu_count())
         for step in configure, ['--build', str(build), '--target', program, '--parallel', jobs]:
             ran = subprocess.run(['cmake', *step], text=True, stdout=subprocess.PIPE,

@@ -2,17 +2,13 @@
 import itertools
 import os
 import subprocess
-import sys
 from collections.abc import Iterable
 from pathlib import Path
 
-from asking import await_that
-from name_server import NameServer
-from parts import Namespace
+from support.asking import await_that
+from support.name_server import NameServer
+from support.namespaces import is_inside
 
-NAMESPACE = Namespace(['--mount', '--net'],
-                      'mount --bind /etc/hosts /etc/resolv.conf && echo 1 >/proc/sys/net/ipv4/ip_forward && '
-                      'ip link add name v0 type veth peer name v1 && ip rule add iif v0 blackhole')
 ROUTER = '10.0.0.1'
 NUMBERS = itertools.count(1)
 
@@ -62,14 +58,15 @@ class Host:
 
     def close(self) -> None:
         self.drop_address()
-        self.holder.communicate()
+        self.holder.stdin.close()
+        self.holder.wait()
 
 
 class Network:
-    """One at a time, within NAMESPACE."""
+    """One at a time, within the namespace HOSTS."""
 
     def __init__(self, folder: Path) -> None:
-        assert '--in-namespace' in sys.argv, 'it would change the network of the machine'
+        assert is_inside(), 'it would change the network of the machine'
         ip('link set lo up', f'address replace {ROUTER}/32 dev lo', 'route replace blackhole default')
         Path('/proc/sys/net/ipv4/ip_forward').write_text('1')
         self.files = {'resolv.conf': f'nameserver {ROUTER}\n', 'nsswitch.conf': 'hosts: files dns\n',

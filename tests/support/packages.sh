@@ -2,7 +2,7 @@
 # For machines that begin as fresh Debians: packages of later versions, and what apt does with them.
 # Each machine finds the packages in /packages.
 
-# usage: make_fresh_site BUILD         tests/package/prepare has run.
+# usage: make_fresh_site BUILD         tests/system/packages/prepare has run.
 make_fresh_site() {
     make_switch
     mkdir -p /run/installed/packages

@@ -94,7 +94,7 @@ bool can_listen_on(int port) {
 }
 
 // Tests run side by side. An abstract socket (unix(7)) named after the port tells all of them that
-// the port is taken until this process ends. tests/models/members.py uses the same names.
+// the port is taken until this process ends. tests/support/ports.py uses the same names.
 bool reserve(int port) {
     const std::string name = "gavel-test-port-" + std::to_string(port);
     sockaddr_un address{};

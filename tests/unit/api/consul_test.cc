@@ -1,4 +1,4 @@
-// What needs no real member. tests/consul/ has the rest, and compares with Consul.
+// What needs no real member. tests/e2e/consul/ and tests/system/consul/ have the rest.
 #include <gmock/gmock.h>
 
 #include "api/consul/ids.h"

@@ -630,13 +630,20 @@ TEST_F(Lock, WaitsInTheQueueThoughNobodyReadsItsMessages) {
 TEST_F(Lock, KillsWhatTheCommandLeavesBehindWhenTheLockIsLost) {
     FakeMember member(without_session);
 
+    // Every process of the command inherits the pipe, so it closes when the last one has exited.
+    int alive[2];
+    ASSERT_EQ(::pipe(alive), 0);
+
     // The shell ends by TERM; what it started goes on.
     const auto ran = lock({member.endpoint()},
                           "(trap '' TERM; for i in 1 2 3 4 5 6 7 8 9 10; do sleep 0.2; done; "
                           "echo survived > " +
                               file_ + ") & wait",
                           {"--ttl", "1s"});
-    std::this_thread::sleep_for(std::chrono::seconds(2));
+    ::close(alive[1]);
+    char none = 0;
+    EXPECT_EQ(::read(alive[0], &none, 1), 0);
+    ::close(alive[0]);
 
     EXPECT_EQ(ran.code, exit_lock_lost);
     EXPECT_THAT(ran.err, HasSubstr("killing the command"));

@@ -1,0 +1,1 @@
+"""Tests against a specification: the Paxos papers, and the recorded format levels."""

@@ -1,0 +1,1 @@
+"""What commands did at each format level, replayed by this build."""

@@ -1,0 +1,1 @@
+"""End-to-end tests: real members on loopback, without privileges."""

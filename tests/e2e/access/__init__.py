@@ -1,0 +1,1 @@
+"""Identities, tokens, policies and the audit log."""

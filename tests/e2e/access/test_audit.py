@@ -1,0 +1,109 @@
+"""The audit has each refusal and each act of an operator, and neither a value nor a token."""
+import json
+import os
+import signal
+import subprocess
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from support.access import ALL_KEYS, AccessCluster, Caller
+from support.asking import await_that
+from support.run import Run
+
+
+def line_of(file: Path, request: str) -> Any:
+    await_that(f'{request} is audited', lambda: f'"{request}"' in file.read_text())
+    return next(each for each in map(json.loads, file.read_text().splitlines())
+                if each['request_id'] == request)
+
+
+@pytest.mark.smoke
+def test_lines_tell_who_did_what_and_hold_no_secret(run: Run) -> None:
+    with AccessCluster(run, options=['--log-level=debug', '--trusted-proxies=127.0.0.0/8']) as cluster:
+        file = cluster.folder / 'audit'
+        cluster.members[0].options += [f'--audit-file={file}', '--audit-writes=true']
+        cluster.close()
+        app = cluster.enrol('app', {'config': 'app/', 'allow': ['write']})
+        app.call('PUT', 'config/app/a', 'the-value', X_Request_Id='wrote', X_Forwarded_For='192.0.2.7')
+        app.ask('PUT', 'config/b', 'the-value', X_Request_Id='refused')
+        assert cluster.anonymous.ask('GET', 'backup?nonsense', X_Request_Id='malformed').status == 400
+        cluster.root.call('PUT', 'access/policies/p', {}, X_Request_Id='acted')
+        told = [line_of(file, each) for each in ('wrote', 'refused', 'acted')]
+        assert [(each['event'], each['identity'], each['status']) for each in told] == [
+            ('write', 'app', 201), ('refusal', 'app', 403), ('operator', 'socket', 201)]
+        assert (told[0]['address'], told[0]['proof']) == ('192.0.2.7', f'token {app.token_id}')
+        assert line_of(file, 'malformed')['event'] == 'anonymous' and file.read_text().count('malformed') == 1
+        said = b''
+        for caller in app, Caller(cluster.members[1]), cluster.root:
+            for target in (f'config/{app.token}', f'config?token={app.token}', f'/{app.token}',
+                           f'access/tokens/{app.token}', f'config?limit={app.token}'):
+                said += caller.ask('GET', target).body + caller.ask('DELETE', target).body
+        said += cluster.root.ask('GET', '/metrics').body
+        cluster.stop()
+        kept = file.read_text() + ''.join(each.log() for each in cluster.members)
+        assert 'event=refusal' in cluster.members[1].log() and 'the-value' not in kept
+        assert app.token.split('_')[2] not in kept + said.decode()
+
+
+def test_an_audit_that_cannot_be_written_raises_an_alarm_and_stops_service_if_told_to(run: Run) -> None:
+    with AccessCluster(run, options=['--audit-writes=true']) as cluster:
+        lenient, strict, _ = cluster.members
+        for member in lenient, strict:
+            (member.volume / 'audits').mkdir()
+            member.options.append(f'--audit-file={member.volume}/audits/audit')
+        strict.options.append('--audit-required=true')
+        cluster.close()
+        app = cluster.enrol('app', ALL_KEYS)
+        for member in lenient, strict:
+            (member.volume / 'audits').rename(member.volume / 'rotated')
+            member.send(signal.SIGHUP)
+            await_that('an alarm stands', lambda: 'audit cannot' in str(cluster.status(member)['alarms']))
+        app.call('PUT', 'config/a', 1, X_Request_Id='meanwhile')
+        assert app.at(strict).ask('PUT', 'config/a', 2).json()['code'] == 'audit-failed'
+        assert app.at(strict).call('GET', 'config/a') == 1
+        for member in lenient, strict:
+            (member.volume / 'audits').mkdir()
+        await_that('it serves again', lambda: app.at(strict).ask('PUT', 'config/a', 2).ok)
+        await_that('the file is there', (lenient.volume / 'audits/audit').exists)
+        assert line_of(lenient.volume / 'audits/audit', 'meanwhile')['status'] == 201
+
+
+def test_a_log_that_takes_no_line_stops_a_required_audit(run: Run) -> None:
+    with AccessCluster(run, 1, ['--audit-required=true']) as cluster:
+        member = cluster.members[0]
+        kept, member.log_file = member.log_file, Path('/dev/full')
+        member.start()
+        member.log_file = kept
+        cluster.start()
+        assert cluster.root.ask('POST', 'access/enable').json()['code'] == 'audit-failed'
+
+
+def test_a_stop_waits_for_the_reader_of_a_pipe_or_counts_what_is_lost(run: Run) -> None:
+    for reads in True, False:
+        with AccessCluster(run, 1, ['--audit-writes=true']) as cluster:
+            member = cluster.members[0]
+            os.mkfifo(pipe := cluster.folder / 'pipe')
+            member.options.append(f'--audit-file={pipe}')
+            with open(os.open(pipe, os.O_RDONLY | os.O_NONBLOCK), 'rb') as reader:
+                os.set_blocking(reader.fileno(), True)
+                cluster.start()
+                for _ in range(600):  # More than twice what a pipe holds.
+                    assert member.ask('PUT', '/v1/config/a').ok
+
+                member.send(signal.SIGTERM)
+                await_that('it has stopped', lambda: 'stopped' in member.log())
+
+                assert not reads or reader.read().count(b'"event":"write"') == 600
+                assert member.wait() == 0
+            assert ('the audit loses its last lines' in member.log()) != reads
+
+
+def test_a_check_of_the_options_looks_at_the_place_of_the_audit(run: Run) -> None:
+    with AccessCluster(run, 1) as cluster:
+        for name, code in ('audit', 0), ('missing/audit', 1), ('.', 1):
+            checked = subprocess.run([run.programs / 'gaveld', '--check-config', '--data-dir=new',
+                                      f'--audit-file={name}'], cwd=cluster.folder, capture_output=True)
+            assert checked.returncode == code, checked
+        assert not (cluster.folder / 'audit').exists()

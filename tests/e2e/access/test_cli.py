@@ -1,0 +1,155 @@
+"""gavel manages access, and takes its token from a file."""
+import json
+import stat
+import subprocess
+
+import pytest
+
+from support.access import ALL_KEYS, ALL_LOCKS, AccessCluster, socket_of
+from support.asking import await_that
+from support.run import Run
+
+
+@pytest.mark.smoke
+def test_an_operator_gives_rights_and_is_told_why(run: Run) -> None:
+    with AccessCluster(run) as cluster:
+        cluster.close()
+        for line in ('policy set deployers --config app/=read,write --locks deploy/=acquire',
+                     'identity set ci --policy deployers', 'identity set ci --limit rate=100',
+                     'token create ci --file ci.token'):
+            cluster.gavel(f'sudo {line}')
+        assert stat.S_IMODE((cluster.folder / 'ci.token').stat().st_mode) == 0o600
+        assert 'yes: policy deployers' in cluster.gavel('sudo access can ci write app/a')
+        assert 'no: ci lacks' in cluster.gavel('sudo access can ci break deploy/web', 1)
+        for line in 'put app/a 1', 'lock deploy/web -- gavel get app/a':
+            cluster.gavel(line, GAVEL_TOKEN_FILE='ci.token')
+        assert 'lacks write' in cluster.gavel('put b 1', 125, GAVEL_TOKEN_FILE='ci.token')
+        assert 'only what you may read' in cluster.gavel('--token-file ci.token ls')
+        completing = [str(run.programs / 'gavel'), '__complete', 'bash', ' ', 'gavel get app/']
+        assert b'app/a' in subprocess.check_output(completing, env={
+            **cluster.environment(), 'GAVEL_TOKEN_FILE': str(cluster.folder / 'ci.token')})
+        assert 'may read the members' in cluster.gavel('doctor', 125)
+        told = cluster.gavel('sudo doctor -o json')
+        assert 'not-asked' in told and 'member-unreachable' not in told
+        assert 'no token' in cluster.gavel('get app/a', 125)
+        assert 'ci' in cluster.gavel('sudo policy rm deployers', 125)
+        assert cluster.gavel('sudo token create ci --file -').startswith('gavel_')
+
+
+def test_status_and_top_tell_of_access(run: Run) -> None:
+    with AccessCluster(run, 1) as cluster:
+        def last_column() -> list[str]:
+            return [line.split()[-1] for line in cluster.gavel('sudo status -o table').splitlines()[:2]]
+
+        cluster.start()
+        assert 'ACCESS' not in last_column() and 'refused' not in cluster.gavel('sudo top -o table')
+        cluster.switch_on()
+        assert last_column() == ['ACCESS', 'open']
+        for _ in range(2):
+            assert 'nobody in the last' in cluster.gavel('sudo access status')
+        cluster.narrow()
+        assert last_column() == ['ACCESS', 'on']
+        for _ in range(3):
+            assert cluster.anonymous.ask('GET', 'config').status == 403
+        assert ' 3 refused' in (told := cluster.gavel('sudo top -o table')), told
+        # It looks twice, and tries the port without a token only once.
+        port = cluster.environment()['GAVEL_ENDPOINTS']
+        assert json.loads(cluster.gavel(f'sudo --endpoint {port} top -o json'))['refusals'] == 4
+        assert cluster.status(cluster.members[0])['access']['refusals'] == 4
+
+
+def test_a_token_file_is_read_as_people_save_it_and_no_message_holds_a_token(run: Run) -> None:
+    with AccessCluster(run, 1) as cluster:
+        cluster.close()
+        token, file = cluster.enrol('app', ALL_KEYS).token, cluster.folder / 'token'
+        for encoding in 'utf-8', 'utf-8-sig', 'utf-16':
+            file.write_bytes(f' {token} \r\n\r\n'.encode(encoding))
+            cluster.gavel('--token-file token ls')
+        secret = token.split('_')[2]
+        for text in '', token[:-1], f'{token}\n{token}', 2_000_000 * 'x':
+            file.write_text(text)
+            assert secret[:-1] not in cluster.gavel('--token-file token ls', 125)
+        assert secret not in cluster.gavel(f'--token-file {token} ls', 125)
+        file.write_text(token)
+        assert 'plain' in cluster.gavel('--token-file token --endpoint http://gavel.invalid:1 ls', 125)
+
+
+def test_a_held_lock_outlives_the_rotation_of_its_token(run: Run) -> None:
+    with AccessCluster(run) as cluster:
+        cluster.close()
+        old, file = cluster.enrol('app', ALL_LOCKS), cluster.folder / 'token'
+        file.write_text(old.token)
+        with subprocess.Popen(['gavel', 'lock', 'a', '--ttl', '3s', '--', 'sh', '-c', 'echo; exec cat'],
+                              env={**cluster.environment(), 'GAVEL_TOKEN_FILE': str(file)},
+                              stdin=subprocess.PIPE, stdout=subprocess.PIPE) as holder:
+            assert holder.stdout and holder.stdout.readline()
+            new = cluster.token_for('app')
+            (cluster.folder / 'next').write_text(new.token)
+            (cluster.folder / 'next').replace(file)
+            cluster.revoke(old)
+            await_that('the new one is used',
+                       lambda: 'used_at' in cluster.root.call('GET', 'access/tokens')['tokens'][0])
+            assert new.ask('PUT', 'locks/a?ttl=1m&wait=5s').status == 409
+            holder.communicate(timeout=60)
+        assert holder.returncode == 0
+
+
+def test_a_lock_that_the_new_token_cannot_release_is_told_of(run: Run) -> None:
+    with AccessCluster(run, 1) as cluster:
+        cluster.close()
+        for lock, rule in ('a', ALL_LOCKS), ('b', ALL_KEYS):
+            (cluster.folder / 'own').write_text(cluster.enrol('own', ALL_LOCKS).token)
+            (cluster.folder / 'other').write_text(cluster.enrol('other', rule).token)
+            assert 'could not end' in cluster.gavel(f'--token-file own lock {lock} --ttl 1m -- mv other own')
+
+
+def test_login_keeps_a_token_for_its_own_cluster_only(run: Run) -> None:
+    with AccessCluster(run, 1) as cluster:
+        cluster.close()
+        token, endpoint = cluster.enrol('app', ALL_KEYS).token, cluster.environment()['GAVEL_ENDPOINTS']
+        cluster.gavel(f'--endpoint {endpoint} login prod', 125, token[:-4] + '0000', GAVEL_ENDPOINTS='')
+        assert not (cluster.folder / 'config').exists()
+        assert 'as app' in cluster.gavel(f'--endpoint {endpoint} login prod', 0, token, GAVEL_ENDPOINTS='')
+        cluster.gavel('--cluster prod put a 1', GAVEL_ENDPOINTS='')
+        cluster.gavel(f'--endpoint {endpoint} get a', 125, GAVEL_ENDPOINTS='', GAVEL_CLUSTER='prod')
+
+
+def test_a_watch_tells_that_it_sees_a_part_and_takes_no_hidden_key_for_deleted(run: Run) -> None:
+    with AccessCluster(run, 1) as cluster:
+        cluster.close()
+        (cluster.folder / 'token').write_text(cluster.enrol('app', {'config': 'a', 'allow': ['read']}).token)
+        for key in 'a', 'b':
+            cluster.root.call('PUT', f'config/{key}', 1)
+        with subprocess.Popen('timeout 60 gavel --token-file token watch "" --snapshot --count=3 -o jsonl',
+                              shell=True, env=cluster.environment(), cwd=cluster.folder,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as watch:
+            assert watch.stdout and 'only what you may read' in watch.stdout.readline()
+            assert '"a"' in watch.stdout.readline() and 'bookmark' in watch.stdout.readline()
+            cluster.allow('app', {'config': 'b', 'allow': ['read']})
+            assert 'more or less' in watch.stdout.readline() and '"b"' in watch.stdout.readline()
+            assert 'bookmark' in watch.stdout.readline()
+            cluster.root.call('DELETE', 'config/a')
+            cluster.allow('app', {'config': 'a', 'allow': ['read']})
+            rest = [each for each in watch.stdout if 'delete' in each]
+            assert len(rest) == 1 and '"a"' in rest[0], rest
+
+
+def test_a_command_is_stopped_at_the_keep_alive_after_its_identity_was_thrown_out(run: Run) -> None:
+    with AccessCluster(run, 1) as cluster:
+        cluster.close()
+        (cluster.folder / 'token').write_text(cluster.enrol('app', ALL_LOCKS).token)
+        (cluster.folder / 'job').write_text(
+            f'gavel --endpoint unix:{socket_of(cluster.members[0])} identity set app --no-policies --now\n'
+            'sleep 60')
+        told = cluster.gavel('--token-file token lock a --ttl 6s -- sh job', 122)
+        assert 'jeopardy' not in told and 'could not end' not in told, told
+
+
+def test_a_break_is_not_missed_by_a_holder_that_has_lost_its_right(run: Run) -> None:
+    with AccessCluster(run, 1) as cluster:
+        cluster.close()
+        (cluster.folder / 'token').write_text(cluster.enrol('app', ALL_LOCKS).token)
+        sudo = f'gavel --endpoint unix:{socket_of(cluster.members[0])}'
+        (cluster.folder / 'job').write_text(
+            f'{sudo} identity set app --no-policies && {sudo} locks break a --reason hangs')
+        cluster.gavel('--token-file token lock a -- sh job', 122)

@@ -1,0 +1,154 @@
+"""A cluster that is born closed, and newcomers with invitations."""
+import os
+import secrets
+
+import pytest
+
+from support.access import AccessCluster, Caller
+from support.asking import await_that
+from support.levels import NEWEST
+from support.member import Member
+from support.run import Run
+
+
+def invite(cluster: AccessCluster, name: str, newcomer: Member) -> None:
+    cluster.gavel(f'sudo member invite {name} --file {newcomer.name}.invitation')
+    newcomer.options.append(f'--join-token-file={cluster.folder}/{newcomer.name}.invitation')
+
+
+@pytest.mark.smoke
+def test_a_cluster_is_born_closed_with_its_first_operator(run: Run) -> None:
+    with AccessCluster(run, options=['--require-access=true']) as cluster:
+        token = f'gavel_{secrets.token_hex(8)}_{secrets.token_hex(32)}'
+        (cluster.folder / 'admin.token').write_text(token)
+        for member in cluster.members:
+            member.options.append(f'--first-token-file={cluster.folder}/admin.token')
+            member.start()
+        told = set()
+
+        def is_closed() -> bool:
+            told.add(cluster.anonymous.ask('PUT', 'config/a', 1).status)
+            return 403 in told
+
+        await_that('it is closed', is_closed)
+        assert told <= {0, 403, 503}
+        cluster.start()
+        (cluster.folder / 'admin.token').unlink()
+        cluster.members[2].stop()
+        cluster.start()
+        assert Caller(cluster.members[2], token).call('GET', 'access')['operator']
+
+
+def test_nobody_with_the_list_joins_a_lone_host_that_has_the_same_first_token(run: Run) -> None:
+    with AccessCluster(run) as cluster:
+        file = cluster.folder / 'admin.token'
+        file.write_text(f'gavel_{secrets.token_hex(8)}_{secrets.token_hex(32)}')
+        lone, outsider = cluster.make_member(), cluster.make_member()
+        lone.options += ['--require-access=true', f'--first-token-file={file}']
+        lone.start()
+        assert lone.comes_to('/readyz')
+        founders = ','.join(f'{each.name}=127.0.0.1:{each.peer_port}' for each in (lone, *cluster.members))
+        outsider.options += [f'--initial-cluster={founders}', f'--join=http://127.0.0.1:{lone.port}',
+                             f'--join-token-file={cluster.folder}/pipe']
+        os.mkfifo(cluster.folder / 'pipe')
+
+        outsider.start()
+        (cluster.folder / 'pipe').write_text(file.read_text())  # It can be read only once.
+
+        await_that('it waits', lambda: 'it is a cluster of one' in outsider.log(), 20)
+
+
+def test_a_founder_reads_its_first_token_from_a_pipe(run: Run) -> None:
+    with AccessCluster(run, 1, ['--require-access=true']) as cluster:
+        token, member = f'gavel_{secrets.token_hex(8)}_{secrets.token_hex(32)}', cluster.members[0]
+        os.mkfifo(pipe := cluster.folder / 'pipe')
+        member.options.append(f'--first-token-file={pipe}')
+
+        member.start()
+        pipe.write_text(token)
+
+        assert member.comes_to('/readyz') and Caller(member, token).call('GET', 'access')['operator']
+
+
+def test_a_wait_for_a_token_ends_with_a_stop_or_with_its_pipe(run: Run) -> None:
+    with AccessCluster(run, 1) as cluster:
+        os.mkfifo(pipe := cluster.folder / 'pipe')
+        for options in (['--require-access=true', f'--first-token-file={pipe}'],
+                        [f'--join=http://127.0.0.1:{cluster.members[0].port}', f'--join-token-file={pipe}']):
+            member = cluster.make_member()
+            member.options += options
+            member.start()
+            with pipe.open('w'):
+                assert member.stop() == 0
+
+            member.start()
+            pipe.write_text('')
+            assert member.wait() != 0 and str(pipe) in member.log()
+
+
+def test_only_a_start_that_founds_needs_the_first_token(run: Run) -> None:
+    with AccessCluster(run) as cluster:
+        missing = ['--require-access=true', f'--first-token-file={cluster.folder}/missing']
+        cluster.close()
+        newcomer = cluster.add()
+        invite(cluster, newcomer.name, newcomer)
+        newcomer.options += missing
+        newcomer.start()
+        assert newcomer.comes_to('/livez')
+
+        founder, absent = cluster.make_member(), cluster.make_member()
+        founder.start()
+        assert founder.serves() and founder.stop() == 0
+        founders = ','.join(f'{each.name}=127.0.0.1:{each.peer_port}' for each in (founder, absent))
+        founder.options += [*missing, f'--initial-cluster={founders}']
+        founder.start()
+        assert not founder.comes_to('/livez') and '--first-token-file' in founder.log()
+
+
+def test_a_cluster_in_use_is_not_closed_by_the_option_of_a_member_that_lags(run: Run) -> None:
+    with AccessCluster(run) as cluster:
+        cluster.start()
+        strict = cluster.members[2]
+        await_that('the level has risen', lambda: cluster.status(strict)['format_level'] == NEWEST)
+        strict.stop()
+        cluster.write('a', 900_000)
+        strict.options.append('--require-access=true')
+        strict.start()
+        assert strict.comes_to('/livez')
+        await_that('it says why', lambda: 'keeps this member closed' in str(cluster.status(strict)['alarms']))
+        assert cluster.root.call('POST', 'access/enable')['changed']
+        assert cluster.root.at(strict).call('GET', 'access')['enabled']
+        assert strict.ask('GET', '/v1/config/a').status == 503 and cluster.anonymous.ask('GET', 'config/a').ok
+        cluster.narrow()
+        cluster.start()
+
+
+def test_a_newcomer_needs_an_invitation_for_its_name_which_serves_once(run: Run) -> None:
+    with AccessCluster(run) as cluster:
+        cluster.close()
+        cluster.root.call('PUT', 'config/a', 1)
+        newcomer = cluster.add()
+        newcomer.start()
+        assert newcomer.wait() != 0 and '--join-token-file' in newcomer.log()
+        invite(cluster, 'somebody-else', newcomer)
+        newcomer.start()
+        assert newcomer.wait() != 0
+        newcomer.options.pop()
+        (cluster.folder / 'n4.invitation').unlink()
+        invite(cluster, 'n4', newcomer)
+        newcomer.start()
+        told = set()
+
+        def is_closed() -> bool:
+            told.add(Caller(newcomer).ask('GET', 'config/a?consistency=stale').status)
+            return 403 in told
+
+        await_that('it has the rules', is_closed)
+        assert told <= {0, 403, 503}
+        await_that('it votes', lambda: cluster.status(newcomer)['role'] == 'follower')
+        invited = Caller(cluster.members[0], (cluster.folder / 'n4.invitation').read_text().strip())
+        assert invited.ask('GET', 'config/a').status == invited.ask('GET', 'members').status == 403
+        again = {'name': 'n4', 'peer_address': '127.0.0.1:1', 'incarnation': 16 * 'a'}
+        assert invited.ask('POST', 'members', again, Gavel_Levels='1-9').json()['reason'] == 'not-invited'
+        cluster.gavel('sudo member rm n4')
+        assert invited.ask('POST', 'members', again, Gavel_Levels='1-9').status == 401

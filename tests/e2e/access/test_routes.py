@@ -1,0 +1,178 @@
+"""No route serves a caller who lacks its right, and no answer tells more than it may."""
+import json
+import re
+import signal
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+
+from e2e.access.operations import expect_all_refused, guarded_operations
+from support.access import ALL_KEYS, ALL_LOCKS, AccessCluster, Caller
+from support.asking import await_that
+from support.run import Run
+
+APP = {'config': 'app/', 'allow': ['read', 'write']}
+OF_ITSELF = '/(v1/(members|status|health)|livez|readyz|metrics)'
+
+
+def test_every_route_refuses_at_every_member_and_fills_no_log(run: Run) -> None:
+    with AccessCluster(run) as cluster:
+        cluster.close()
+        nobody = cluster.enrol('nobody')
+        operations = guarded_operations(cluster.root, cluster.root.open_session())
+        before = cluster.status(cluster.members[0])['applied']
+        for member in cluster.members:
+            expect_all_refused(operations, nobody.at(member), 403)
+            expect_all_refused(operations, Caller(member), 403)
+            for token in 'wrong', nobody.token[:-4] + '0000':
+                expect_all_refused(operations, Caller(member, token), 401)
+        # Each member may note that the token was used.
+        assert cluster.status(cluster.members[0])['applied'] <= before + 3
+
+
+def test_a_member_that_has_missed_a_revocation_does_nothing_for_that_token(run: Run) -> None:
+    with AccessCluster(run) as cluster, ThreadPoolExecutor(64) as pool:
+        cluster.close()
+        cluster.enrol('admin', is_operator=True)
+        fired = cluster.token_for('admin')
+        *others, laggard = cluster.members
+        operations = guarded_operations(cluster.root, fired.at(laggard).open_session())
+        laggard.stop()
+        cluster.revoke(fired)
+        for member in others:
+            member.send(signal.SIGSTOP)
+        laggard.start()
+        # A member tells of itself, and gives stale reads, by the state that it has.
+        assert laggard.comes_to('/livez') and fired.at(laggard).ask('GET', 'status').ok
+        asked = {each.name: pool.submit(each.ask, fired.at(laggard)) for each in operations}
+        for each in operations:
+            if each.method == 'GET' and re.match(OF_ITSELF, each.target):
+                asked.pop(each.name).result()
+        for member in others:
+            member.send(signal.SIGCONT)
+        for name in 'getPulse', 'streamEvents':
+            stream = asked.pop(name).result()
+            assert stream.status in (401, 503) or b'"unauthenticated"' in stream.body, stream
+        answers = {name: each.result() for name, each in asked.items()}
+        assert not (wrong := {name: each for name, each in answers.items()
+                              if each.status not in (401, 503)}), wrong
+        assert sum(each.status == 401 for each in answers.values()) > 30
+        assert cluster.root.ask('GET', 'config/x').status == 404
+
+
+def test_a_large_acquire_that_waited_for_its_right_can_be_repeated(run: Run) -> None:
+    with AccessCluster(run) as cluster:
+        cluster.close()
+        app = cluster.enrol('app', APP)
+        firsts = set()
+        for lock in 'a', 'b', 'c':
+            laggard = next(each for each in cluster.members[1:] if cluster.status(each)['role'] != 'leader')
+            assert app.at(laggard).ask('GET', 'config/app/none').status == 404
+            laggard.send(signal.SIGSTOP)
+            cluster.root.call('PUT', 'config/lag', 900_000 * 'x')
+            cluster.root.call('PUT', 'access/policies/app',
+                              {'rules': [APP, {'locks': lock, 'allow': ['acquire']}]})
+            body = json.dumps({'ttl': '1m', 'wait': '9s', 'locks': [{'name': lock}]}).encode().ljust(17_000)
+            fields = {'Authorization': f'Bearer {app.token}', 'Idempotency-Key': lock}
+            connection = laggard.connect()
+            connection.request('POST', '/v1/locks', body, fields)
+            laggard.send(signal.SIGCONT)
+            firsts.add(connection.getresponse().status)
+            connection.close()
+
+            assert cluster.members[0].ask('POST', '/v1/locks', body, fields).status == 201
+        assert firsts - {503} == {201}, firsts  # Behind a 503 the second request is no repeat.
+
+
+def test_a_refusal_is_the_same_whether_the_key_is_there_or_not(run: Run) -> None:
+    with AccessCluster(run) as cluster:
+        cluster.close()
+        app = cluster.enrol('app', APP)
+
+        def answers() -> list[object]:
+            asked = [('GET', 'config/other/a'), ('DELETE', 'config/other/a'), ('GET', 'history?key=other/a'),
+                     ('GET', 'config?prefix=other/'), ('GET', 'locks/other/a'), ('GET', 'schemas/other/')]
+            return [app.ask(*each, X_Request_Id='r') for each in asked]
+
+        before = answers()
+        cluster.root.call('PUT', 'config/other/a', 1)
+        cluster.root.call('PUT', 'locks/other/a?ttl=1m')
+        cluster.root.call('PUT', 'schemas/other/', {})
+        assert answers() == before
+        assert app.ask('PUT', 'config/other/a', 1).json()['missing'] == {
+            'realm': 'config', 'verbs': ['write'], 'name': 'other/a'}
+
+
+@pytest.mark.smoke
+def test_lists_leave_out_what_may_not_be_read(run: Run) -> None:
+    with AccessCluster(run) as cluster:
+        cluster.close()
+        app = cluster.enrol('app', APP, {'config': 'z', 'allow': ['read']},
+                            {'locks': 'app/', 'allow': ['read', 'acquire']})
+        for name in 'a', 'app', 'app/1', 'app/2', 'apple', 'z', 'z/1':
+            cluster.root.call('PUT', f'config/{name}', 1)
+            cluster.root.call('PUT', f'locks/{name}?ttl=1m')
+        keys, cursor = [], ''
+        while (page := app.ask('GET', f'config?limit=1{cursor}')).headers['Gavel-Partial'] == 'true':
+            keys += [each['key'] for each in page.json()['items']]
+            if 'next_cursor' not in page.json():
+                break
+            cursor = f'&cursor={page.json()["next_cursor"]}'
+        assert keys == ['app/1', 'app/2', 'z']
+        assert 'Gavel-Partial' not in app.ask('GET', 'config?prefix=app/').headers
+        assert [each['name'] for each in app.call('GET', 'locks')['locks']] == ['app/1', 'app/2']
+        own = app.open_session()
+        assert [each['id'] for each in app.call('GET', 'sessions')['sessions']] == [own]
+
+
+def test_a_lock_that_is_refused_names_no_holder_to_one_who_may_not_read_it(run: Run) -> None:
+    with AccessCluster(run) as cluster:
+        cluster.close()
+        blind, seeing = cluster.enrol('blind', {'locks': '', 'allow': ['acquire']}), cluster.enrol(
+            'seeing', ALL_LOCKS)
+        holder = cluster.root.call('PUT', 'locks/a?ttl=1m')['session'].encode()
+        assert holder in seeing.ask('PUT', 'locks/a?ttl=1m').body
+        assert (refused := blind.ask('PUT', 'locks/a?ttl=1m')).status == 409 and holder not in refused.body
+
+
+def test_the_past_needs_history_beyond_where_watches_resume(run: Run) -> None:
+    with AccessCluster(run) as cluster:
+        cluster.close()
+        reader = cluster.enrol('reader', ALL_KEYS)
+        historian = cluster.enrol('historian', {'config': '', 'allow': ['read', 'history']})
+        old = reader.call('PUT', 'config/a', 'old')['revision']
+        for key in 'a', 'secret', 'secret':
+            reader.call('PUT', f'config/{key}', 'new')
+        assert reader.call('GET', f'config/a?revision={old}') == 'old'
+        assert reader.ask('DELETE', 'history?key=secret').status == 403
+        assert cluster.root.call('DELETE', 'history?key=secret')['erased'] == 1
+        for target in f'config/a?revision={old}', f'config?revision={old}', f'history?key=a&from={old}':
+            assert reader.ask('GET', target).status == 403, target
+            assert b'old' in historian.ask('GET', target).body, target
+        assert b'"old"' not in reader.ask('GET', 'history?key=a').body
+        assert historian.ask('POST', 'rollback?dry_run', {'key': 'a', 'to_revision': old}).status == 403
+        assert reader.ask('POST', 'rollback', {'key': 'a', 'to_revision': old}).status == 403
+        looking_back = {'key': 'a', 'to_revision': reader.call('PUT', 'config/b', 1)['revision']}
+        for target in 'rollback', 'rollback?dry_run':
+            assert reader.ask('POST', target, looking_back).ok
+            assert reader.ask('POST', target, {**looking_back, 'if_as_at': old}).status == 403
+
+
+def test_the_condition_of_a_rollback_needs_history_from_level_7_on(run: Run) -> None:
+    with AccessCluster(run) as cluster:
+        cluster.start_in_tables()
+        cluster.root.call('POST', 'access/enable')
+        cluster.narrow()
+        reader = cluster.enrol('reader', ALL_KEYS)
+        old = reader.call('PUT', 'config/a', 'old')['revision']
+        for _ in range(2):
+            reader.call('PUT', 'config/secret', 'new')
+        cluster.root.call('DELETE', 'history?key=secret')
+        back = {'key': 'a', 'to_revision': reader.call('PUT', 'config/b', 1)['revision'], 'if_as_at': old}
+
+        def statuses() -> set[int]:
+            return {reader.ask('POST', target, back).status for target in ('rollback?dry_run', 'rollback')}
+
+        assert statuses() == {200}
+        await_that('it rises', lambda: cluster.root.ask('POST', 'upgrade').ok)
+        assert statuses() == {403}

@@ -1,0 +1,1 @@
+"""gavel with shells, signals, pipes and slow connections."""

@@ -1,0 +1,236 @@
+"""Nothing of a command runs on after its lock may be another's."""
+import os
+import signal
+import socket
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from support.asking import await_that
+from support.desk import Desk, lives
+from support.ports import free_ports
+from support.run import Run
+
+
+@pytest.mark.smoke
+def test_the_lock_is_kept_for_what_the_command_leaves_behind(run: Run) -> None:
+    with Desk(run) as desk:
+        holder = desk.start('gavel', 'lock', 'a', '--', 'sh', '-c', 'sleep 30 & echo $! >left; exit 7')
+        left = desk.pid_in('left')
+        assert holder.stdout and b'the lock is kept' in holder.stdout.readline() and desk.is_held('a')
+        os.kill(left, signal.SIGTERM)
+        assert holder.wait(20) == 7 and not desk.is_held('a')
+
+        holder = desk.start('gavel', 'lock', 'a', '--', 'sh', '-c', 'setsid sleep 60 & echo $! >service')
+        assert holder.wait(20) == 0 and lives(desk.pid_in('service'))
+
+
+# Runs a command as the first process of a container would: it adopts the orphans, and buries them or not.
+ADOPTER = """import ctypes, os, sys
+ctypes.CDLL(None).prctl(36, 1, 0, 0, 0)  # PR_SET_CHILD_SUBREAPER
+command = os.spawnvp(os.P_NOWAIT, sys.argv[2], sys.argv[2:])
+while (ended := os.waitpid(-1 if sys.argv[1] == 'buries' else command, 0))[0] != command:
+    pass
+sys.exit(os.waitstatus_to_exitcode(ended[1]))"""
+
+
+def test_the_lock_is_kept_for_a_group_that_forks_and_ends_again_and_again(run: Run) -> None:
+    with Desk(run) as desk:
+        (desk.folder / 'hop').write_text('if [ $1 = 0 ]; then touch landed; else sh hop $(($1 - 1)) & fi')
+        for way in '', 'buries', 'leaves':
+            first = [sys.executable, '-c', ADOPTER, way] if way else []
+            for _ in range(8):
+                assert desk.start(*first, 'gavel', 'lock', 'a', '--', 'sh', 'hop', '200').wait(60) == 0
+                (desk.folder / 'landed').unlink()
+
+
+def test_a_break_ends_a_command_with_a_long_ttl_and_its_own_release_does_not(run: Run) -> None:
+    with Desk(run) as desk:
+        def hold(lock: str, first: str) -> 'subprocess.Popen[bytes]':
+            return desk.start('gavel', 'lock', lock, '--ttl=1h', '--', 'sh', '-c',
+                              f'{first}; echo $$ >{lock}; until [ -e end ]; do sleep 0.1; done')
+
+        releaser = hold('a', 'gavel locks release a --session=$GAVEL_SESSION')
+        desk.pid_in('a')
+        take_another = """curl -sXPUT -d '{"session":"'$GAVEL_SESSION'"}' $GAVEL_ENDPOINTS/v1/locks/d"""
+        broken = [hold('b', 'gavel locks break b --reason=test'),
+                  hold('c', f'{take_another}; gavel locks break c --reason=test')]
+        for holder in broken:
+            assert b'somebody broke it' in holder.communicate(timeout=30)[0] and holder.returncode == 122
+        (desk.folder / 'end').touch()
+        assert releaser.wait(20) == 0
+
+
+def test_a_break_is_found_behind_many_events_of_other_locks(run: Run) -> None:
+    with Desk(run) as desk:
+        holder = desk.start('gavel', 'lock', 'a', '--ttl=1h', '--', 'sh', '-c', 'echo $$ >a; exec sleep 60')
+        command = desk.pid_in('a')
+        os.kill(holder.pid, signal.SIGSTOP)
+        for number in range(1100):
+            assert desk.ask('PUT', f'/v1/locks/a{number}?ttl=1h').ok
+        assert desk.run('gavel', 'locks', 'break', 'a', '--reason=test')[0] == 0
+        os.kill(command, signal.SIGKILL)
+        os.kill(holder.pid, signal.SIGCONT)
+        assert holder.wait(20) == 122
+
+
+def test_a_lock_that_was_broken_between_two_keep_alives_is_said_to_be_lost(run: Run) -> None:
+    with Desk(run) as desk:
+        lock = ['gavel', 'lock', 'a', '--', 'sh', '-c']
+        code, said = desk.run(*lock, 'gavel locks break a --reason=test')
+        assert code == 122 and b'lock lost' in said, said
+        assert desk.run(*lock, 'gavel locks release a --session=$GAVEL_SESSION; gavel lock a -- true')[0] == 0
+        dead_first = f'GAVEL_ENDPOINTS=127.0.0.1:{free_ports(1)[0]},127.0.0.1:{desk.port}'
+        code, said = desk.run(dead_first, *lock, 'gavel locks break a --reason=test; gavel lock a -- true')
+        assert code == 122, said
+        take_another = """curl -sXPUT -d '{"session":"'$GAVEL_SESSION'"}' $GAVEL_ENDPOINTS/v1/locks/b"""
+        code, said = desk.run(*lock, f'{take_another}; gavel locks break a --reason=test')
+        assert code == 122 and b'lock lost' in said, said
+
+
+def test_a_break_is_found_though_the_release_is_not_answered(run: Run) -> None:
+    with Desk(run) as desk, socket.create_server(('127.0.0.1', 0)) as silent:
+        address = f'127.0.0.1:{silent.getsockname()[1]}'
+        code, said = desk.run('gavel', f'--endpoint={address}', f'--endpoint={address}',
+                              f'--endpoint=127.0.0.1:{desk.port}', 'lock', 'a', '--ttl=1h', '--',
+                              'env', f'GAVEL_ENDPOINTS=127.0.0.1:{desk.port}',
+                              'gavel', 'locks', 'break', 'a', '--reason=test')
+        assert code == 122, said
+
+
+def test_the_whole_group_ends_in_time_though_gavel_is_killed_or_frozen(run: Run) -> None:
+    with Desk(run) as desk:
+        for number in signal.SIGKILL, signal.SIGSTOP:
+            holder = desk.start('setsid', 'gavel', 'lock', 'a', '--ttl=6s', '--',
+                                'sh', '-c', 'trap "" TERM HUP; sleep 60 & echo $! >deaf; wait')
+            deaf = desk.pid_in('deaf')
+            await_that('the warden stands', lambda: desk.run('pgrep', f'-P{holder.pid}', 'warden')[0] == 0, 9)
+            os.killpg(holder.pid, number)  # As timeout(1) and shells do.
+            assert desk.ask('PUT', '/v1/locks/a?ttl=1s&wait=20s').ok
+            assert not lives(deaf)
+        holder.send_signal(signal.SIGCONT)
+        assert holder.wait(20) == 122
+
+
+def test_an_interrupt_that_a_program_sends_is_an_exit_code(run: Run) -> None:
+    with Desk(run) as desk:
+        holder = desk.start('gavel', 'lock', 'a', '--', 'sh', '-c', 'echo $$ >command; exec sleep 60')
+        desk.pid_in('command')
+        holder.send_signal(signal.SIGINT)
+        assert holder.wait(20) == 130
+
+
+def test_a_hangup_or_term_that_was_ignored_at_the_start_stays_ignored(run: Run) -> None:
+    with Desk(run) as desk:
+        holder = desk.start('gavel', 'lock', 'a', '--', 'sh', '-c', 'echo $$ >command; exec sleep 60')
+        desk.pid_in('command')
+        assert desk.ask('PUT', '/v1/config/k', b'first').ok
+        deaf = 'env', '--ignore-signal=HUP,TERM,INT', 'gavel'
+        waiter = desk.start(*deaf, 'lock', 'a', '--', 'sh', '-c', 'exit 7')
+        watcher = desk.start(*deaf, '-o', 'jsonl', 'watch', '--snapshot', 'k')
+        await_that('it waits', lambda: bool(desk.ask('GET', '/v1/locks/a').json().get('queue')))
+        assert watcher.stdout and any(b'first' in line for line in watcher.stdout)
+
+        for process in waiter, watcher:
+            process.send_signal(signal.SIGHUP)
+            process.send_signal(signal.SIGTERM)
+
+        assert desk.ask('PUT', '/v1/config/k', b'second').ok
+        assert any(b'second' in line for line in watcher.stdout)
+        holder.terminate()
+        assert waiter.wait(20) == 7
+        watcher.send_signal(signal.SIGINT)
+        assert watcher.wait(20) == 130
+
+
+def test_an_ignored_term_leaves_the_exit_code_of_a_command_that_has_ended(run: Run) -> None:
+    with Desk(run) as desk:
+        holder = desk.start('env', '--ignore-signal=TERM', 'gavel', 'lock', 'a', '--', 'sh', '-c',
+                            '(trap "exit" USR1; while :; do sleep 0.1; done) & exit 7')
+        assert holder.stdout and b'the lock is kept' in holder.stdout.readline()
+        holder.send_signal(signal.SIGTERM)
+        status = Path(f'/proc/{holder.pid}/status')
+        await_that('gavel has taken it', lambda: 'ShdPnd:\t0000000000000000' in status.read_text())
+        holder.send_signal(signal.SIGUSR1)
+        assert holder.wait(20) == 7
+
+
+def test_files_that_windows_saves_are_read_as_the_same_text(run: Run) -> None:
+    with Desk(run) as desk:
+        for number, encoding in enumerate(('utf-8-sig', 'utf-16')):
+            (desk.folder / 'schema.json').write_text('{"enum":\r\n["grün"]}\r\n', encoding)
+            (desk.folder / 'put.json').write_text(
+                f'{{"then":[{{"put":{{"key":"text{number}","value":"grün"}}}}]}}\r\n', encoding)
+
+            assert desk.run('gavel', 'schema', 'set', f'{number}/', 'schema.json')[0] == 0
+            assert desk.run('gavel', 'txn', 'put.json')[0] == 0
+
+            assert desk.run('gavel', '-o', 'value', 'get', f'text{number}')[1].strip() == 'grün'.encode()
+            for value, fits in ('"grün"', True), ('"rot"', False):
+                code = desk.run('gavel', 'put', f'{number}/a', value, '--content-type=application/json')[0]
+                assert (code == 0) == fits
+
+
+def test_a_put_without_any_value_says_that_it_empties_the_key(run: Run) -> None:
+    with Desk(run) as desk:
+        code, said = desk.run('gavel', 'put', 'k')
+        assert code == 0 and b'putting an empty value' in said
+        assert b'empty' not in desk.run('gavel', 'put', 'k', '')[1]
+
+
+def test_the_playground_ignores_the_options_of_a_real_member(run: Run) -> None:
+    with Desk(run) as desk:
+        playground = desk.start(f'GAVELD_JOIN=http://127.0.0.1:{free_ports(1)[0]}', 'gavel', 'playground',
+                                stderr=subprocess.DEVNULL)
+        assert playground.stdout and b'ENDPOINT' in playground.stdout.readline()
+        playground.terminate()
+        playground.wait(30)
+
+
+def test_the_playground_leaves_nothing_behind_when_nobody_reads_it(run: Run) -> None:
+    with Desk(run) as desk:
+        unread, written = os.pipe()
+        os.close(unread)
+        playground = desk.start(f'TMPDIR={desk.folder}', 'gavel', 'playground', '-n', '1', stdout=written)
+        os.close(written)
+        assert playground.wait(60) != 0
+        code, said = desk.run(f'TMPDIR={desk.folder}', 'sh', '-c', 'exec gavel playground -n 1 >/dev/full')
+        assert code == 125 and b'cannot write to standard output' in said, said
+        assert not list(desk.folder.glob('gavel-playground-*'))
+
+
+def test_a_lock_is_given_back_when_no_thread_can_be_started(run: Run) -> None:
+    if 'GAVEL_SANITIZED' in os.environ:
+        return print('left out: a sanitizer does not start under a limit on addresses')
+    with Desk(run) as desk:
+        # The stack of each thread takes 1 GB of addresses: the first or the second finds no room.
+        for kilobytes in 800_000, 1_700_000:
+            code, said = desk.run('sh', '-c', f'ulimit -s 1000000; ulimit -v {kilobytes}; '
+                                  'exec gavel lock a --ttl=1h -- touch ran')
+            assert code == 125 and b'cannot start a thread' in said, said
+            assert not (desk.folder / 'ran').exists() and not desk.is_held('a')
+            assert desk.ask('GET', '/v1/sessions').json()['sessions'] == []
+
+
+def test_the_user_is_told_when_no_member_says_whether_the_lock_was_broken(run: Run) -> None:
+    with Desk(run) as desk:
+        # A member's other threads go on answering until the one that got the signal has run.
+        freeze = (f'kill -STOP {desk.member.process.pid}; '
+                  f'while grep -h ^State: /proc/{desk.member.process.pid}/task/*/status | grep -qv stopped; '
+                  'do :; done')
+        code, said = desk.run('gavel', 'lock', 'a', '--ttl=1h', '--', 'sh', '-c', f'{freeze}; exit 7')
+        assert code == 7 and b'cannot tell whether a was broken' in said, said
+
+
+def test_an_edit_that_is_told_to_end_puts_nothing_though_its_editor_saves(run: Run) -> None:
+    with Desk(run) as desk:
+        (desk.folder / 'save').write_text(
+            """trap 'echo half >"$1"; exit 0' TERM HUP; echo $$ >editor; while :; do sleep 0.1; done""")
+        for number in signal.SIGTERM, signal.SIGHUP:
+            edit = desk.start('EDITOR=exec sh save', f'TMPDIR={desk.folder}', 'gavel', 'edit', 'k')
+            desk.pid_in('editor')
+            edit.send_signal(number)
+            assert b'is kept in' in edit.communicate(timeout=20)[0] and edit.returncode != 0
+            assert desk.ask('GET', '/v1/config/k').status == 404

@@ -1,0 +1,28 @@
+"""The quickstart, the web UI and the documented metrics."""
+import re
+import sys
+
+import pytest
+
+from support.cluster import Cluster
+from support.run import check
+
+pytestmark = pytest.mark.smoke
+
+
+def test_the_quickstart_completes_its_tours(run):
+    check('tests/e2e/docs/tour', run.programs)
+
+
+def test_the_manual_names_every_metric(run):
+    check(sys.executable, 'tests/e2e/docs/check_metrics', run.programs / 'gaveld')
+
+
+def test_a_member_serves_the_web_ui_with_its_scripts_and_styles(run):
+    with Cluster(run, 1) as cluster:
+        cluster.start()
+        member, = cluster.members
+        index = member.ask('GET', '/', headers={'Accept': 'text/html'})
+        assert index.ok and index.headers['Content-Type'].startswith('text/html')
+        files = re.findall(r'(?:src|href)="\.?/?([^"]+\.(?:js|css))"', index.body.decode())
+        assert files and all(member.ask('GET', f'/{file}').ok for file in files)

@@ -1,0 +1,1 @@
+"""Random operations, compared with models that follow the manual."""

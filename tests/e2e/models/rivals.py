@@ -1,0 +1,253 @@
+"""Clients that want the same keys and lock at once: is there one order in which each saw the truth?"""
+import random
+import threading
+import time
+from collections.abc import Callable
+from dataclasses import dataclass, field
+from urllib.parse import quote
+
+from e2e.models.client import (MISFITS, Answer, Client, Difference, Request, Unsettled, expect, misfit, path,
+                               same)
+from e2e.models.model import HEADER, Event
+from e2e.models.values import render
+from e2e.models.watches import Watcher
+
+ORDER = 'A read sees every write that was answered before it began'
+ONCE = 'A write happens once; a watch shows each change once'
+COMPARED = 'A compare-and-set compares with the present value'
+ONE_HOLDER = 'By the cluster\'s word a lock has one holder, or at most as many as its limit'
+GUARD = 'A write with `Gavel-Lock: NAME;token=N` is done only while that token is live.'
+CLIENTS = 3
+FOREVER = 1 << 60
+
+
+@dataclass(frozen=True)
+class Act:
+    """What a client did to a key and saw of it, and when by the clock that they share."""
+
+    began: float
+    ended: float
+    key: str
+    wrote: str  # The value; '-' for a deletion, empty where nothing was written.
+    revision: int  # Of the change that was made, or that was seen; 0: there was no such key.
+    header: int  # `Gavel-Revision` of a read; 0: it was none.
+    said: str
+
+
+@dataclass(frozen=True)
+class Held:
+    asked: float
+    began: float
+    ended: float
+    token: int
+
+
+@dataclass(frozen=True)
+class Past:
+    """One change of a key or of the lock, as a watcher saw it."""
+
+    revision: int
+    value: str
+
+
+@dataclass
+class Rivals:
+    """The one lock has one holder, or two that share it."""
+
+    client: Client
+    root: str
+    limit: int
+    without: tuple[str, ...] = ()
+    acts: list[Act] = field(default_factory=list)
+    holds: list[Held] = field(default_factory=list)
+
+    def play(self, steps: int) -> None:
+        first = self.client.send(Request('GET', f'/v1/config?prefix={quote(self.root, safe="")}'))
+        watched = '&'.join(f'{what}={quote(self.root, safe="")}' for what in ('prefix', 'locks'))
+        watcher = Watcher(self.client.ports, watched, int(first.json['revision']), self.root)
+        try:
+            self.run_all(steps)
+            last = self.client.send(Request('PUT', f'/v1/config/{path(self.root)}end', {}, b''))
+            watcher.finish(int(last.json['revision']))
+        finally:
+            watcher.stop()
+        # What they differ in tells itself; the last requests do not.
+        self.client.journal.clear()
+        pasts = {name: past_of(name, watcher.groups) for name in [*self.keys(), self.lock()]}
+        check_writes(self.acts, {key: pasts[key] for key in self.keys()})
+        check_order(self.acts, pasts)
+        if 'header' not in self.without:
+            check_headers(self.acts, pasts)
+        check_holds(self.holds, self.limit)
+
+    def run_all(self, steps: int) -> None:
+        troubles: list[Exception] = []
+
+        def run(number: int) -> None:
+            try:
+                self.run(number, steps)
+            except (Difference, Unsettled) as trouble:
+                troubles.append(trouble)
+            except MISFITS as trouble:
+                troubles.append(misfit(trouble))
+
+        threads = [threading.Thread(target=run, args=(number,), daemon=True) for number in range(CLIENTS)]
+        for thread in threads:
+            thread.start()
+        for thread in threads:
+            thread.join()
+        if troubles:
+            raise troubles[0]
+
+    def keys(self) -> list[str]:
+        return [self.root + end for end in 'xy']
+
+    def lock(self) -> str:
+        return self.root + 'lock'
+
+    def run(self, number: int, steps: int) -> None:
+        chance = random.Random(f'{self.root} {number}')
+        answer = self.client.send(Request('POST', '/v1/sessions', {}, b'{"ttl":"10m"}'))
+        same(201, answer.status, 'Make a session.')
+        seen = dict.fromkeys(self.keys(), 0)
+        actions: list[Callable[[], None]] = [
+            lambda: self.put(chance, number, seen), lambda: self.put(chance, number, seen),
+            lambda: self.get(chance, seen), lambda: self.move(chance, number),
+            lambda: self.delete(chance), lambda: self.hold(str(answer.json['id']))]
+        if self.limit == 1:
+            actions.append(self.look)
+        for _ in range(steps):
+            chance.choice(actions)()
+
+    def act(self, key: str, wrote: str, request: Request, revision: Callable[[Answer], int]) -> Answer:
+        began = time.monotonic()
+        answer = self.client.send(request)
+        ended = time.monotonic()
+        wrote = wrote if answer.status < 300 else ''
+        self.acts.append(Act(began, ended, key, wrote, revision(answer),
+                             answer.revision if request.method == 'GET' else 0,
+                             f'{request.method} {request.target} {request.headers}: {answer}'))
+        return answer
+
+    def put(self, chance: random.Random, number: int, seen: dict[str, int]) -> None:
+        key = chance.choice(self.keys())
+        value = f'{number} {chance.getrandbits(60):x}'
+        headers = {'Content-Type': 'text/plain'}
+        if chance.random() < 0.7:
+            headers |= {'If-Match': f'"{seen[key]}"'} if seen[key] else {'If-None-Match': '*'}
+        answer = self.act(key, value, Request('PUT', f'/v1/config/{path(key)}', headers, value.encode()),
+                          lambda answer: int(answer.json['revision']))
+        expect(answer.status in (200, 201, 412), 'done, or 412', answer, COMPARED)
+        if answer.status == 412:
+            expect(answer.json['revision'] != seen[key], f'not {seen[key]}', answer, COMPARED)
+        seen[key] = int(answer.json['revision'])
+
+    def get(self, chance: random.Random, seen: dict[str, int]) -> None:
+        key = chance.choice(self.keys())
+        answer = self.act(key, '', Request('GET', f'/v1/config/{path(key)}'), tag)
+        expect(answer.status in (200, 404), 'a value, or 404', answer, ORDER)
+        seen[key] = tag(answer)
+
+    def delete(self, chance: random.Random) -> None:
+        key = chance.choice(self.keys())
+        self.act(key, '-', Request('DELETE', f'/v1/config/{path(key)}'),
+                 lambda answer: int(answer.json.get('revision', 0)))
+
+    def move(self, chance: random.Random, number: int) -> None:
+        """Both keys at one revision."""
+        value = f'{number} {chance.getrandbits(60):x}'
+        then = [{'put': {'key': key, 'value': value}} for key in self.keys()]
+        began = time.monotonic()
+        answer = self.client.send(Request('POST', '/v1/transactions', {}, render({'then': then}).encode()))
+        same(200, answer.status, 'Either is 200.')
+        for key in self.keys():
+            self.acts.append(Act(began, time.monotonic(), key, value, int(answer.json['revision']),
+                                 0, f'a transaction: {answer}'))
+
+    def hold(self, session: str) -> None:
+        """The lock, and a write that rests on it."""
+        name = self.lock()
+        body = {'session': session} | ({'limit': self.limit} if self.limit > 1 else {})
+        asked = time.monotonic()
+        answer = self.client.send(Request('PUT', f'/v1/locks/{path(name)}?wait=60s', {},
+                                          render(body).encode(), 60))
+        began = time.monotonic()
+        same(201, answer.status, 'granted in its turn')
+        token = int(answer.json['token'])
+        guard = {'Gavel-Lock': f'{path(name)};token={token};session={session}'}
+        answer = self.client.send(Request('PUT', f'/v1/config/{path(self.root)}guarded', guard, b''))
+        expect(answer.status in (200, 201), 'done', answer, GUARD)
+        ended = time.monotonic()
+        answer = self.client.send(Request('DELETE', f'/v1/locks/{path(name)}?session={session}'))
+        same(200, answer.status, 'Released')
+        self.holds.append(Held(asked, began, ended, token))
+
+    def look(self) -> None:
+        """Who holds the lock."""
+        self.act(self.lock(), '', Request('GET', f'/v1/locks/{path(self.lock())}'),
+                 lambda answer: sum(int(holder['token']) for holder in answer.json['holders']))
+
+
+def past_of(name: str, groups: list[tuple[int, list[Event]]]) -> list[Past]:
+    """Who gets a lock by the command that frees it comes behind who had it."""
+    past = []
+    for revision, events in groups:
+        mine = [event for event in events if name in (event.get('key'), event.get('lock'))]
+        if mine:
+            there = [event for event in mine if event['event'] == 'put' or event.get('change') == 'acquired']
+            past.append(Past(revision, str(there[0].get('value', 'held')) if there else '-'))
+    return past
+
+
+def tag(answer: Answer) -> int:
+    return int(answer.headers.get('etag', '"0"').strip('"'))
+
+
+def check_writes(acts: list[Act], pasts: dict[str, list[Past]]) -> None:
+    for key, past in pasts.items():
+        wrote = sorted((act.revision, act.wrote) for act in acts if act.key == key and act.wrote)
+        same(wrote, [(change.revision, change.value) for change in past], ONCE)
+
+
+def check_order(acts: list[Act], pasts: dict[str, list[Past]]) -> None:
+    """Each act gets the earliest place that it may have; if one has none, there is no such order."""
+    placed: list[tuple[float, int, Act]] = []  # When it ended, and its place.
+    for act in sorted(acts, key=lambda act: act.began):
+        before = [(place, other) for ended, place, other in placed if ended < act.began]
+        floor, last = max(before, key=lambda each: each[0], default=(0, act))
+        if act.wrote:
+            places = [act.revision] if act.revision > floor else []
+        else:
+            places = [max(begin, floor) for begin, end in spans(act, pasts[act.key]) if end > floor]
+        expect(bool(places), f'no older state than {floor}, which was seen before: {last.said}',
+               act.said, ORDER)
+        placed.append((act.ended, min(places), act))
+
+
+def check_headers(acts: list[Act], pasts: dict[str, list[Past]]) -> None:
+    """A watch that begins behind the revision of a read misses nothing."""
+    for act in acts:
+        if act.header:
+            last = max((end for _, end in spans(act, pasts[act.key])), default=0)
+            expect(act.header < last, f'a Gavel-Revision below {last}, when that was no longer so',
+                   act.said, HEADER)
+
+
+def spans(act: Act, past: list[Past]) -> list[tuple[int, int]]:
+    """When the key was as the act saw it: from a revision up to another one."""
+    ends = [change.revision for change in past[1:]] + [FOREVER]
+    there = [(change.revision, end, change.value) for change, end in zip(past, ends)]
+    if act.revision:
+        return [(begin, end) for begin, end, _ in there if begin == act.revision]
+    first = past[0].revision if past else FOREVER
+    return [(0, first)] + [(begin, end) for begin, end, value in there if value == '-']
+
+
+def check_holds(holds: list[Held], limit: int) -> None:
+    in_turn = sorted(holds, key=lambda held: held.began)
+    for held in in_turn:
+        beside = [other for other in in_turn if other.began <= held.began < other.ended]
+        expect(len(beside) <= limit, f'{limit} at a time', beside, ONE_HOLDER)
+        earlier = [other for other in in_turn if other.ended < held.asked]
+        expect(all(other.token < held.token for other in earlier), 'a larger token than before',
+               held, ONE_HOLDER)

@@ -1,0 +1,122 @@
+"""A round of one model: its steps, who watches meanwhile, and the smallest part of it that still differs."""
+import itertools
+import random
+import re
+import time
+from dataclasses import dataclass
+from urllib.parse import quote
+
+from e2e.models.client import MISFITS, SHOWN, Client, Difference, misfit
+from e2e.models.leases import Leases
+from e2e.models.lies import Lie
+from e2e.models.locks import LockUsers
+from e2e.models.many import ManyKeys
+from e2e.models.model import Model
+from e2e.models.rivals import Rivals
+from e2e.models.watches import Watcher, compare
+
+MODELS: dict[str, type[Model]] = {'keys': ManyKeys, 'locks': LockUsers}
+SHOWN_OF_SMALLEST = 40
+TRIES_OF_RIVALS = 5  # What they see hangs on who comes first.
+REPEATED = re.compile(r'(%..%..|.)\1{60,}')  # Names and reasons of the longest kind.
+ROUNDS = itertools.count(1)
+
+
+@dataclass(frozen=True)
+class Round:
+    """The same again, but for revisions and times, wherever it is played."""
+
+    kind: str
+    seed: int
+    steps: tuple[int, ...]
+    without: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True)
+class Story:
+    """How a round differed from its model."""
+
+    of: Round
+    difference: Difference
+    requests: list[str]
+
+    def __str__(self) -> str:
+        lines = [f'The pages: {self.difference.sentence}', f'  expected {self.difference.expected}',
+                 f'  got      {self.difference.got}', *(f'  $ {request}' for request in self.requests)]
+        return REPEATED.sub(lambda run: f'{run[1]}(and {len(run[0]) // len(run[1]) - 1} more)',
+                            '\n'.join(lines))
+
+
+def play(ports: list[int], of: Round, disturbed: bool = False, shown: int = SHOWN,
+         lie: Lie | None = None) -> Story | None:
+    """Nothing, if all was as the model had it."""
+    client = Client(ports, of.seed, disturbed, shown)
+    if lie:
+        client.altered = lie.answer
+    root = f'{of.kind}{of.seed}-{next(ROUNDS)}/'
+    played = 0
+    watchers: list[Watcher] = []
+    try:
+        if of.kind == 'rivals':
+            Rivals(client, root, 1 + of.seed % 2, of.without).play(len(of.steps))
+            return None
+        if of.kind == 'leases':
+            Leases(client, of.seed, root).play(len(of.steps))
+            return None
+        model = MODELS[of.kind](client, of.seed, root)
+        for name in of.without:
+            model.operations.pop(name, None)
+        watchers.append(Watcher(ports, model.watched(), model.newest, f'{of.seed} whole'))
+        for played, number in enumerate(of.steps, 1):
+            if number % 32 == 31:
+                names = model.some_names(random.Random(f'{of.seed} {number} names'))
+                query = '&'.join(f'key={quote(name, safe="")}' for name in names or [])
+                watchers.append(Watcher(ports, query or model.watched(), None, f'{of.seed} {number}', names))
+            model.step(number)
+        model.finish()
+        for watcher in watchers:
+            watcher.finish(model.newest)
+        if lie:
+            watchers[0].groups = lie.watched(watchers[0].groups)
+        compare(model.told(), watchers[0], watchers[1:])
+    except Difference as trouble:
+        difference = trouble
+    except MISFITS as trouble:
+        difference = misfit(trouble)
+    else:
+        return None
+    finally:
+        for watcher in watchers:
+            watcher.stop()
+    return Story(Round(of.kind, of.seed, of.steps[:played], of.without), difference, [*client.journal])
+
+
+def smallest(ports: list[int], story: Story, until: float, lie: Lie | None = None) -> Story | None:
+    """Leaves out whatever can be. None when it does not come again while all members are well."""
+
+    def again(steps: tuple[int, ...]) -> Story | None:
+        of = Round(story.of.kind, story.of.seed, steps, story.of.without)
+        for _ in range(TRIES_OF_RIVALS if of.kind == 'rivals' else 1):
+            told = play(ports, of, shown=SHOWN_OF_SMALLEST, lie=lie)
+            if told and told.difference.sentence == story.difference.sentence:
+                return told
+        return None
+
+    best = again(story.of.steps)
+    size = len(story.of.steps) // 2
+    while best and size:
+        steps = best.of.steps
+        for begin in range(0, len(steps), size):
+            if time.monotonic() > until:
+                return best
+            shorter = again(steps[:begin] + steps[begin + size:])
+            if shorter:
+                best = shorter
+                break
+        else:
+            size //= 2
+    return best
+
+
+def draw_round(chance: random.Random, kind: str, without: tuple[str, ...], longest: int = 120) -> Round:
+    return Round(kind, chance.randrange(1 << 20), tuple(range(chance.randint(20, longest))), without)

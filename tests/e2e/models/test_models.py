@@ -1,0 +1,108 @@
+"""Compares three members with models of keys, locks, sessions and watches that were written from the manual.
+
+The operations are random. A failure shows the shortest sequence of requests that has the difference."""
+import random
+import threading
+import time
+
+import pytest
+
+from e2e.models.client import Unsettled
+from e2e.models.lies import lies
+from e2e.models.nemesis import Nemesis
+from e2e.models.story import Story, draw_round, play, smallest
+from support.cluster import Cluster
+
+CLIENTS = ['keys', 'locks', 'keys', 'locks', 'rivals', 'leases']
+ROUNDS_OF_A_LIE = 50
+CALM = 0.4  # The share of the operations that run without faults.
+SHRINKING_S = 20
+
+
+def ports_of(cluster: Cluster) -> list[int]:
+    return [member.port for member in cluster.members]
+
+
+class Campaign:
+    """Several clients play rounds side by side, until enough was asked or one saw a difference."""
+
+    def __init__(self, cluster: Cluster, seed: int) -> None:
+        self.ports = ports_of(cluster)
+        self.nemesis = Nemesis(cluster, random.Random(f'{seed} trouble'))
+        self.seed = seed
+        self.story: Story | None = None
+        self.failures: list[BaseException] = []
+        self.unsettled = 0
+        self.lock = threading.Lock()
+
+    def run(self, operations: int, disturbed: bool) -> None:
+        left = operations
+
+        def client(number: int) -> None:
+            nonlocal left
+            chance = random.Random(f'{self.seed} {disturbed} {number}')
+            while left > 0 and not self.story and not self.failures:
+                of = draw_round(chance, CLIENTS[number], ())
+                with self.lock:
+                    left -= len(of.steps)
+                try:
+                    story = play(self.ports, of, disturbed)
+                except Unsettled:
+                    self.unsettled += 1
+                    continue
+                except BaseException as failure:
+                    self.failures.append(failure)
+                    raise
+                with self.lock:
+                    self.story = self.story or story
+
+        threads = [threading.Thread(target=client, args=(number,), daemon=True)
+                   for number in range(len(CLIENTS))]
+        for thread in threads:
+            thread.start()
+        chance = random.Random(f'{self.seed} trouble')
+        while any(thread.is_alive() for thread in threads):
+            time.sleep(chance.uniform(0.1, 0.8) if disturbed else 0.02)
+            self.nemesis.expect_running()
+            if disturbed:
+                self.nemesis.strike()
+        self.nemesis.finish()
+
+
+@pytest.mark.campaign
+def test_members_respond_as_the_models_predict(run):
+    operations = 40_000 if run.long else 1_500
+    with Cluster(run) as cluster:
+        cluster.start()
+        campaign = Campaign(cluster, run.chance.getrandbits(32))
+        for disturbed, share in (False, CALM), (True, 1 - CALM):
+            campaign.run(int(operations * share), disturbed)
+            assert not campaign.failures
+            if campaign.story:
+                shorter = smallest(campaign.ports, campaign.story, time.monotonic() + SHRINKING_S)
+                pytest.fail(f'A difference {"with" if disturbed else "without"} faults:\n'
+                            f'{shorter or campaign.story}', pytrace=False)
+        print(f'{dict(campaign.nemesis.counts)}; {campaign.unsettled} rounds were undecided')
+
+
+def is_noticed(ports: list[int], which: int) -> bool:
+    """A round with the lie must differ from the model, and not in the way that the honest round does."""
+    for number in range(ROUNDS_OF_A_LIE):
+        lie = lies()[which]
+        of = draw_round(random.Random(f'1 {which} {number}'), lie.kind, (), 40)
+        story = play(ports, of, lie=lie)
+        if not lie.told:
+            continue
+        if not story:
+            return False
+        honest = play(ports, of)
+        if not honest or honest.difference.sentence != story.difference.sentence:
+            return True
+    return False
+
+
+def test_the_models_notice_each_kind_of_wrong_response(run):
+    with Cluster(run) as cluster:
+        cluster.start()
+        ports = ports_of(cluster)
+        assert [lie.name for which, lie in enumerate(lies()) if not is_noticed(ports, which)] == []

@@ -1,0 +1,1 @@
+"""Bootstrap, outages, backups and rolling restarts."""

@@ -1,0 +1,262 @@
+"""docs/operating.md, "A cluster": directories that give way to other options, and one list for all."""
+import os
+import shutil
+import signal
+import subprocess
+from collections.abc import Callable
+
+import pytest
+
+from support.asking import await_that
+from support.cluster import Cluster
+from support.member import Member
+from support.run import Run
+
+
+def run_alone(member: Member, use: Callable[[Member], object], stop: int = signal.SIGTERM) -> None:
+    options, member.options = member.options, []
+    member.start()
+    assert member.serves()
+    use(member)
+    member.stop(stop)
+    member.options = options
+
+
+def is_dispensable(member: Member) -> bool:
+    return subprocess.run([member.gaveld, '__dispensable', member.directory]).returncode == 0
+
+
+def check(member: Member, *options: str) -> tuple[int, str]:
+    ran = subprocess.run([member.gaveld, '--check-config', f'--data-dir={member.directory}', *options],
+                         capture_output=True, text=True, env={**os.environ, 'GAVEL_EXIT_CODES': 'distinct'})
+    return ran.returncode, ran.stdout + ran.stderr
+
+
+def join_each_other(cluster: Cluster, host: str = '127.0.0.1') -> None:
+    for member in cluster.members:
+        member.options.append('--join=' + ','.join(f'http://{host}:{m.port}' for m in cluster.members))
+
+
+def remove(cluster: Cluster, member: Member) -> None:
+    gavel = [str(cluster.run.programs / 'gavel'), f'--endpoint=127.0.0.1:{cluster.members[0].port}']
+    await_that('it is removed', lambda: subprocess.run([*gavel, 'member', 'rm', member.name],
+                                                       capture_output=True).returncode == 0)
+
+
+@pytest.mark.smoke
+def test_lone_members_that_nobody_wrote_to_found_a_cluster(run: Run) -> None:
+    with Cluster(run) as cluster:
+        for member, stop in zip(cluster.members, (signal.SIGTERM, signal.SIGKILL, signal.SIGTERM)):
+            run_alone(member, lambda alone: alone.ask('GET', '/v1/config/a'), stop)
+            assert is_dispensable(member)
+        # A start that was cut short after it had given its directory up.
+        (cluster.members[2].directory / 'log').rename(cluster.members[2].directory / '.discarded-log')
+        cluster.start()
+        cluster.expect_whole()
+        assert sorted(os.listdir(cluster.members[2].directory)) == ['lock', 'log', 'state']
+        cluster.stop()
+        assert not any(is_dispensable(member) for member in cluster.members)
+
+
+def test_whatever_a_client_wrote_keeps_a_directory(run: Run) -> None:
+    uses = [[('PUT', '/v1/config/a', b'1')],
+            [('PUT', '/v1/config/a', b'1'), ('DELETE', '/v1/config/a', b'')],
+            [('POST', '/v1/sessions', b'{"ttl": "1h"}')],
+            [('PUT', '/v1/quotas', b'{"keys": 5}')],
+            [('POST', '/v1/members', b'{"name": "n9", "peer_address": "127.0.0.1:9"}')]]
+    for requests in uses:
+        # After a kill the write stands only in the log, after a stop in the state.
+        for stop in (signal.SIGKILL, signal.SIGTERM):
+            with Cluster(run) as cluster:
+                member = cluster.members[0]
+
+                def use(alone: Member) -> None:
+                    for request in requests:
+                        assert alone.ask(*request, {'Content-Type': 'application/json'}).ok, request
+
+                run_alone(member, use, stop)
+                assert not is_dispensable(member), requests
+                for exit_codes, code in (('', 1), ('distinct', 78)):
+                    member.environment = {'GAVEL_EXIT_CODES': exit_codes}
+                    member.start()
+                    assert member.wait() == code, requests
+                assert member.log().count('To keep its data') == 2
+
+
+def test_a_founder_that_has_met_nobody_takes_a_corrected_list(run: Run) -> None:
+    with Cluster(run) as cluster:
+        first, _, third = cluster.members
+        right = first.options
+        first.options = [right[0].replace(f':{third.peer_port}', ':9')]
+        first.start()
+        assert first.comes_to('/livez')
+        first.stop()
+
+        # Without a list it does not become a cluster of one.
+        first.options = ['--alpha=8']
+        first.start()
+        assert first.wait() == 1
+        first.options = right
+        cluster.start()
+
+
+def test_founders_that_have_met_give_way_only_to_a_new_list(run: Run) -> None:
+    with Cluster(run) as cluster:
+        first, second, third = cluster.members
+        [right] = first.options
+        for member in (first, second):
+            member.options = [right.replace(f':{third.peer_port}', ':9')]
+            member.start()
+        await_that('two have met', lambda: all('connected to member' in m.log() for m in (first, second)))
+        cluster.stop()
+        assert not is_dispensable(first)
+
+        first.options.append('--alpha=8')
+        first.start()
+        assert first.wait() == 1
+        first.options, second.options = [right], [right]
+        cluster.start()
+
+
+def test_founders_that_all_had_one_mistyped_address_take_the_right_list(run: Run) -> None:
+    with Cluster(run) as cluster:
+        third = cluster.members[2]
+        [right] = third.options
+        for member in cluster.members:
+            member.options = [right.replace(f':{third.peer_port}', ':9')]
+            member.start()
+        await_that('it has met all', lambda: 'met every initial member' in third.log())
+        cluster.stop()
+        for member in cluster.members:
+            member.options = [right]
+        cluster.start()
+
+
+def test_nobody_with_the_list_joins_a_host_that_is_still_alone(run: Run) -> None:
+    with Cluster(run) as cluster:
+        join_each_other(cluster)
+        first, second, _ = cluster.members
+        outsider = cluster.make_member()
+        outsider.options = first.options
+
+        def start_others(_: Member) -> None:
+            first.start()
+            outsider.start()
+            assert first.comes_to('/livez')
+            await_that('it waits', lambda: 'it is a cluster of one' in outsider.log())
+
+        run_alone(second, start_others)
+        cluster.members.append(outsider)
+        cluster.start()
+        assert [member.status()['member_id'] for member in cluster.members] == [1, 2, 3, 4]
+
+
+def test_a_lone_member_with_join_serves_alone_only_where_nobody_answers(run: Run) -> None:
+    with Cluster(run, 1) as cluster:
+        used, unused = cluster.make_member(), cluster.make_member()
+        run_alone(used, lambda alone: alone.ask('PUT', '/v1/config/a', b'1'))
+        run_alone(unused, lambda _: None)
+        [other] = cluster.members
+        for member in (used, unused):
+            member.options = [f'--join=http://127.0.0.1:{member.port},http://127.0.0.1:{other.port}']
+            member.start()
+            assert member.serves() and 'it serves alone' in member.log()
+            member.stop()
+
+        cluster.start()
+        used.start()
+        assert used.wait() == 1 and 'To keep its data' in used.log()
+        unused.start()
+        assert unused.serves() and unused.status()['member_id'] == 2
+
+
+def test_unused_hosts_with_one_join_become_one_cluster(run: Run) -> None:
+    for host, first_name in (('127.0.0.1', None), ('localhost', None), ('127.0.0.1', 'default')):
+        with Cluster(run) as cluster:
+            for member in cluster.members:
+                name, member.name = member.name, first_name or member.name
+                run_alone(member, lambda _: None)
+                member.name, member.options = name, []
+            join_each_other(cluster, host)
+            cluster.start()
+            assert len({member.status()['cluster_id'] for member in cluster.members}) == 1
+
+
+def test_a_start_that_reached_nobody_at_join_may_still_found(run: Run) -> None:
+    with Cluster(run) as cluster:
+        member = cluster.members[1]
+        options, member.options = member.options, [f'--join=http://127.0.0.1:{cluster.members[0].port}']
+        member.start()
+        await_that('it waits', lambda: 'waiting to join' in member.log())
+        member.stop()
+        member.options = options
+        join_each_other(cluster)
+        cluster.start()
+
+
+def test_with_one_list_founders_found_and_a_lost_one_joins(run: Run) -> None:
+    with Cluster(run) as cluster:
+        join_each_other(cluster)
+        cluster.start()
+        cluster.write('kept')
+        lost = cluster.members[2]
+        lost.kill()
+        shutil.rmtree(lost.directory)
+        # It may have led. The next test has a founder that starts while nobody is ready.
+        cluster.write('after')
+        assert all(member.serves() for member in cluster.members[:2])
+
+        lost.start()
+        assert lost.wait() == 1 and 'says no' in lost.log() and not os.listdir(lost.directory)
+        remove(cluster, lost)
+        cluster.start()
+        await_that('it votes', lambda: lost.status()['role'] != 'learner')
+        assert lost.status()['member_id'] == 4
+        cluster.stop()
+        cluster.start()
+        cluster.expect_whole()
+
+
+def test_a_lost_founder_joins_though_it_reached_nobody_at_its_start(run: Run) -> None:
+    with Cluster(run) as cluster:
+        join_each_other(cluster)
+        cluster.start()
+        cluster.write('kept')
+        lost = cluster.members[2]
+        lost.kill()
+        remove(cluster, lost)
+        cluster.stop()
+        shutil.rmtree(lost.directory)
+        lost.start()
+        assert lost.comes_to('/livez')
+
+        for member in cluster.members[:2]:
+            member.start()
+        assert lost.wait() == 1 and 'its next start joins' in lost.log()
+        cluster.start()
+        cluster.expect_whole()
+
+
+def test_the_check_judges_options_beside_the_member_that_runs(run: Run) -> None:
+    with Cluster(run) as cluster:
+        member = cluster.members[0]
+        assert check(member, '--name=n1', *member.options) == (0, '') and not member.directory.exists()
+        join = f'--join=https://127.0.0.1:{member.port}'
+        assert 'none.crt' in check(member, join, f'--join-ca={member.volume}/none.crt')[1]
+        assert 'nobody can dial' in check(member, join, '--peer-advertise=0.0.0.0:1')[1]
+        assert check(member, '--name=n7', *member.options)[0] == 78
+        cluster.start()
+        boot = member.status()['boot']
+
+        assert check(member, *member.options) == (0, '')
+        assert check(member, '--heartbeat=never')[0] == 2
+        code, said = check(member, f'--tls-cert={member.volume}/none.crt')
+        assert code == 1 and 'none.crt' in said, said
+        code, said = check(member, '--name=n2')
+        assert code == 78 and "made with --name 'n1'" in said, said
+        assert member.status()['boot'] == boot
+        cluster.expect_whole()
+
+        member.stop()
+        (member.directory / 'log/lock.mdb').unlink()
+        assert check(member) == (0, '') and not (member.directory / 'log/lock.mdb').exists()

@@ -1,0 +1,1 @@
+"""Members whose links are slow."""

@@ -1,0 +1,86 @@
+"""Helpers that several storage tests share."""
+import itertools
+import signal
+import subprocess
+from collections.abc import Callable
+
+from support.asking import await_that
+from support.cluster import Cluster
+from support.member import MIB, Member
+from support.run import Run
+
+FAULTS = ['eio', 'enospc', 'short', 'kill']
+# A life takes the number of the call that fails, and how. It says whether it came to that call.
+Life = Callable[[Run, int, str], bool]
+TABLES = 'sync:root%data%log%data.mdb'
+
+
+def gives_a_backup(run: Run, member: Member, *options: str) -> bool:
+    gavel = [str(run.programs / 'gavel'), f'--endpoint=http://127.0.0.1:{member.port}']
+    return subprocess.run([*gavel, 'backup', *options, '-'], capture_output=True, timeout=60).returncode == 0
+
+
+def fail_each_call(run: Run, life: Life, stride: int) -> None:
+    """The short campaign draws one fault for every `stride`th call."""
+    stride = 1 if run.long else stride
+    faults = 0
+    for call in itertools.count(run.chance.randint(1, stride), stride):
+        fired = 0
+        for how in FAULTS if run.long else [run.chance.choice(FAULTS)]:
+            try:
+                fired += life(run, call, how)
+            except AssertionError as failure:
+                failure.add_note(f'call {call}: {how}')
+                raise
+        if not fired:
+            break
+        faults += fired
+    assert faults and call > 20, 'the seam does not see the calls'
+    print(f'  {faults} faults in a life of some {call} calls')
+
+
+def outlive(cluster: Cluster, member: Member, how: str) -> bool:
+    """Power fails, at once or after another start that finds the system's cache as it was."""
+    code = member.stop()
+    member.seam.disarm()
+    assert code in (0, 1, 70) or (how == 'kill' and code == -signal.SIGKILL), f'exit code {code}'
+    if cluster.run.chance.random() < 0.5:
+        member.start()
+        assert member.comes_to('/livez')
+    cluster.lose_power()
+    cluster.start()
+    cluster.expect_whole()
+    return bool(member.seam.fired())
+
+
+def commit(member: Member) -> None:
+    """A backup makes it write its state. It may end meanwhile."""
+    member.ask('GET', '/v1/backup')
+
+
+def has_moved(member: Member) -> bool:
+    return bool(member.row_files()) and (member.directory / 'state/data.mdb').stat().st_size < MIB
+
+
+def await_files(member: Member) -> None:
+    await_that('the state is in files', lambda: has_moved(member))
+
+
+def leader_first(cluster: Cluster) -> list[Member]:
+    cluster.start()
+    for member in cluster.members:
+        await_files(member)
+        cluster.write('before', through=member)
+    leader = cluster.leader()
+    return sorted(cluster.members, key=lambda each: each is not leader)
+
+
+def delete_what_has_grown(cluster: Cluster, folder: str = 'grown') -> None:
+    cluster.members[0].delete(f'/v1/config/{folder}?recursive=true')
+    cluster.written = {key: value for key, value in cluster.written.items()
+                       if not key.startswith(f'{folder}/')}
+
+
+def is_quiet(member: Member) -> bool:
+    status = member.status()
+    return status['durable_applied'] == status['applied'] and not any(member.directory.glob('state/*.new'))

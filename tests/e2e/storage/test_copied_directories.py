@@ -1,0 +1,150 @@
+"""A copy of a member's directory starts, while another member cannot note that start."""
+import shutil
+import signal
+
+from e2e.storage.helpers import TABLES, leader_first
+from support.asking import await_that
+from support.cluster import Cluster
+from support.member import Member
+from support.run import Run
+
+PATIENT = ['--election-timeout=20s']  # A paused leader has to lead on, for nobody could promise.
+
+
+def copy_of(original: Member, cluster: Cluster) -> Member:
+    """Nobody has heard of more than the copy holds. The original is left paused."""
+    copy = cluster.make_member()
+    copy.name, copy.environment = original.name, {}
+    copy.options = [*original.options, f'--peer-advertise=127.0.0.1:{copy.peer_port}']
+    original.send(signal.SIGSTOP)
+    shutil.copytree(original.directory, copy.directory)
+    return copy
+
+
+def start_a_copy_beside_a_stall(original: Member, stalled: Member, cluster: Cluster) -> Member:
+    copy = copy_of(original, cluster)
+    stalled.seam.arm(1, 'stall-alone', TABLES)
+    copy.start()
+    await_that('it waits', lambda: 'waits for its disk' in copy.log())
+    original.send(signal.SIGCONT)
+    return copy
+
+
+def test_a_copy_that_waits_for_its_note_is_judged_by_the_later_votes_of_the_original(run: Run) -> None:
+    with Cluster(run, options=PATIENT, seam=True) as cluster:
+        original, stalled, away = leader_first(cluster)
+        away.kill()
+        copy = start_a_copy_beside_a_stall(original, stalled, cluster)
+        for _ in range(3):
+            cluster.write('k', through=original)
+
+        stalled.seam.disarm()
+
+        assert copy.wait() == 70 and 'set back in time' in copy.log()
+
+
+def test_a_copy_that_gave_up_on_its_note_does_not_count_against_the_original(run: Run) -> None:
+    with Cluster(run, options=PATIENT, seam=True) as cluster:
+        original, stalled, away = leader_first(cluster)
+        away.kill()
+        start_a_copy_beside_a_stall(original, stalled, cluster).kill()
+        welcomes = stalled.log().count('connected to member')
+        away.start()
+        await_that('a later note waits', lambda: 'waits for its disk' in away.log())
+        stalled.seam.disarm()
+        await_that('both are written', lambda: stalled.log().count('connected to member') > welcomes)
+        away.kill()
+
+        stalled.stop()
+        stalled.start()
+
+        assert stalled.serves() and original.runs()
+
+
+def test_a_stop_takes_the_note_of_a_copy_back(run: Run) -> None:
+    with Cluster(run, options=PATIENT, seam=True) as cluster:
+        original, stalled, away = leader_first(cluster)
+        away.kill()
+        start_a_copy_beside_a_stall(original, stalled, cluster).kill()
+        gone = f'member is gone member={stalled.status()["member_id"]}'
+
+        stalled.send(signal.SIGTERM)
+        await_that('it has hung up', lambda: gone in original.log())
+        stalled.seam.disarm()
+
+        assert stalled.wait() == 0
+        stalled.start()
+        assert stalled.serves() and original.runs()
+
+
+def test_a_stop_takes_a_finished_note_of_a_copy_back(run: Run) -> None:
+    with Cluster(run, options=PATIENT, seam=True) as cluster:
+        original, stalled, away = leader_first(cluster)
+        cluster.stop()
+        copy = copy_of(original, cluster)
+        stalled.start()
+        assert stalled.comes_to('/livez')
+        stalled.seam.arm(1, 'stall-alone', TABLES)
+        copy.start()
+        await_that('it waits', lambda: 'waits for its disk' in copy.log())
+        copy.kill()
+        away.start()
+        await_that('a later note waits', lambda: 'waits for its disk' in away.log())
+        welcomes = stalled.log().count('connected to member')
+        stalled.seam.disarm()
+        await_that('both are written', lambda: stalled.log().count('connected to member') > welcomes)
+        away.kill()
+
+        assert stalled.stop() == 0
+        stalled.start()
+
+        original.start()
+        await_that('it is let in', lambda: stalled.log().count('connected to member') > welcomes + 1
+                   or not original.runs())
+        assert original.runs()
+
+
+def test_a_copy_whose_note_found_no_room_does_not_count_against_the_original(run: Run) -> None:
+    with Cluster(run, seam=True) as cluster:
+        full, away, original = leader_first(cluster)
+        away.kill()
+        copy = copy_of(original, cluster)
+        original.kill()
+        full.seam.set_full(True)
+        copy.start()
+        await_that('it is refused', lambda: 'no room on its volume' in copy.log())
+        copy.kill()
+
+        original.start()
+
+        await_that('it is refused, too',
+                   lambda: 'no room on its volume' in original.log() or not original.runs())
+        full.seam.set_full(False)
+        assert original.serves()
+
+
+def test_a_note_without_room_leaves_what_was_heard_of_the_run_before(run: Run) -> None:
+    with Cluster(run, options=PATIENT, seam=True) as cluster:
+        original, full, away = leader_first(cluster)
+        away.kill()
+        copy = copy_of(original, cluster)
+        original.send(signal.SIGCONT)
+        for _ in range(3):
+            cluster.write('k', through=original)
+        full.seam.arm(1, 'stall-alone', 'write:root%data%log%data.mdb')
+        cluster.write('k', through=original)
+        await_that('it notes what it has heard', full.seam.fired)
+        full.seam.set_full(True)
+        full.seam.disarm()
+
+        original.kill()
+        original.start()
+        await_that('it is refused', lambda: 'no room on its volume' in original.log())
+        original.kill()
+
+        full.seam.set_full(False)
+        await_that('it has found the room', lambda: not full.has_alarm('is full'))
+        assert full.stop() == 0
+        full.start()
+        copy.start()
+        assert copy.wait() == 70 and 'set back in time' in copy.log()

@@ -1,0 +1,161 @@
+"""One record of each table is damaged in turn. Its member refuses to start, or serves what is right."""
+import json
+import os
+import re
+import shutil
+import signal
+import subprocess
+import threading
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+from e2e.storage.helpers import gives_a_backup
+from support.asking import await_that
+from support.cluster import Cluster
+from support.member import MIB, Member
+from support.run import Run
+
+
+def dump(*arguments: str | Path) -> str:
+    return subprocess.run(['mdb_dump', *arguments], check=True, capture_output=True, text=True).stdout
+
+
+def records_of(environment: Path, table: str) -> tuple[str, list[tuple[str, str]]]:
+    """The head of the table's dump, and its keys and values in hexadecimal."""
+    head, _, data = dump('-s', table, environment).partition('HEADER=END\n')
+    words = data.split()[:-1]
+    return head, list(zip(words[::2], words[1::2]))
+
+
+def flip_a_bit(run: Run, environment: Path, table: str, index: int | None = None) -> None:
+    head, records = records_of(environment, table)
+    assert records, f'the test writes nothing to {table}'
+    key, text = run.chance.choice(records) if index is None else records[index]
+    value = bytearray.fromhex(text)
+    value[run.chance.randrange(len(value))] ^= 1 << run.chance.randrange(8)
+    subprocess.run(['mdb_load', environment], check=True, capture_output=True, text=True,
+                   input=f'{head}HEADER=END\n {key}\n {value.hex()}\nDATA=END\n')
+    assert (key, value.hex()) in records_of(environment, table)[1]
+
+
+def places_in(directory: Path) -> Iterator[tuple[str, str, int | None]]:
+    """Any record of each table, and every record of `meta`, where no two are of one kind."""
+    for environment in ('log', 'state'):
+        for table in dump('-l', directory / environment).split():
+            count = len(records_of(directory / environment, table)[1])
+            for index in [*range(count)] if table == 'meta' else [None]:
+                yield environment, table, index
+
+
+def fill_every_table(member: Member) -> None:
+    sessions = [member.ask('POST', '/v1/sessions', b'{"ttl":"1h"}').json()['id'] for _ in range(2)]
+    holder, waiter = (json.dumps({'session': each}).encode() for each in sessions)
+    assert member.ask('PUT', '/v1/locks/deploy', holder, {'Idempotency-Key': 'once'}).ok
+    threading.Thread(target=member.ask, args=('PUT', '/v1/locks/deploy?wait=10m', waiter),
+                     daemon=True).start()
+    await_that('one waits', lambda: member.ask('GET', '/v1/locks/deploy').json()['queue'])
+    token = member.ask('PUT', '/v1/locks/released', holder).json()['token']
+    assert member.ask('DELETE', f'/v1/locks/released?token={token}').ok
+    assert member.ask('PUT', '/v1/quotas/q/', b'{"keys":9}').ok
+    assert member.ask('PUT', '/v1/schemas/s/', b'{"type":"object"}').ok
+
+
+def settle(cluster: Cluster, member: Member) -> None:
+    """Leaves it stopped, with a long entry in the tables of its log."""
+    for _ in range(2):
+        cluster.write('long', 20_000, member)
+    member.stop()
+    cluster.start()
+    assert member.stop() == 0
+
+
+@pytest.mark.campaign
+def test_each_table(run: Run) -> None:
+    with Cluster(run) as cluster:
+        cluster.start_in_tables()
+        fill_every_table(cluster.members[0])
+        settle(cluster, cluster.members[2])
+        places = list(places_in(cluster.members[2].directory))
+        sound = cluster.folder / 'sound'
+        refused = 0
+        for place in places:
+            member, (environment, table, index) = cluster.members[2], place
+            shutil.rmtree(sound, ignore_errors=True)
+            shutil.copytree(member.directory, sound)
+            flip_a_bit(run, member.directory / environment, table, index)
+            member.start()
+            if member.serves():
+                assert environment == 'log' or table == 'meta', f'it serves with a damaged row: {place}'
+                cluster.expect_whole()
+                member.stop()
+                continue
+            refused += 1
+            assert member.wait() == 1 and 'damaged' in member.log().splitlines()[-1], place
+            if run.long or place == places[-1]:
+                cluster.replace(member)
+                cluster.expect_whole()
+                settle(cluster, cluster.members[2])
+            else:  # It has told nobody anything since the copy.
+                shutil.rmtree(member.directory)
+                sound.rename(member.directory)
+        print(f'  {len(places)} records, {refused} starts refused')
+
+
+def test_a_row_that_the_disk_has_set_back_spoils_no_backup(run: Run) -> None:
+    """The older row has a sound seal. Only the hash of the state tells it from the present one."""
+    with Cluster(run) as cluster:
+        member, state = cluster.members[2], cluster.members[2].directory / 'state'
+        rows = []
+        cluster.start_in_tables()
+        for keys in (7, 8):
+            assert member.ask('PUT', '/v1/quotas/q/', b'{"keys":%d}' % keys).ok
+            assert member.stop() == 0
+            (_, row), = records_of(state, 'quotas')[1]
+            rows.append(bytes.fromhex(row))
+            cluster.start()
+        assert gives_a_backup(run, member)
+        older, present = rows
+        assert older != present and len(older) == len(present)
+
+        with open(state / 'data.mdb', 'r+b') as file:
+            for found in re.finditer(re.escape(present), file.read()):
+                os.pwrite(file.fileno(), older, found.start())
+
+        assert not gives_a_backup(run, member)
+        await_that('the cause is logged', lambda: 'not those that its hash names' in member.log())
+        assert gives_a_backup(run, cluster.members[0])
+
+
+def test_a_damaged_entry_locks_no_lagging_member_out(run: Run) -> None:
+    with Cluster(run) as cluster:
+        cluster.start()
+        lagging = cluster.members[2]
+        lagging.stop()
+        for number in range(12):
+            cluster.write(f'k{number}', MIB // 2)
+        for member in cluster.members[:2]:
+            assert member.serves()
+        cluster.stop()
+        for member in cluster.members[:2]:
+            flip_a_bit(run, member.directory / 'log', 'pieces', 0)
+
+        cluster.start()
+
+        cluster.expect_whole()
+        assert lagging.metric('gavel_snapshots_installed_total') >= 1
+
+
+def test_a_missing_page_names_a_full_volume_before_a_damaged_disk(run: Run) -> None:
+    """A full volume that copies on write raises this signal. Its member is sound, and must not be wiped."""
+    with Cluster(run) as cluster:
+        cluster.start()
+        cluster.write('kept')
+        member = cluster.members[0]
+
+        assert member.stop(signal.SIGBUS) == 70
+        last_words = member.log()
+        assert 0 <= last_words.find('If its volume is full, make room') < last_words.find('join anew')
+        cluster.start()
+        cluster.expect_whole()

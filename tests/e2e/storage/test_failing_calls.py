@@ -1,0 +1,198 @@
+"""Each write, sync, truncation and reservation of a member's life fails in turn."""
+import os
+import shutil
+import signal
+import socket
+
+import pytest
+
+from e2e.storage.helpers import fail_each_call, outlive
+from support.asking import await_that
+from support.cluster import Cluster
+from support.member import MIB, Member
+from support.run import Run
+
+
+def work(cluster: Cluster, member: Member) -> None:
+    """Enough to settle the journal. The member may end at any moment."""
+    if member.serves():
+        for number, size in enumerate([16, MIB, 16]):
+            cluster.put(f'k{number}', size, member)
+
+
+def life_alone(run: Run, call: int, how: str) -> bool:
+    """No other member can hide what this one loses."""
+    with Cluster(run, 1, seam=True) as cluster:
+        member, = cluster.members
+        member.seam.arm(call, how)
+        member.start()
+        work(cluster, member)
+        if not member.seam.fired():
+            member.kill()
+            member.start()
+            work(cluster, member)
+        return outlive(cluster, member, how)
+
+
+def life_of_a_founder(run: Run, call: int, how: str) -> bool:
+    with Cluster(run, seam=True) as cluster:
+        member = cluster.members[run.chance.randrange(2)]  # The first decides where they begin.
+        member.seam.arm(call, how)
+        for each in cluster.members:
+            each.start()
+        work(cluster, member)
+        return outlive(cluster, member, how)
+
+
+def life_of_a_newcomer(run: Run, call: int, how: str) -> bool:
+    with Cluster(run, 1, seam=True) as cluster:
+        cluster.start()
+        cluster.write('before')
+        member = cluster.add('learner')
+        member.seam.arm(call, how)
+        member.start()
+        work(cluster, member)
+        return outlive(cluster, member, how)
+
+
+@pytest.mark.campaign
+def test_a_member_alone(run: Run) -> None:
+    fail_each_call(run, life_alone, 2)
+
+
+@pytest.mark.campaign
+def test_a_founder(run: Run) -> None:
+    fail_each_call(run, life_of_a_founder, 25)
+
+
+@pytest.mark.campaign
+def test_a_newcomer_that_takes_the_state_over(run: Run) -> None:
+    fail_each_call(run, life_of_a_newcomer, 25)
+
+
+@pytest.mark.campaign
+def test_a_recovery_leaves_a_whole_member_or_none(run: Run) -> None:
+    def life(_: Run, call: int, how: str) -> bool:
+        with Cluster(run, 0, seam=True) as new:
+            member = new.make_member()
+            new.members, new.written = [member], dict(old.written)
+            member.seam.arm(call, how)
+            code = new.recover([survivor], member)[0]
+            member.seam.disarm()
+            new.lose_power()
+            if code == 0 or (member.directory / 'state/data.mdb').exists():
+                member.start()
+            if not member.serves():
+                assert code != 0, 'what was said to be made does not start'
+                told = new.recover([member.directory])[1]['directories'][0]
+                assert 'log' not in told, 'the refused start has written a log'
+                shutil.rmtree(member.directory, ignore_errors=True)
+                assert new.recover([survivor], member)[0] == 0
+                member.start()
+            new.expect_whole()
+            return bool(member.seam.fired())
+
+    with Cluster(run) as old:
+        old.start()
+        old.write('old')
+        old.stop()
+        survivor = old.members[0].directory
+        fail_each_call(run, life, 4)
+
+
+def test_a_batch_whose_sync_failed_is_written_again(run: Run) -> None:
+    with Cluster(run, seam=True) as cluster:
+        cluster.start()
+        member = cluster.members[2]
+        member.seam.arm(1, 'eio', 'sync:root%data%log%journal')
+        cluster.write('k')
+        assert member.wait() == 70
+        cluster.stop()  # So that no later batch follows.
+        member.start()
+        assert member.comes_to('/livez')
+
+        cluster.lose_power()
+
+        cluster.start()
+        cluster.expect_whole()
+
+
+def test_a_stop_does_not_wait_for_the_start(run: Run) -> None:
+    for environment in ('log', 'state'):
+        with Cluster(run, 1, seam=True) as cluster:
+            member, = cluster.members
+            cluster.start()
+            cluster.write('k')
+            member.kill()
+            member.seam.arm(1, 'stall', f'sync:root%data%{environment}')
+            member.start()
+            await_that('the start stalls', member.seam.fired)
+
+            assert member.stop() == 0
+
+            member.seam.disarm()
+            cluster.start()
+            cluster.expect_whole()
+
+
+def test_a_slow_stop_asks_the_service_manager_for_time(run: Run) -> None:
+    with Cluster(run, 1, seam=True) as cluster, socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as manager:
+        member, = cluster.members
+        member.environment['NOTIFY_SOCKET'] = os.fspath(cluster.folder / 'notify')
+        manager.bind(member.environment['NOTIFY_SOCKET'])
+        manager.settimeout(30)
+        cluster.start()
+        member.seam.arm(1, 'stall', 'sync:root%data%state')
+        cluster.put('k')
+
+        member.send(signal.SIGTERM)
+
+        await_that('it says that it stops', lambda: b'STOPPING=1' in manager.recv(1000))
+        await_that('it asks for time', lambda: b'EXTEND_TIMEOUT_USEC' in manager.recv(1000))
+        member.seam.disarm()
+        assert member.wait() == 0
+
+
+def expect_a_stall_to_count(run: Run, call: str, values: int) -> None:
+    with Cluster(run, options=['--state-map-size=128MiB'], seam=True) as cluster:
+        cluster.start()
+        cluster.write('before')
+        leader = cluster.leader()
+        stalled = next(member for member in cluster.members if member is not leader)
+
+        def counted(voters: int) -> bool:
+            return all(each.ask('GET', '/v1/health').json()['alive'] == voters for each in cluster.members)
+
+        await_that('all count three', lambda: counted(3))
+        stalled.seam.arm(1, 'stall-alone', call)
+        for _ in range(values):
+            cluster.write('meanwhile', MIB // 4, leader)
+
+        await_that('all count two', lambda: counted(2))
+        assert stalled.has_alarm('has not finished a write')
+        assert leader.ask('DELETE', f'/v1/members/{leader.status()["member_id"]}').status == 409
+        stalled.seam.disarm()
+        await_that('all count three again', lambda: counted(3))
+
+
+def test_nobody_counts_on_a_voter_whose_log_stalls(run: Run) -> None:
+    expect_a_stall_to_count(run, 'sync:root%data%log%journal', 1)
+
+
+def test_nobody_counts_on_a_voter_that_waits_for_its_state_to_be_written(run: Run) -> None:
+    expect_a_stall_to_count(run, 'sync:root%data%state', 80)
+
+
+def test_a_large_commit_goes_in_slices_and_one_that_fails_ends_the_member(run: Run) -> None:
+    for start in Cluster.start, Cluster.start_in_tables:
+        with Cluster(run, 1, seam=True) as cluster:
+            member, = cluster.members
+            start(cluster)
+            member.seam.arm(3, 'eio', 'slice:root%data%state')
+
+            for number in range(12):
+                cluster.put(f'k{number}', MIB)
+
+            assert member.wait() == 70
+            assert 'Input/output error' in member.log()
+            outlive(cluster, member, 'eio')

@@ -1,0 +1,83 @@
+"""Maps that are too small for the load cost speed, never a member."""
+import signal
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+
+from support.asking import await_that
+from support.cluster import Cluster
+from support.member import FOR_MANY_LARGE_VALUES, MIB
+from support.run import Run
+
+
+@pytest.mark.campaign
+def test_many_large_writes_at_once(run: Run) -> None:
+    for mib in (16, 64) if run.long else (16,):
+        options = [f'--log-map-size={mib}MiB', f'--state-map-size={mib}MiB', *FOR_MANY_LARGE_VALUES]
+        with Cluster(run, options=options) as cluster:
+            cluster.start()
+            cluster.expect_whole()
+            cluster.write('hot', MIB)
+            del cluster.written['hot']
+
+            def put(number: int) -> int:
+                return cluster.members[number % 3].ask('PUT', '/v1/config/hot', bytes(MIB)).status
+
+            with ThreadPoolExecutor(30) as pool:
+                statuses = list(pool.map(put, range(300 if run.long else 60)))
+
+            assert set(statuses) <= {200, 503, 504} and statuses.count(200) > 20, statuses
+            cluster.expect_whole()
+            cluster.stop(signal.SIGKILL)
+            cluster.start()
+            cluster.expect_whole()
+            for member in cluster.members:
+                assert 'a map is small' in member.log()
+                assert member.file_bytes('log') <= (mib + 16) * MIB
+
+
+def test_a_member_starts_with_maps_smaller_than_what_it_holds(run: Run) -> None:
+    with Cluster(run, 1) as cluster:
+        cluster.start()
+        cluster.expect_whole()
+        for number in range(40):
+            cluster.write(f'k{number}', MIB)
+        cluster.stop(signal.SIGKILL)
+        cluster.members[0].options += ['--log-map-size=16MiB', '--state-map-size=16MiB']
+
+        cluster.start()
+
+        cluster.expect_whole()
+        assert cluster.put('more').status == 507
+
+
+def test_a_history_that_fills_the_map_keeps_nobody_from_locks(run: Run) -> None:
+    with Cluster(run, 1, ['--state-map-size=16MiB']) as cluster:
+        member, = cluster.members
+        cluster.start()
+        for _ in range(20):
+            cluster.write('hot', MIB)
+
+        assert member.ask('DELETE', '/v1/config/hot').ok
+
+        assert member.metric('gavel_state_bytes') > 8 * MIB
+        await_that('a lock is granted', lambda: member.ask('PUT', '/v1/locks/deploy?ttl=60s').ok)
+
+
+def test_a_newcomer_that_stalls_holds_no_pages_without_a_bound(run: Run) -> None:
+    with Cluster(run, 1, ['--state-map-size=64MiB', '--log-map-size=64MiB']) as cluster:
+        voter, = cluster.members
+        cluster.start_in_tables()
+        cluster.expect_whole()
+        cluster.write('hot', MIB)
+        newcomer = cluster.add('learner')
+        cluster.start()
+        newcomer.send(signal.SIGSTOP)  # The snapshot that it asked for stays open.
+
+        await_that('the voter lets go of it', lambda: cluster.put('hot', MIB).ok
+                   and 'members that fetch the state begin anew' in voter.log())
+
+        assert voter.file_bytes('state') <= 128 * MIB
+        assert voter.ask('GET', '/v1/backup').ok
+        newcomer.send(signal.SIGCONT)
+        cluster.expect_whole()

@@ -1,0 +1,103 @@
+"""A start, `gaveld recover` and `--check-config` make the most of what is left of a directory."""
+import os
+import shutil
+import subprocess
+
+from e2e.storage.helpers import await_files
+from support.cluster import Cluster
+from support.member import Member
+from support.run import SANITIZED, Run
+
+
+def stopped_with_a_key(cluster: Cluster) -> Member:
+    cluster.start()
+    await_files(cluster.members[0])
+    cluster.write('k')
+    cluster.stop()
+    return cluster.members[0]
+
+
+def expect_recovered(cluster: Cluster, member: Member) -> None:
+    cluster.members = [cluster.make_member()]
+    assert cluster.recover([member.directory], cluster.members[0])[0] == 0
+    cluster.start()
+    cluster.expect_whole()
+
+
+def test_rows_without_their_mark_are_read_beside_their_log(run: Run) -> None:
+    with Cluster(run, 1) as cluster:
+        member = stopped_with_a_key(cluster)
+        whole = cluster.recover([member.directory])[1]['directories']
+
+        (member.directory / 'state/data.mdb').unlink()
+
+        assert cluster.recover([member.directory])[1]['directories'] == whole
+
+
+def test_a_state_without_a_log_counts_up_to_its_damaged_file(run: Run) -> None:
+    with Cluster(run, 1) as cluster:
+        member = stopped_with_a_key(cluster)
+        cluster.start()
+        assert member.ask('PUT', '/v1/locks/later?ttl=60s').ok
+        cluster.stop()
+
+        shutil.rmtree(member.directory / 'log')
+        os.truncate(member.row_files()[-1], 9)
+
+        told = cluster.recover([member.directory])[1]
+        assert told['directories'][0]['state_went_back'] and not told['directories'][0]['can_start']
+        assert not told['recovery']['nothing_chosen_is_lost']
+        expect_recovered(cluster, member)
+
+
+def test_an_empty_state_before_the_damage_is_no_recovery(run: Run) -> None:
+    with Cluster(run, 1) as cluster:
+        member = stopped_with_a_key(cluster)
+        shutil.rmtree(member.directory / 'log')
+
+        os.truncate(next(each for each in member.row_files() if cluster.written['k'] in each.read_bytes()), 9)
+
+        assert cluster.recover([member.directory])[0] == 1
+
+
+def test_a_cluster_is_made_under_a_limit_on_address_space(run: Run) -> None:
+    if SANITIZED:  # A sanitizer reserves terabytes.
+        return
+    with Cluster(run, 1) as cluster:
+        member, fresh = stopped_with_a_key(cluster), cluster.make_member()
+        shutil.rmtree(member.directory / 'log')
+        cluster_id = cluster.recover([member.directory])[1]['recovery']['cluster_id']
+
+        subprocess.run(['prlimit', f'--as={8 << 30}', member.gaveld, 'recover', f'--name={fresh.name}',
+                        f'--data-dir={member.directory}', f'--make-cluster={fresh.directory}',
+                        f'--peer-address=127.0.0.1:{fresh.peer_port}', f'--accept-loss={cluster_id}'],
+                       check=True, stdout=subprocess.DEVNULL)
+
+        cluster.members = [fresh]
+        cluster.start()
+        cluster.expect_whole()
+
+
+def test_the_check_of_a_truncated_log_names_the_damage(run: Run) -> None:
+    with Cluster(run, 1) as cluster:
+        member = stopped_with_a_key(cluster)
+        os.truncate(member.directory / 'log/data.mdb', 8192)
+
+        ran = subprocess.run([member.gaveld, '--check-config', f'--data-dir={member.directory}'],
+                             capture_output=True)
+
+        assert ran.returncode > 0 and b'damaged' in ran.stderr, ran
+
+
+def test_a_start_names_the_remedy_for_a_damaged_mark(run: Run) -> None:
+    with Cluster(run, 1) as cluster:
+        member = stopped_with_a_key(cluster)
+        mark = member.directory / 'state/data.mdb'
+        mark.write_bytes(b'x' * 8192)
+
+        member.start()
+
+        assert not member.serves() and 'it is enough to remove that file' in member.log()
+        mark.unlink()
+        cluster.start()
+        cluster.expect_whole()

@@ -1,0 +1,229 @@
+"""The state in files of rows: its merges, its damage, and the way there from LMDB's tables."""
+import shutil
+import subprocess
+
+import pytest
+
+from e2e.storage.helpers import await_files, commit, fail_each_call, has_moved, outlive
+from support.asking import await_that
+from support.cluster import Cluster
+from support.levels import NEWEST
+from support.member import MIB, Member
+from support.run import Run
+
+
+def flip_a_bit(run: Run, member: Member, which: int) -> str:
+    file = member.row_files()[which]
+    content = bytearray(file.read_bytes())
+    content[run.chance.randrange(len(content))] ^= 1 << run.chance.randrange(8)
+    file.write_bytes(content)
+    return file.name
+
+
+@pytest.mark.campaign
+def test_each_call_of_commits_and_a_merge_fails(run: Run) -> None:
+    def life(_: Run, call: int, how: str) -> bool:
+        with Cluster(run, 1, seam=True) as cluster:
+            member, = cluster.members
+            cluster.start()
+            await_files(member)
+            member.seam.arm(call, how, ':root%data%state')
+            for number in range(13):
+                if member.runs():
+                    cluster.put(f'k{number % 3}', MIB // 2 if number == 1 else 16)
+                    commit(member)
+            await_that('files are merged', lambda: not member.runs() or len(member.row_files()) < 13)
+            return outlive(cluster, member, how)
+
+    fail_each_call(run, life, 3)
+
+
+@pytest.mark.campaign
+def test_each_call_of_the_move_from_tables_fails(run: Run) -> None:
+    def life(_: Run, call: int, how: str) -> bool:
+        with Cluster(run, 1, seam=True) as cluster:
+            member, = cluster.members
+            cluster.start_in_tables()
+            for number in range(3):
+                cluster.write(f'k{number}', MIB)
+            commit(member)
+            member.seam.arm(call, how, ':root%data%state')
+            member.ask('POST', '/v1/upgrade')
+            await_that('it has moved or failed', lambda: member.seam.fired() or has_moved(member))
+            fired = outlive(cluster, member, how)
+            await_that('it rises', lambda: member.ask('POST', '/v1/upgrade').ok)
+            await_that('it has moved', lambda: has_moved(member))
+            cluster.lose_power()
+            cluster.start()
+            cluster.expect_whole()
+            return fired
+
+    fail_each_call(run, life, 2)
+
+
+def test_three_members_move_under_load_and_lose_power(run: Run) -> None:
+    with Cluster(run, seam=True) as cluster:
+        cluster.start_in_tables()
+        for number in range(20):
+            cluster.write(f'large/{number}', MIB // 2)
+        await_that('it rises', lambda: cluster.members[0].ask('POST', '/v1/upgrade').ok)
+
+        await_that('all have moved', lambda: cluster.put(f'k{len(cluster.written)}').ok
+                   and all(has_moved(each) and 'moved to files' in each.log() for each in cluster.members))
+
+        cluster.lose_power()
+        cluster.start()
+        cluster.expect_whole()
+        for member in cluster.members:
+            assert member.status()['format_level'] == NEWEST
+            assert member.log().count('the state has moved to files') == 1
+
+
+@pytest.mark.campaign
+@pytest.mark.smoke
+def test_a_start_goes_back_before_a_damaged_file_while_the_log_reaches_there(run: Run) -> None:
+    with Cluster(run, 1) as cluster:
+        member, = cluster.members
+        cluster.start()
+        await_files(member)
+        for number in range(20 if run.long else 4):
+            cluster.write(f'k{number}')
+            assert member.stop() == 0
+            name = flip_a_bit(run, member, -1)
+            files = member.row_files()
+            told = cluster.recover([member.directory])[1]['directories'][0]
+            assert told['can_start'] and told['state_went_back']
+            assert member.row_files() == files
+
+            cluster.start()
+
+            cluster.expect_whole()
+            assert f'file {name} is damaged' in member.log().rpartition('goes back to older files')[2]
+
+
+def test_a_start_refuses_a_damaged_file_that_the_log_cannot_make_up_for(run: Run) -> None:
+    with Cluster(run, options=['--log-map-size=16MiB']) as cluster:
+        cluster.start()
+        member = cluster.members[2]
+        for number in range(24):
+            cluster.write(f'k{number}', MIB, member)
+        assert member.stop_with_state_written() == 0
+        sound = cluster.folder / 'sound'
+        shutil.copytree(member.directory, sound)
+        # The log may reach back to a first file that a merge or a snapshot has made.
+        needs_the_second = member.row_files()[0].stat().st_size < 4 * MIB
+        for which in range(2 if needs_the_second else 1):
+            shutil.copytree(sound, member.directory, dirs_exist_ok=True)
+            files = member.row_files()
+            name = flip_a_bit(run, member, which)
+
+            member.start()
+
+            assert member.wait() == 1 and f'file {name} is damaged' in member.log().splitlines()[-1]
+            assert member.row_files() == files
+        cluster.replace(member)
+        cluster.expect_whole()
+
+
+def put_many(cluster: Cluster, through: Member) -> None:
+    """More than a stop writes."""
+    subprocess.run([cluster.run.programs / 'gavel-bench', 'fill', '--endpoint', f'127.0.0.1:{through.port}',
+                    '--keys', '5001', '-c', '64', '--idempotency=none'], check=True, capture_output=True)
+    cluster.write('last', through=through)
+
+
+def has_in_its_files(member: Member, value: bytes) -> bool:
+    return any(value in each.read_bytes() for each in member.row_files())
+
+
+def test_a_stop_after_many_commands_waits_for_no_commit_and_forgets_nothing(run: Run) -> None:
+    with Cluster(run, seam=True) as cluster:
+        cluster.start()
+        member = next(each for each in cluster.members if each is not cluster.leader())
+        await_files(member)
+        member.seam.arm(1, 'stall-alone', '.rows.new')
+        cluster.write('first')
+        await_that('a commit stalls', member.seam.fired)
+        put_many(cluster, member)
+
+        assert member.stop() == 0 and 'stopped' in member.log().splitlines()[-1]
+
+        member.seam.disarm()
+        cluster.lose_power()
+        member.start()
+        assert member.comes_to('/livez')
+        assert member.ask('GET', '/v1/config/last?consistency=stale').body == cluster.written['last']
+        cluster.start()
+        cluster.expect_whole()
+
+
+def test_a_stop_after_few_large_values_waits_for_no_commit_and_forgets_nothing(run: Run) -> None:
+    with Cluster(run, 1, seam=True) as cluster:
+        member, = cluster.members
+        cluster.start()
+        await_files(member)
+        member.seam.arm(1, 'stall-alone', '.rows.new')
+        for number in range(9):
+            cluster.write(f'large-{number}', MIB)
+        await_that('a commit stalls', member.seam.fired)
+
+        assert member.stop() == 0 and 'stopped' in member.log().splitlines()[-1]
+
+        member.seam.disarm()
+        cluster.lose_power()
+        cluster.start()
+        cluster.expect_whole()
+
+
+def test_a_stop_writes_the_state_after_few_commands_or_without_a_log(run: Run) -> None:
+    with Cluster(run, 1) as cluster:
+        member, = cluster.members
+        cluster.start()
+        await_files(member)
+        cluster.write('few')
+        assert member.stop() == 0 and has_in_its_files(member, cluster.written['few'])
+
+        cluster.start()
+        put_many(cluster, member)
+        member.lose('log')
+
+        assert member.stop() == 0 and has_in_its_files(member, cluster.written['last'])
+
+
+def test_a_stop_needs_no_room_for_what_it_has_heard_of_the_others(run: Run) -> None:
+    with Cluster(run, options=['--election-timeout=3s'], seam=True) as cluster:
+        cluster.start()
+        member = next(each for each in cluster.members if each is not cluster.leader())
+        assert member.stop() == 0
+        cluster.start()  # A member writes such notes every 5 s, counted from its start.
+        await_files(member)
+        cluster.write('heard', through=member)
+        commit(member)
+        member.seam.set_full(True)
+
+        assert member.stop() == 0
+
+
+def test_members_go_on_in_their_logs_when_freed_blocks_go_to_root(run: Run) -> None:
+    with Cluster(run, options=['--log-map-size=16MiB'], seam=True) as cluster:
+        cluster.start()
+        for member in cluster.members:
+            await_files(member)
+            (member.seam.folder / 'rows-full').touch()
+        cluster.write('first')
+        await_that('all say so', lambda: all(each.has_alarm('lacks blocks') for each in cluster.members))
+
+        for number in range(50):
+            cluster.write(f'k{number}')
+        for member in cluster.members:
+            assert 'waits for room' not in member.log()
+            assert (member.directory / 'state/reserve').stat().st_blocks * 512 > 56 * MIB
+        assert not all(cluster.put(f'large{number}', MIB).ok for number in range(40))
+        await_that('one waits', lambda: any(each.has_alarm('waits for room') for each in cluster.members))
+
+        for member in cluster.members:
+            (member.seam.folder / 'rows-full').unlink()
+        cluster.write('last')
+        cluster.lose_power()
+        cluster.start()
+        cluster.expect_whole()

@@ -1,0 +1,174 @@
+"""A member installs another member's state on a disk that stalls or has no room."""
+import os
+import signal
+
+from e2e.storage.helpers import await_files, gives_a_backup
+from support.asking import await_that
+from support.cluster import Cluster
+from support.member import MIB, Member
+from support.run import Run
+
+SMALL_LOG = '--log-map-size=16MiB'
+
+
+def stall_an_installation(cluster: Cluster) -> Member:
+    cluster.start()
+    away = cluster.members[2]
+    cluster.write('before', through=away)
+    await_files(away)
+    assert away.stop() == 0
+    for number in range(24):  # More than the log holds.
+        cluster.write(f'k{number}', MIB)
+    away.seam.arm(1, 'stall-alone', 'sync:root%data%state%1-')
+    away.start()
+    await_that('the installation stalls', away.seam.fired)
+    assert 'installing a snapshot' in away.log() and 'installed a snapshot' not in away.log()
+    return away
+
+
+def test_an_installation_is_finished_before_a_stop(run: Run) -> None:
+    with Cluster(run, options=[SMALL_LOG], seam=True) as cluster:
+        away = stall_an_installation(cluster)
+
+        away.send(signal.SIGTERM)
+        await_that('it stops', lambda: 'stopping' in away.log().partition('installing a snapshot')[2])
+        away.seam.disarm()
+
+        assert away.wait() == 0
+        installed, = away.row_files()
+        assert away.seam.fired().endswith(f'%{installed.name}.new')
+        cluster.start()
+        cluster.expect_whole()
+
+
+def test_an_installation_that_is_cut_short_is_begun_anew(run: Run) -> None:
+    with Cluster(run, options=[SMALL_LOG], seam=True) as cluster:
+        away = stall_an_installation(cluster)
+
+        away.kill()
+        away.seam.disarm()
+        cluster.start()
+
+        cluster.expect_whole()
+        assert away.metric('gavel_snapshots_installed_total') >= 1
+
+
+def test_no_removal_relies_on_a_member_that_installs(run: Run) -> None:
+    with Cluster(run, options=[SMALL_LOG], seam=True) as cluster:
+        away = stall_an_installation(cluster)
+        leader = cluster.leader()
+        removal = f'/v1/members/{leader.status()["member_id"]}'
+
+        refused = leader.ask('DELETE', removal)
+
+        assert refused.status == 409 and b'no-live-majority' in refused.body, refused.body
+        away.seam.disarm()
+        cluster.expect_whole()
+        leader.delete(removal)
+
+
+def leave_behind_with_unwritten_rows(cluster: Cluster, away: Member) -> None:
+    """All are stopped then, and its files of rows find no room."""
+    cluster.start()
+    await_files(away)
+    (away.seam.folder / 'rows-full').touch()
+    cluster.write('unwritten', MIB, away)  # Its commit takes several writes.
+    cluster.await_log_of(away)
+    away.kill()
+    for number in range(24):  # More than a small log holds.
+        cluster.write(f'k{number}', MIB)
+    cluster.stop()
+
+
+def hold_a_snapshot_behind_a_commit(cluster: Cluster) -> None:
+    *others, away = cluster.members
+    leave_behind_with_unwritten_rows(cluster, away)
+    (away.seam.folder / 'rows-full').unlink()
+    away.seam.arm(1, 'stall-alone', '.rows.new')
+    away.start()
+    assert away.comes_to('/livez')
+    await_that('its commit stalls', away.seam.fired)
+    for member in others:
+        member.start()
+    assert all(member.comes_to('/livez') for member in others)
+    await_that('it has fetched', lambda: away.has_alarm('snapshot waits'))
+
+
+def test_a_member_that_holds_a_snapshot_tells_of_its_stall_and_learns_of_its_removal(run: Run) -> None:
+    with Cluster(run, options=[SMALL_LOG], seam=True) as cluster:
+        other, _, away = cluster.members
+        hold_a_snapshot_behind_a_commit(cluster)
+        await_that('the others know of the stall', lambda: other.has_alarm('cannot write'))
+
+        assert other.ask('DELETE', f'/v1/members/{away.status()["member_id"]}').ok
+
+        await_that('it is told', lambda: 'this member was removed' in away.log())
+        away.seam.disarm()
+        assert away.wait() == 0
+
+
+def test_a_member_that_can_write_nothing_learns_of_its_removal_and_ends_well(run: Run) -> None:
+    with Cluster(run, seam=True) as cluster:
+        other, _, full = cluster.members
+        # A leak check needs an orderly exit, which would wait for the blocked writer.
+        options = full.environment.get('ASAN_OPTIONS', os.environ.get('ASAN_OPTIONS', ''))
+        full.environment = {**full.environment, 'ASAN_OPTIONS': f'{options}:detect_leaks=0'}
+        cluster.start()
+        await_files(full)
+        full.seam.set_full(True)
+        cluster.write('large', MIB, other)
+        await_that('it waits for room', lambda: full.has_alarm('is full'))
+
+        assert other.ask('DELETE', f'/v1/members/{full.status()["member_id"]}').ok
+
+        assert full.wait() == 0
+        assert 'this member was removed' in full.log()
+        full.seam.set_full(False)
+        full.start()
+        assert full.wait() == 0 and full.log().count('this member was removed') == 2
+
+
+def test_a_snapshot_ends_no_stale_reads_beside_a_commit_that_finds_no_room(run: Run) -> None:
+    with Cluster(run, options=[SMALL_LOG], seam=True) as cluster:
+        *others, away = cluster.members
+        hold_a_snapshot_behind_a_commit(cluster)
+
+        (away.seam.folder / 'rows-full').touch()
+        away.seam.disarm()
+
+        await_that('its commit waits', lambda: away.has_alarm('lacks blocks'))
+        assert away.ask('GET', '/readyz').status == 503
+        assert cluster.put('refused', through=away).status == 503
+        await_that('nobody counts on it', lambda: all(each.has_alarm('cannot write') for each in others))
+        removal = f'/v1/members/{others[0].status()["member_id"]}'
+        cluster.write('led')
+        assert others[0].ask('DELETE', removal).status == 409
+        assert away.ask('GET', '/v1/watch?key=w&wait=5s').status == 503
+        assert away.ask('GET', '/v1/config/unwritten?consistency=stale').ok
+        assert gives_a_backup(run, away, '--stale')
+        (away.seam.folder / 'rows-full').unlink()
+        await_that('it is installed', lambda: 'installed a snapshot' in away.log())
+        cluster.expect_whole()
+
+
+def test_a_member_whose_snapshot_waits_votes_and_learns_from_a_longer_log(run: Run) -> None:
+    with Cluster(run, seam=True) as cluster:
+        source, other, away = cluster.members
+        source.options.append(SMALL_LOG)
+        leave_behind_with_unwritten_rows(cluster, away)
+        away.start()
+        assert away.comes_to('/livez')
+        await_that('its commit waits', lambda: away.has_alarm('lacks blocks'))
+        source.start()
+        await_that('it has fetched', lambda: away.has_alarm('snapshot waits'))
+
+        other.start()
+        cluster.write('with-all', through=other)
+        source.stop()
+
+        cluster.write('with-two', through=other)
+        assert away.serves() and 'installing' not in away.log()
+        assert 'waits for room' not in away.log(), 'that would cut open backups'
+        (away.seam.folder / 'rows-full').unlink()
+        cluster.start()
+        cluster.expect_whole()

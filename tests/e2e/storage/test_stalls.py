@@ -1,0 +1,131 @@
+"""A member's disk stalls at a write that is no vote. The member goes on answering."""
+from concurrent.futures import ThreadPoolExecutor
+
+from e2e.storage.helpers import TABLES, gives_a_backup, leader_first
+from support.asking import ask, await_that
+from support.cluster import Cluster
+from support.member import MIB, Member
+from support.run import Run
+
+STALLS = 'the disk has not finished a write'
+
+
+def restart_beside_a_stall(restarted: Member, stalled: Member) -> None:
+    """Only the tables of the log stall. The journal still takes votes."""
+    restarted.kill()
+    stalled.seam.arm(1, 'stall-alone', TABLES)
+    restarted.start()
+    await_that('its start is not noted', lambda: 'waits for its disk' in restarted.log())
+
+
+def test_a_follower_serves_while_it_notes_the_start_of_another(run: Run) -> None:
+    with Cluster(run, seam=True) as cluster:
+        _, stalled, restarted = leader_first(cluster)
+        welcome = f'connected to member member={stalled.status()["member_id"]}'
+        welcomes = restarted.log().count(welcome)
+
+        restart_beside_a_stall(restarted, stalled)
+
+        cluster.write('meanwhile', through=stalled)
+        assert restarted.serves() and restarted.log().count(welcome) == welcomes
+        stalled.seam.disarm()
+        await_that('it is let in', lambda: restarted.log().count(welcome) > welcomes)
+        cluster.expect_whole()
+
+
+def test_a_leader_that_cannot_note_a_start_hands_over(run: Run) -> None:
+    with Cluster(run, seam=True) as cluster:
+        stalled, _, restarted = leader_first(cluster)
+
+        restart_beside_a_stall(restarted, stalled)
+
+        cluster.write('meanwhile', through=restarted)
+        assert not stalled.has_alarm(STALLS), 'it has led until the alarm'
+        await_that('it tells of the stall', lambda: stalled.has_alarm(STALLS))
+        stalled.seam.disarm()
+        cluster.expect_whole()
+
+
+def test_nobody_counts_on_a_member_whose_tables_stall(run: Run) -> None:
+    with Cluster(run, seam=True) as cluster:
+        leader, stalled, _ = leader_first(cluster)
+        stalled.seam.arm(1, 'stall-alone', TABLES)
+
+        cluster.write('k', through=leader)
+
+        await_that('all know', lambda: stalled.has_alarm(STALLS) and leader.has_alarm('cannot write'))
+        stalled.seam.disarm()
+        await_that('it is over', lambda: not leader.has_alarm('cannot write'))
+
+
+def test_a_leader_whose_tables_stall_leads_on_while_a_successor_would_need_them(run: Run) -> None:
+    with Cluster(run, options=['--election-timeout=5s'], seam=True) as cluster:
+        leader, other, away = leader_first(cluster)
+        away.kill()
+        leader.seam.arm(1, 'stall-alone', TABLES)
+        cluster.write('k', through=leader)
+
+        await_that('it tells of the stall', lambda: other.has_alarm('cannot write'))
+
+        assert all(cluster.put('k', through=other).ok for _ in range(20))
+
+
+def test_a_reservation_that_stalls_holds_up_no_backup(run: Run) -> None:
+    with Cluster(run, 1, seam=True) as cluster:
+        member, = leader_first(cluster)
+        member.seam.arm(1, 'stall-alone', 'reserve:root%data%log')
+
+        await_that('it stalls', lambda: cluster.put('k', MIB).ok and member.seam.fired())
+
+        assert gives_a_backup(run, member, '--stale')
+
+
+def test_a_follower_that_takes_no_more_values_sends_its_clients_on(run: Run) -> None:
+    with ThreadPoolExecutor() as pool, Cluster(run, seam=True) as cluster:
+        leader, stalled, _ = leader_first(cluster)
+        assert leader.ask('PUT', '/v1/locks/a?ttl=5m').ok
+        waiter = pool.submit(ask, stalled.connect(300), 'PUT', '/v1/locks/a?ttl=5m&wait=5m')
+        await_that('it waits', lambda: leader.ask('GET', '/v1/locks/a').json()['queue'])
+        stalled.seam.arm(1, 'stall')
+
+        await_that('it drops values', lambda: cluster.put('k', MIB, leader).ok
+                   and stalled.metric('gavel_peer_messages_dropped_total') > 10, 300)
+
+        assert waiter.result(60).status == 504  # Its place stays in the queue, so the outcome is open.
+        assert STALLS.encode() in stalled.ask('GET', '/readyz').body
+        assert stalled.ask('GET', '/v1/config/before').status == 503
+        assert cluster.put('x', through=stalled).status == 503
+        assert stalled.ask('GET', '/v1/config/before?consistency=stale').ok
+        stalled.seam.disarm()
+        cluster.expect_whole()
+
+
+def test_a_leader_does_not_hand_over_for_a_learner_where_nobody_could_be_elected(run: Run) -> None:
+    with Cluster(run, options=['--election-timeout=2s'], seam=True) as cluster:
+        leader, other, away = leader_first(cluster)
+        learner = cluster.add('learner')
+        cluster.start()
+        await_that('it is let in', lambda: learner.log().count('connected to member') >= 3)
+        away.kill()
+        await_that('it is missed', lambda: leader.has_alarm(away.name))
+
+        restart_beside_a_stall(learner, leader)
+
+        await_that('it tells of the stall', lambda: leader.has_alarm(STALLS))
+        assert cluster.put('k', through=other).ok
+
+
+def test_a_removed_member_answers_while_it_notes_its_removal(run: Run) -> None:
+    with Cluster(run, seam=True) as cluster:
+        leader, stalled, _ = leader_first(cluster)
+        stalled.seam.arm(1, 'stall')
+
+        leader.delete(f'/v1/members/{stalled.status()["member_id"]}')
+
+        await_that('it is told', lambda: 'this member was removed' in stalled.log())
+        assert stalled.ask('GET', '/v1/status').ok
+        assert stalled.ask('GET', '/readyz').status == 503
+        stalled.seam.disarm()
+        assert stalled.wait() == 0
+        stalled.start()
+        assert not stalled.serves() and 'cannot come back' in stalled.log()

@@ -1,0 +1,82 @@
+"""A member starts with much in its log that its stored state lacks."""
+from pathlib import Path
+
+from e2e.storage.helpers import await_files, is_quiet
+from support.asking import await_that
+from support.cluster import Cluster
+from support.member import MIB, Member
+from support.run import SANITIZED, Run
+
+
+def peak_mib(member: Member) -> int:
+    assert member.process
+    status = Path(f'/proc/{member.process.pid}/status').read_text()
+    return int(status.partition('VmHWM:')[2].split()[0]) // 1024
+
+
+def start_with_a_stalled_commit(cluster: Cluster) -> Member:
+    member, = cluster.members
+    cluster.start()
+    await_files(member)
+    member.seam.arm(1, 'stall-alone', '.rows.new')
+    cluster.write('first')
+    await_that('its commit stalls', member.seam.fired)
+    return member
+
+
+def test_a_long_log_needs_no_memory_and_does_not_grow_with_each_start(run: Run) -> None:
+    with Cluster(run, 1, seam=True) as cluster:
+        member = start_with_a_stalled_commit(cluster)
+
+        def takes_a_mib() -> bool:
+            return member.ask('PUT', '/v1/config/large', bytes(MIB)).ok
+
+        assert all(takes_a_mib() for _ in range(800))
+        cluster.write('last')
+        member.kill()
+        member.seam.arm(1, 'stall-alone', '.rows.new')
+
+        cluster.start()
+
+        assert SANITIZED or peak_mib(member) < 700, peak_mib(member)  # The past of the key has 256 MiB.
+        await_that('its commit stalls again', member.seam.fired)
+        taken = next((count for count in range(300) if not takes_a_mib()), None)
+        assert taken is not None and taken > 200, taken
+        member.seam.disarm()
+        await_that('it takes values again', takes_a_mib)
+        cluster.expect_whole()
+
+
+def test_a_long_log_of_large_values_becomes_one_file_without_a_merge(run: Run) -> None:
+    with Cluster(run, 1, seam=True) as cluster:
+        member = start_with_a_stalled_commit(cluster)
+        for number in range(140):
+            cluster.write(f'k{number % 20}', MIB)
+        cluster.await_log_of(member)
+        member.kill()
+        member.seam.disarm()
+
+        cluster.start()
+
+        await_that('its state is written', lambda: is_quiet(member))
+        assert member.row_files()[0].stat().st_size > 20 * MIB
+        assert 'look at the disk' not in member.log()
+        cluster.lose_power()
+        cluster.start()
+        cluster.expect_whole()
+
+
+def test_a_founding_that_only_the_log_holds_is_committed_though_commands_keep_coming(run: Run) -> None:
+    with Cluster(run, 1, ['--first-revision=1'], seam=True) as cluster:
+        member, = cluster.members
+        member.seam.arm(1, 'stall-alone', '.rows.new')
+        cluster.start()
+        cluster.await_log_of(member)
+        assert member.status()['durable_applied'] == 0
+        member.kill()
+        member.seam.disarm()
+
+        cluster.start()
+
+        # A member that is not quiet would wait for a minute.
+        await_that('it commits', lambda: cluster.put('busy').ok and member.status()['durable_applied'], 20)

@@ -1,0 +1,32 @@
+"""Helpers that several TLS tests share."""
+import socket
+import subprocess
+from pathlib import Path
+
+from support.member import Member
+from support.tls import TlsCluster, set_option
+
+HEAD = b' HTTP/1.1\r\nHost: localhost\r\n'
+STREAM = b'GET /v1/watch?prefix=' + HEAD + b'Accept: text/event-stream\r\n\r\n'
+NO_FILES = {'GAVEL_CA': '', 'GAVEL_CERT': ''}
+
+
+def read_until(connection: socket.socket, words: bytes) -> None:
+    seen = b''
+    while words not in seen:
+        seen += (more := connection.recv(1 << 16))
+        assert more, seen
+
+
+def plain_members(member: Member) -> object:
+    return member.status()['tls']['peers']['plain']
+
+
+def give_socket(member: Member) -> Path:
+    path = member.volume / 'gaveld.sock'
+    set_option(member, 'socket', path)
+    return path
+
+
+def at_home(cluster: TlsCluster, line: str) -> subprocess.CompletedProcess[str]:
+    return cluster.gavel(f'--endpoint unix:{cluster.members[0].volume}/gaveld.sock {line}', **NO_FILES)

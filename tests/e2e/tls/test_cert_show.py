@@ -1,0 +1,92 @@
+"""What `gavel cert show` reads, and what it says of other files."""
+import ssl
+import textwrap
+from datetime import datetime
+
+from e2e.tls.workshop import NEW_KEY, Workshop
+from support.run import Run
+
+
+def two_certificates(shop: Workshop) -> list[str]:
+    return [(shop.folder / made['file']).read_text() for made in shop.cert('ca')]
+
+
+def test_it_tells_what_openssl_tells(run: Run) -> None:
+    with Workshop(run) as shop:
+        shop.openssl(f'req -x509 {NEW_KEY} -utf8 -subj /O=o/CN=Zoë -days 200000 -keyout key -out crt',
+                     '-addext', 'subjectAltName=DNS:*.a.test,IP:::1,URI:spiffe://a/b,email:a@a.test')
+        lines = shop.openssl('x509 -in crt -noout -serial -sha256 -fingerprint -dates -dateopt iso_8601')
+        told = dict(line.split('=') for line in lines.splitlines())
+        [shown] = shop.cert('show crt')
+        for ours, theirs in ('begins', 'notBefore'), ('ends', 'notAfter'):
+            assert datetime.fromisoformat(shown.pop(ours)) == datetime.fromisoformat(told[theirs])
+        whole = r'CN=Zo\C3\AB,O=o'
+        assert shown == {'name': 'Zoë', 'subject': whole, 'issuer': whole, 'is_ca': True, 'state': 'current',
+                         'dns_names': ['*.a.test'], 'ip_addresses': ['::1'], 'uris': ['spiffe://a/b'],
+                         'serial': told['serial'], 'sha256': told['sha256 Fingerprint'].replace(':', '')}
+        shop.openssl('x509 -in crt -key key -days -1 -out crt')
+        assert shop.cert('show crt')[0]['state'] == 'expired'
+
+
+def test_files_as_people_save_and_join_them_read_like_clean_ones(run: Run) -> None:
+    with Workshop(run) as shop:
+        first, second = two_certificates(shop)
+        both, key = first + second, (shop.folder / 'certs/member-ca.key').read_text()
+        clean = shop.cert('show certs/member-ca.crt') + shop.cert('show certs/client-ca.crt')
+        texts = [both, both.replace('\n', '\r\n'), both.replace('\n', '\r'), both.replace('\n', ' '),
+                 both.replace('\n', ' \n\n'), textwrap.indent(both, '\t  '), first.strip() + second,
+                 f'\ufeff{first}\ufeff{second}', f'# BEGIN, END\n{first}{key}subject=two\n{second}the end']
+        for saved in [text.encode() for text in texts] + [both.encode('utf-16'), both.encode('utf-16-be')]:
+            (shop.folder / 'saved').write_bytes(saved)
+            assert shop.cert('show saved') == clean, saved
+        assert shop.call('show', '-', '-o', 'value', fed=both).stdout.split() == [
+            each['sha256'] for each in clean]
+
+
+def test_other_files_get_their_cause_named(run: Run) -> None:
+    with Workshop(run) as shop:
+        first, second = two_certificates(shop)
+        lines, after = second.splitlines(keepends=True), first.count('\n') + 1
+        block = f'the block that begins in line {after}'
+        for text, cause in [
+                ('', 'holds no certificate in PEM'),
+                (first + ''.join(lines[:-1]), f'lacks the END line of {block}'),
+                (first + ''.join(lines[:-1]) + first, f'lacks the END line of {block}'),
+                (first + '-----BEGIN ', f'lacks the END line of {block}'),
+                (first + ''.join(lines[1:]), 'has an END without a BEGIN'),
+                (first + '# ' + second, f'has text before the BEGIN in line {after}'),
+                (first + second.replace('\nM', '\n!', 1), f'has damaged Base64 in {block}'),
+                (first + ''.join(lines[:2] + lines[3:]), f'has a damaged certificate in line {after}'),
+                (first.replace('CERT', 'TRUSTED CERT'), 'has a block in line 1 that is no plain'),
+                (first + second.replace('CERTIFICATE', 'PKCS7'), f'has a block in line {after} that'),
+                (first + second.replace(' ', '\xa0'),
+                 f'has Base64 without a sound BEGIN in line {after + 1}'),
+                (first + ''.join(lines[1:-1]), 'has Base64 without a sound BEGIN'),
+                (ssl.DER_cert_to_PEM_cert(2 * ssl.PEM_cert_to_DER_cert(first)), 'has a damaged certificate'),
+                (first + 2**20 * ' ', 'is larger than 1 MiB')]:
+            (shop.folder / 'saved').write_text(text.replace('\n', '\r\n'))
+            shop.expect_refusal('show saved', f'saved {cause}')
+        shop.expect_refusal('show certs/member-ca.key', 'holds a private key, and no certificate')
+        shop.openssl('x509 -in certs/member-ca.crt -outform der -out der')
+        shop.expect_refusal('show der', 'der is DER')
+        shop.expect_refusal('show nothing', 'cannot read nothing')
+        (shop.folder / 'saved').write_bytes(first.encode('utf-16') + 2 * second.encode())
+        shop.expect_refusal('show saved', 'mixes ASCII with UTF-16')
+        key = (shop.folder / 'certs/member-ca.key').read_text()
+        assert shop.call('show', '--', key).stderr == 'gavel: give the name of a file, not its content\n'
+
+
+def test_the_table_names_each_certificate_within_bounds(run: Run) -> None:
+    with Workshop(run) as shop:
+        hosts = ','.join(f'DNS:host-{at}.test' for at in range(200))
+        shop.openssl(f'req -x509 {NEW_KEY} -keyout key -out crt -subj /O=o -addext subjectAltName={hosts}')
+        row = shop.call('show', 'crt').stdout.splitlines()[1]
+        assert row.startswith('O=o ') and len(row) < 200, row
+        assert len(shop.cert('show crt')[0]['dns_names']) == 200
+
+
+def test_a_name_drives_no_terminal(run: Run) -> None:
+    with Workshop(run) as shop:
+        shop.openssl(f'req -x509 {NEW_KEY} -keyout key -out crt -subj', '/CN=a\x1b[2J\nb')
+        assert shop.call('show', 'crt').stdout.splitlines()[1].startswith(r'a\x1b[2J\nb ')
+        assert shop.cert('show crt')[0]['name'] == 'a\x1b[2J\nb'

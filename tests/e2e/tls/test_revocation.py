@@ -1,0 +1,236 @@
+"""What a revocation list reaches, and what it does not."""
+import signal
+import ssl
+from itertools import permutations
+from pathlib import Path
+
+from e2e.tls.helpers import STREAM, read_until
+from support.asking import await_that
+from support.authority import DAY, Authority, replace
+from support.run import Run
+from support.tls import LOOPBACK, TlsCluster, expect_refused_start, file_of, give, read_all, renew, set_option
+
+
+def passes(cluster: TlsCluster, certificate: Path) -> bool:
+    return cluster.ask_with(cluster.context(certificate)).ok
+
+
+def test_a_list_of_either_port_counts_at_both(run: Run) -> None:
+    for one_ca in False, True:
+        with TlsCluster(run, 1) as cluster:
+            member = cluster.members[0]
+            if one_ca:
+                cluster.client_ca, cluster.tester = cluster.member_ca, cluster.member_ca.sign('tester')
+                set_option(member, 'peer-names', 'n1,n2')
+            cluster.secure()
+            stolen = [cluster.client_ca.sign('client'), cluster.member_ca.sign('n2'),
+                      cluster.member_ca.sign('n2', extension='extendedKeyUsage=serverAuth')]
+            cluster.start()
+            assert all(passes(cluster, each) for each in stolen)
+            cluster.client_ca.revoke(stolen[0])
+            lists = cluster.member_ca.revoke(*stolen[1:]), cluster.client_ca.revoke()
+            for option in 'peer-crl', 'tls-client-crl':
+                cluster.stop()
+                set_option(member, 'peer-crl')
+                give(member, option, *lists)
+                cluster.start()
+                assert not any(passes(cluster, each) for each in stolen), (one_ca, option)
+
+
+def test_a_ca_stays_revoked_when_those_below_it_are_trusted(run: Run) -> None:
+    with TlsCluster(run, 1) as cluster:
+        cluster.secure()
+        root = cluster.client_ca
+        middle = Authority(cluster.folder / 'middle', parent=root)
+        low = Authority(cluster.folder / 'low', parent=middle)
+        give(cluster.members[0], 'tls-client-ca', root.file, middle.file, low.file)
+        cluster.start()
+        assert passes(cluster, certificate := low.sign('client'))
+        renew(cluster.members[0], 'tls-client-ca', root.file, middle.file, low.file, root.revoke(middle.file))
+        assert not passes(cluster, certificate)
+
+
+def test_an_old_list_revokes_nothing_of_a_new_ca_with_its_name(run: Run) -> None:
+    with TlsCluster(run, 1) as cluster:
+        cluster.secure()
+        old, new = cluster.client_ca, Authority(cluster.folder / 'new', 'client-ca')
+        new.sign('first')
+        # Both are the second that their CAs sign.
+        stolen, issuing = old.sign('stolen'), Authority(cluster.folder / 'issuing', parent=new)
+        give(cluster.members[0], 'tls-client-ca', old.file, new.file, issuing.file, old.revoke(stolen))
+        cluster.start()
+        assert passes(cluster, issuing.sign('client')) and not passes(cluster, stolen)
+        for trusted in new, issuing:
+            renew(cluster.members[0], 'tls-client-ca', trusted.file, *[old.file] * (trusted is issuing),
+                  old.folder / 'list.crl')
+            assert passes(cluster, issuing.sign('client'))
+
+
+def test_an_alarm_names_the_file_of_a_doubtful_list(run: Run) -> None:
+    with TlsCluster(run, 1) as cluster:
+        cluster.secure()
+        member = cluster.members[0]
+        give(member, 'peer-crl', Authority(cluster.folder / 'other').revoke())
+        give(member, 'peer-ca', cluster.member_ca.file, cluster.member_ca.revoke(due=-DAY))
+        cluster.start()
+        await_that('it alarms', lambda: member.has_alarm('(--peer-ca) is overdue')
+                   and member.has_alarm('(--peer-crl) is signed by no CA'))
+
+
+def test_neither_a_forged_list_nor_a_revoked_certificate_is_taken_over(run: Run) -> None:
+    with TlsCluster(run, 1) as cluster:
+        cluster.secure()
+        member, stolen = cluster.members[0], cluster.member_ca.sign('n1')
+        give(member, 'tls-client-crl', cluster.member_ca.revoke(stolen))
+        cluster.start()
+        replace(file_of(member, 'tls-client-crl'), Authority(cluster.folder / 'forger', 'member-ca').revoke())
+        replace(file_of(member, 'peer-cert'), stolen)
+        await_that('it alarms', lambda: member.has_alarm('that its CA has not signed')
+                   and member.has_alarm('not in force: --peer-cert'))
+        assert not passes(cluster, stolen)
+
+
+def test_a_new_list_counts_beside_a_stray_one_and_for_a_certificate_that_comes_with_it(run: Run) -> None:
+    with TlsCluster(run, 1) as cluster:
+        cluster.secure()
+        member, stolen = cluster.members[0], cluster.member_ca.sign('n1')
+        give(member, 'peer-crl', cluster.member_ca.revoke())
+        cluster.start()
+        namesake = Authority(cluster.folder / 'old', 'member-ca')
+        lists = namesake.revoke(), cluster.member_ca.revoke(stolen)
+        member.send(signal.SIGSTOP)
+        replace(file_of(member, 'peer-crl'), *lists)
+        replace(file_of(member, 'peer-cert'), stolen)
+        member.send(signal.SIGCONT)
+        await_that('it alarms', lambda: member.has_alarm('not in force: --peer-cert'))
+        assert not passes(cluster, stolen)
+
+
+def test_a_forged_list_of_the_other_port_refuses_a_start(run: Run) -> None:
+    with TlsCluster(run, 1) as cluster:
+        cluster.secure()
+        member, forged = cluster.members[0], Authority(cluster.folder / 'forger', 'client-ca').revoke()
+        for option in 'peer-crl', 'tls-client-crl':
+            give(member, option, forged)
+            expect_refused_start(member, 'that its CA has not signed')
+
+
+def test_a_revoked_certificate_replaces_no_expired_one(run: Run) -> None:
+    with TlsCluster(run, 1) as cluster:
+        cluster.secure()
+        member, stolen = cluster.members[0], cluster.member_ca.sign('n1', LOOPBACK)
+        give(member, 'peer-crl', cluster.member_ca.revoke(stolen))
+        give(member, 'tls-cert', cluster.member_ca.sign('n1', LOOPBACK, ends=-60))
+        assert member.context
+        member.context.check_hostname, member.context.verify_mode = False, ssl.CERT_NONE
+        cluster.start()
+        replace(file_of(member, 'tls-cert'), stolen)
+        await_that('it alarms', lambda: member.has_alarm('not in force: --tls-cert'))
+
+
+def test_a_list_reaches_the_cas_of_the_other_port(run: Run) -> None:
+    with TlsCluster(run, 1) as cluster:
+        cluster.secure()
+        member, root = cluster.members[0], cluster.client_ca
+        middle = Authority(cluster.folder / 'middle', parent=root)
+        low = Authority(cluster.folder / 'low', parent=middle)
+        give(member, 'tls-client-ca', root.file, middle.file, low.file)
+        give(member, 'peer-crl', root.revoke(middle.file))
+        cluster.start()
+        assert not passes(cluster, low.sign('client'))
+
+
+def test_no_other_certificate_of_a_ca_hides_its_revocation(run: Run) -> None:
+    with TlsCluster(run, 1) as cluster:
+        cluster.secure()
+        member, root = cluster.members[0], cluster.client_ca
+        middle = Authority(cluster.folder / 'middle', parent=root)
+        twin, low = root.certify(middle, -9 * DAY, -DAY), Authority(cluster.folder / 'low', parent=middle)
+        give(member, 'tls-client-crl', root.revoke(middle.file))
+        cluster.start()
+        for files in permutations([twin, middle.file]):
+            renew(member, 'tls-client-ca', root.file, *files, low.file)
+            assert not passes(cluster, middle.sign('client')) and not passes(cluster, low.sign('client'))
+
+
+def test_an_expired_ca_in_its_chain_keeps_no_revoked_client_in(run: Run) -> None:
+    with TlsCluster(run, 1) as cluster:
+        cluster.secure()
+        member, root = cluster.members[0], cluster.client_ca
+        middle = Authority(cluster.folder / 'middle', parent=root)
+        middle.chain.insert(0, root.certify(middle, -9 * DAY, -DAY))
+        give(member, 'tls-client-crl', root.revoke())
+        cluster.start()
+        with cluster.dial(cluster.context(middle.sign('client'))) as thief:
+            thief.sendall(STREAM)
+            read_until(thief, b' 200 ')
+            renew(member, 'tls-client-crl', root.revoke(middle.file))
+            thief.settimeout(10)  # Sooner than a bookmark comes.
+            read_all(thief)
+
+
+def test_a_root_that_is_issued_anew_keeps_its_revocations(run: Run) -> None:
+    with TlsCluster(run, 1) as cluster:
+        cluster.secure()
+        member, root = cluster.members[0], cluster.client_ca
+        middle = Authority(cluster.folder / 'middle', parent=root)
+        bound = root.certify(middle, -DAY, 99 * DAY, 'authorityKeyIdentifier=keyid,issuer:always')
+        give(member, 'tls-client-ca', root.redated(-DAY, 900 * DAY), bound)
+        give(member, 'tls-client-crl', root.revoke())
+        cluster.start()
+        assert passes(cluster, certificate := middle.sign('client'))
+        renew(member, 'tls-client-crl', root.revoke(bound))
+        assert not passes(cluster, certificate)
+
+
+def test_a_ca_file_alone_does_not_revoke_the_member(run: Run) -> None:
+    with TlsCluster(run, 1) as cluster:
+        cluster.secure()
+        member, root = cluster.members[0], cluster.member_ca
+        middle = Authority(cluster.folder / 'middle', parent=root)
+        superseded = root.certify(middle, -DAY, 99 * DAY)
+        give(member, 'peer-cert', middle.sign('n1'))
+        give(member, 'peer-crl', root.revoke(superseded))
+        cluster.start()
+        middle.chain.append(superseded)
+        renew(member, 'peer-cert', middle.sign('n1'))
+        # The list is issued again, with the same entries.
+        replace(file_of(member, 'peer-ca'), root.file, superseded, root.revoke(due=40 * DAY))
+        await_that('it alarms', lambda: member.has_alarm('not in force: --peer-cert'))
+
+
+def test_the_list_of_a_namesake_does_not_cover_a_forged_one(run: Run) -> None:
+    with TlsCluster(run, 1) as cluster:
+        cluster.secure()
+        member, old = cluster.members[0], cluster.client_ca
+        new, forger = (Authority(cluster.folder / each, 'client-ca') for each in ('new', 'forger'))
+        give(member, 'tls-client-ca', old.file, new.file)
+        give(member, 'tls-client-crl', old.revoke(), new.revoke(stolen := new.sign('stolen')))
+        cluster.start()
+        replace(file_of(member, 'tls-client-crl'), old.revoke(), forger.revoke())
+        await_that('it alarms', lambda: member.has_alarm('that its CA has not signed'))
+        assert not passes(cluster, stolen)
+
+
+def test_a_start_takes_the_list_of_a_ca_that_only_the_clients_still_have(run: Run) -> None:
+    with TlsCluster(run, 1) as cluster:
+        cluster.secure()
+        member, old = cluster.members[0], Authority(cluster.folder / 'old', 'member-ca')
+        give(member, 'tls-client-ca', cluster.client_ca.file, old.file)
+        give(member, 'peer-crl', old.revoke())
+        cluster.start()
+        assert member.status()['alarms'] == []
+
+
+def test_a_certificate_for_clients_is_judged_by_every_list(run: Run) -> None:
+    with TlsCluster(run, 1, ['--peer-names=n1']) as cluster:
+        cluster.secure()
+        member = cluster.members[0]
+        stolen = {each: each.sign('web', LOOPBACK) for each in (cluster.client_ca, cluster.member_ca)}
+        give(member, 'tls-client-crl', *(each.revoke(stolen[each]) for each in stolen))
+        cluster.start()
+        for certificate in stolen.values():
+            replace(file_of(member, 'tls-cert'), certificate)
+            await_that('it alarms', lambda: member.has_alarm('tls-cert.pem is revoked'))
+            renew(member, 'tls-cert', cluster.member_ca.sign('n1', LOOPBACK))
+            await_that('the alarm ends', lambda: not member.status()['alarms'])

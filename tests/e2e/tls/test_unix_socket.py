@@ -1,0 +1,184 @@
+"""The Unix socket, for the member's own user."""
+import json
+import os
+import socket
+import stat
+import subprocess
+from contextlib import ExitStack
+from pathlib import Path
+
+import pytest
+
+from e2e.tls.helpers import HEAD, STREAM, at_home, give_socket, read_until
+from support.asking import await_that
+from support.run import Run
+from support.tls import TlsCluster, expect_refused_start, read_all, set_option
+
+
+def dial(path: Path) -> socket.socket:
+    connection = socket.socket(socket.AF_UNIX)
+    connection.settimeout(30)
+    connection.connect(str(path))
+    return connection
+
+
+@pytest.mark.smoke
+def test_the_own_user_needs_no_certificate(run: Run) -> None:
+    with TlsCluster(run) as cluster:
+        cluster.secure()
+        path = give_socket(cluster.members[0])
+        cluster.start()
+        for line in 'put a 1', 'lock one -- true', f'backup {cluster.folder}/backup', 'member ls':
+            assert (ran := at_home(cluster, line)).returncode == 0, ran
+        assert cluster.members[2].ask('GET', '/v1/config/a').body == b'1'
+        assert json.loads(at_home(cluster, 'status -o json').stdout)[0]['endpoint'] == f'unix:{path}'
+        curl = ['curl', '-sf', '--unix-socket', str(path), 'http://localhost/v1/config/a']
+        assert subprocess.check_output(curl, timeout=30) == b'1'
+        assert subprocess.run([*curl, '-H', 'Host: rebound.example'], timeout=30).returncode == 22
+        assert stat.S_IMODE(path.stat().st_mode) == 0o666
+
+
+def test_the_doctor_says_whom_it_cannot_ask(run: Run) -> None:
+    with TlsCluster(run) as cluster:
+        cluster.secure()
+        path = give_socket(cluster.members[0])
+        cluster.start()
+        await_that('two are not asked', lambda: (ran := at_home(cluster, 'doctor -o value')).returncode == 0
+                   and ran.stdout.split() == ['not-asked'] * 2)
+        assert f'--endpoint unix:{path}' in at_home(cluster, 'doctor').stdout
+        top = at_home(cluster, 'top --once --interval 100ms').stdout
+        assert top.count('not-asked') == 2 and 'away' not in top, top
+        assert 'not-asked' not in cluster.gavel(f'doctor -o value --endpoint unix:{path}').stdout
+        wrong = cluster.gavel(f'doctor -o value --endpoint unix:{path} --ca {cluster.client_ca.file}')
+        assert wrong.returncode == 1 and 'tls-mismatch' in wrong.stdout, wrong
+        cluster.members[2].kill()
+        assert 'member-unreachable' in at_home(cluster, 'doctor -o value').stdout
+
+
+def test_a_member_that_is_cut_off_does_not_speak_for_the_others(run: Run) -> None:
+    with TlsCluster(run) as cluster:
+        cluster.secure()
+        alone, *others = cluster.members
+        give_socket(alone)
+        cluster.start()
+        await_that('it knows their addresses', lambda: all(
+            each.get('client_address') for each in alone.ask('GET', '/v1/members').json()['members']))
+        for member in others:
+            member.stop()
+            set_option(member, 'peer-names', 'n2,n3')
+            member.start()
+        assert all(each.serves() for each in others)
+        await_that('it has lost its leader', lambda: not alone.status()['leader_id'])
+        told = at_home(cluster, 'doctor').stdout
+        assert '(no-leader-known)' in told and 'recover' not in told and 'nobody leads' not in told, told
+        assert '(quorum-unknown)' in told and 'it is not known how many of 3' in told, told
+        assert 'not all could be asked' in at_home(cluster, 'top --once --interval 100ms').stdout
+        assert alone.metric('gavel_tls_handshakes_failed_total') == 0
+
+
+def test_a_member_tells_of_two_others_that_do_not_hear_each_other(run: Run) -> None:
+    with TlsCluster(run) as cluster:
+        cluster.secure()
+        between, *others = cluster.members
+        give_socket(between)
+        cluster.start()
+        for member in others:
+            member.stop()
+            set_option(member, 'peer-names', f'n1,{member.name}')
+            member.start()
+
+        def is_told() -> bool:
+            health = between.ask('GET', '/v1/health').json()
+            return health['alive'] == 2 and 'members-apart' in [each['code'] for each in health['findings']]
+
+        await_that('its health says so', is_told)
+        told = at_home(cluster, 'doctor')
+        assert told.returncode == 1 and 'n2, n3: both run' in told.stdout, told
+        assert '0 of 3 voters may be lost' in told.stdout, told
+
+
+def test_the_port_for_members_says_what_it_is_by_tls_too(run: Run) -> None:
+    with TlsCluster(run, 1) as cluster:
+        cluster.secure()
+        cluster.start()
+        member = cluster.members[0]
+        said = cluster.gavel(f'--endpoint https://127.0.0.1:{member.peer_port} get key')
+        assert said.returncode == 125 and 'the port for members' in said.stderr, said
+        await_that('it logs the cause', lambda: 'it speaks HTTP, as a client does' in member.log())
+
+
+def test_streams_waits_and_large_values_pass(run: Run) -> None:
+    with TlsCluster(run, 1) as cluster:
+        member = cluster.members[0]
+        path = give_socket(member)
+        cluster.start()
+        (value := cluster.folder / 'value').write_text(os.urandom(400_000).hex())
+        with dial(path) as watcher:
+            watcher.sendall(STREAM)
+            read_until(watcher, b'\r\n\r\n')
+            assert at_home(cluster, f'put large --file {value}').returncode == 0
+            read_until(watcher, value.read_bytes()[-32:])
+        await_that('the watch has gone', lambda: member.status()['watches'] == 0)
+        assert at_home(cluster, 'get large -o value').stdout.strip() == value.read_text()
+        with dial(path) as brief:
+            brief.sendall(b'GET /v1/config/large' + HEAD + b'\r\n')
+            brief.shutdown(socket.SHUT_WR)
+            assert read_all(brief).endswith(value.read_bytes())
+
+
+def test_it_is_not_named_as_a_plain_client(run: Run) -> None:
+    with TlsCluster(run, 1, ['--tls=prefer']) as cluster:
+        cluster.secure()
+        give_socket(cluster.members[0])
+        cluster.start()
+        assert at_home(cluster, 'put a 1').returncode == 0
+        assert '1 member' in at_home(cluster, 'doctor').stdout
+        assert cluster.members[0].has_alarm('nobody uses one')
+
+
+def test_the_own_user_gets_in_when_all_connections_are_taken(run: Run) -> None:
+    with TlsCluster(run, 1, ['--max-connections=8']) as cluster, ExitStack() as held:
+        member = cluster.members[0]
+        give_socket(member)
+        cluster.start()
+
+        def is_full() -> bool:
+            held.enter_context(socket.create_connection(('127.0.0.1', member.port)))
+            return member.ask('GET', '/livez').status == 503
+
+        await_that('the port is full', is_full)
+        for _ in range(4):
+            is_full()
+        assert (ran := at_home(cluster, 'put a 1')).returncode == 0, ran
+
+
+def test_only_a_dead_socket_is_replaced(run: Run) -> None:
+    with TlsCluster(run, 1) as cluster:
+        member, other = cluster.members[0], cluster.make_member()
+        path = give_socket(member)
+        cluster.start()
+        (notes := other.volume / 'notes').write_text('kept')
+        for place, words in [(path, 'another process listens there'), (notes, 'no socket has this name'),
+                             (other.volume / 'none/a', 'its folder is missing')]:
+            set_option(other, 'socket', place)
+            expect_refused_start(other, words)
+        assert notes.read_text() == 'kept' and at_home(cluster, 'put a 1').returncode == 0
+        member.kill()
+        assert path.is_socket() and at_home(cluster, 'get a').returncode == 125
+        cluster.start()
+        assert at_home(cluster, 'get a').stdout.strip() == '1'
+        assert member.stop() == 0 and not path.exists()
+
+
+def test_a_socket_that_nobody_asked_for_stops_no_member(run: Run) -> None:
+    with TlsCluster(run, 3) as cluster:
+        (folder := cluster.folder / 'gavel').mkdir()
+        for member in cluster.members:
+            member.environment = {'RUNTIME_DIRECTORY': str(folder)}
+            member.start()
+            assert member.comes_to('/livez')
+        cluster.start()
+        told = cluster.gavel(f'status -o json --endpoint unix://{folder}/gaveld.sock')
+        assert json.loads(told.stdout)[0]['name'] == 'n1'
+        await_that('the others warn', lambda: ['there is no Unix socket' in each.log()
+                                               for each in cluster.members] == [False, True, True])

@@ -1,0 +1,1 @@
+"""Earlier releases and format levels together with this build."""

@@ -1,0 +1,45 @@
+"""Helpers that several upgrade tests share."""
+from typing import Any
+
+from e2e.upgrades.answers import history_of, told_by
+from e2e.upgrades.usage import change_program, let_lead, start, use_everything
+from support.cluster import Cluster
+from support.levels import NEWEST, gaveld_of
+from support.member import Member
+
+
+def with_past(member: Member) -> dict[str, Any]:
+    told = told_by(member)
+    return {**told, 'past': [history_of(member, each['key']) for each in told['keys'][:10]]}
+
+
+def refusal_by(level: int) -> str:
+    return f'written at format level {NEWEST}, but this gaveld knows level {level}'
+
+
+def upgrade_programs(cluster: Cluster) -> None:
+    """The release founds the cluster, which stays at level 1."""
+    start(cluster, *len(cluster.members) * [gaveld_of(1)])
+    use_everything(cluster, cluster.members[0])
+    for member in cluster.members:
+        change_program(cluster, member, cluster.run.programs / 'gaveld')
+
+
+def expect_refusal_of_the_release(member: Member, level: int = 1) -> None:
+    new, member.gaveld = member.gaveld, gaveld_of(level)
+    before = len(member.log())
+    member.start()
+    assert member.wait() == 1
+    said = member.log()[before:]
+    assert refusal_by(level) in said and 'damaged' not in said, said
+    member.gaveld = new
+
+
+def move_apart(cluster: Cluster) -> None:
+    """The second and the third member move at once, so each reaches only the first, which leads."""
+    for member in cluster.members[1:]:
+        member.stop()
+        member.peer_port = cluster.make_member().peer_port
+    cluster.members[1].start()
+    let_lead(cluster.members[0])
+    cluster.start()

@@ -1,0 +1,94 @@
+"""Directories that the release left, in whatever way it ended, open whole."""
+import itertools
+import signal
+from collections.abc import Callable, Sequence
+
+import pytest
+
+from e2e.upgrades.answers import expect_kept
+from e2e.upgrades.helpers import with_past
+from e2e.upgrades.usage import expect_one_state, start, use_everything
+from support.cluster import Cluster
+from support.levels import gaveld_of
+from support.run import Run
+
+ENDS: list[Callable[[Cluster], None]] = [
+    Cluster.stop, lambda cluster: cluster.stop(signal.SIGKILL), Cluster.lose_power]
+
+
+def old_cluster(run: Run, size: int, options: Sequence[str] = ()) -> Cluster:
+    cluster = Cluster(run, size, options, seam=True)
+    for member in cluster.members:
+        member.gaveld = gaveld_of(1)
+    return cluster
+
+
+def upgrade_all(cluster: Cluster) -> None:
+    start(cluster, *len(cluster.members) * [cluster.run.programs / 'gaveld'])
+
+
+def expect_to_open_whole(cluster: Cluster, end: Callable[[Cluster], None]) -> None:
+    before = with_past(cluster.members[0])
+    end(cluster)
+    upgrade_all(cluster)
+    for member in cluster.members:
+        expect_kept(before, with_past(member), member.name)
+    use_everything(cluster, cluster.members[0])
+    expect_one_state(cluster)
+
+
+def test_those_of_a_cluster_that_was_used(run: Run) -> None:
+    for size, end in itertools.product((1, 3), ENDS):
+        with old_cluster(run, size) as cluster:
+            cluster.start()
+            use_everything(cluster, cluster.members[0])
+            expect_to_open_whole(cluster, end)
+
+
+def test_those_of_a_cluster_that_no_client_has_written_to(run: Run) -> None:
+    for size, end in itertools.product((1, 3), ENDS):
+        with old_cluster(run, size) as cluster:
+            cluster.start()
+            expect_to_open_whole(cluster, end)
+
+
+def test_those_whose_log_was_cut(run: Run) -> None:
+    for end in ENDS:
+        with old_cluster(run, 1, ['--log-map-size=16MiB']) as cluster:
+            cluster.start()
+            use_everything(cluster, cluster.members[0])
+            for _ in range(40):  # More than the log can hold.
+                cluster.write('filler', 500_000)
+            expect_to_open_whole(cluster, end)
+
+
+@pytest.mark.campaign
+def test_one_whose_first_start_was_cut_short(run: Run) -> None:
+    stride = 1 if run.long else 3
+    for call in itertools.count(run.chance.randint(1, stride), stride):
+        with old_cluster(run, 1) as cluster:
+            member, = cluster.members
+            member.seam.arm(call, 'kill')
+            member.start()
+            if member.serves():
+                cluster.put('first')
+            member.kill()
+            member.seam.disarm()
+            if not member.seam.fired():
+                break
+            print(end=f' {call}', flush=True)
+            upgrade_all(cluster)
+            cluster.expect_whole()
+    print()
+    assert call > 10, 'the seam does not see the calls'
+
+
+def test_a_lost_field_item_or_value_is_noticed() -> None:
+    before = {'keys': [{'key': 'a', 'version': 1}]}
+    expect_kept(before, {'keys': [{'key': 'a', 'version': 1, 'new': 0}]})
+    for wrong in [], [{'key': 'a'}], [{'key': 'a', 'version': 2}], 2 * before['keys']:
+        try:
+            expect_kept(before, {'keys': wrong})
+        except AssertionError:
+            continue
+        raise AssertionError(f'{wrong} passes')

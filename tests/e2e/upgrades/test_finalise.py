@@ -1,0 +1,257 @@
+"""The rise to the newest level as an operator makes it, and what the release does before and after."""
+import json
+import signal
+import subprocess
+
+from e2e.upgrades.answers import expect_kept, told_by
+from e2e.upgrades.helpers import expect_refusal_of_the_release, move_apart, upgrade_programs
+from e2e.upgrades.usage import (await_level, call, change_program, expect_one_state, finalise_upgrade, gavel,
+                                let_sessions_lapse, start, start_at_level, use_everything)
+from support.asking import await_that
+from support.cluster import Cluster
+from support.levels import NEWEST, RELEASES, gaveld_of
+from support.run import Run
+
+
+def test_an_operator_is_told_each_step_and_all_data_stays(run: Run) -> None:
+    with Cluster(run) as cluster:
+        start(cluster, *3 * [gaveld_of(1)])
+        first, *others = cluster.members
+        use_everything(cluster, first)
+        before = told_by(first)
+        assert 'know only format level 1' in gavel(cluster, 'upgrade', code=125)
+
+        change_program(cluster, first, run.programs / 'gaveld')
+        await_that('the quiet state is compared', lambda: first.status()['compared'] > 0)
+        assert f'n2, n3: its program does not know format level {NEWEST}' in gavel(cluster, 'doctor')
+        new, old = (line.split()[9:] for line in gavel(cluster, 'status').splitlines()[1:3])
+        assert new[:2] == ['1', f'1-{NEWEST}'] and int(new[2]) > 0 and old[:2] == ['1', '1'], (new, old)
+        assert gavel(cluster, 'upgrade', code=125).count('knows only format level 1') == 2
+        refusal = gavel(cluster, 'member', 'update', 'n2', '--peer-address=127.0.0.1:1', code=125)
+        assert 'needs-level' in refusal, refusal
+
+        for member in others:
+            change_program(cluster, member, run.programs / 'gaveld')
+        await_that('the rise is recalled', lambda: first.has_alarm('run gavel upgrade'))
+        await_that('all are compared', lambda: all(each.status()['compared'] for each in cluster.members))
+        assert 'Run gavel upgrade' in gavel(cluster, 'doctor')
+        assert 'can rise' in gavel(cluster, 'upgrade', '--dry-run')
+        others[0].stop()
+        assert 'member 2 (n2) is not heard from' in gavel(cluster, 'upgrade', code=125)
+        cluster.start()
+        assert [each.status()['marked_level'] for each in cluster.members] == [1, 1, 1]
+
+        assert f'rose from format level 1 to {NEWEST}' in gavel(cluster, 'upgrade')
+
+        await_level(cluster, NEWEST)
+        assert first.metric('gavel_format_level') == NEWEST
+        await_that('the rise is logged', lambda: f'format_level={NEWEST}' in first.log())
+        assert 'already' in gavel(cluster, 'upgrade')
+        await_that('no alarm is left', lambda: not any(each.status()['alarms'] for each in cluster.members))
+        expect_kept(before, told_by(first))
+        assert not any('malformed' in each.log() for each in cluster.members)
+        for member, end in zip(cluster.members, [signal.SIGKILL, signal.SIGTERM, signal.SIGKILL]):
+            use_everything(cluster, member)
+            member.stop(end)
+            expect_refusal_of_the_release(member)
+            cluster.start()
+        let_sessions_lapse(first)
+        expect_one_state(cluster)
+
+
+def test_the_latest_release_blocks_the_upgrade_and_is_refused_after_it(run: Run) -> None:
+    level = RELEASES[-1]
+    with Cluster(run) as cluster:
+        start_at_level(cluster, level)
+        *others, last = cluster.members
+        for member in others:
+            change_program(cluster, member, run.programs / 'gaveld')
+        await_that('n3 has reported', lambda: all(
+            call(each, 'GET', 'members/3')['newest_level'] == level for each in others))
+        assert gavel(cluster, 'upgrade', code=125).count(f'knows only format level {level}') == 1
+        assert [each.status()['marked_level'] for each in cluster.members] == 3 * [level]
+
+        change_program(cluster, last, run.programs / 'gaveld')
+        finalise_upgrade(cluster, level)
+
+        last.kill()
+        expect_refusal_of_the_release(last, level)
+        cluster.start()
+        expect_one_state(cluster)
+        joining = cluster.add()
+        joining.gaveld = gaveld_of(level)
+        joining.start()
+        assert joining.wait() == 1 and "does not know the cluster's format level" in joining.log()
+
+
+def test_no_rise_begins_beside_a_member_that_has_just_gone_back(run: Run) -> None:
+    with Cluster(run) as cluster:
+        upgrade_programs(cluster)
+        first, _, last = cluster.members
+        assert 'can rise' in gavel(cluster, 'upgrade', '--dry-run')
+        last.stop()
+        last.gaveld = gaveld_of(1)
+        cluster.start()
+        answer = first.ask('POST', '/v1/upgrade')
+        assert answer.status == 409 and json.loads(answer.body)['has_begun'] is False, answer
+
+
+def test_a_new_cluster_rises_by_itself_unless_the_release_is_among_its_founders(run: Run) -> None:
+    for size in 1, 3:
+        with Cluster(run, size) as cluster:
+            cluster.start()
+            assert [each.status()['format_level'] for each in cluster.members] == size * [NEWEST]
+    with Cluster(run) as cluster:
+        start(cluster, run.programs / 'gaveld', run.programs / 'gaveld', gaveld_of(1))
+        change_program(cluster, cluster.members[2], run.programs / 'gaveld')
+        await_that('the rise is recalled', lambda: cluster.members[0].has_alarm('run gavel upgrade'))
+        change_program(cluster, cluster.members[0], gaveld_of(1))
+        expect_one_state(cluster)
+
+
+def test_only_a_newcomer_that_knows_the_level_joins_by_log_or_by_snapshot(run: Run) -> None:
+    with Cluster(run, options=['--log-map-size=16MiB']) as cluster:
+        upgrade_programs(cluster)
+        gavel(cluster, 'upgrade')
+        for fillers in 0, 40:
+            for _ in range(fillers):
+                cluster.write('filler', 500_000)
+            newcomer = cluster.add()
+            newcomer.gaveld = gaveld_of(1)
+            newcomer.start()
+            assert newcomer.wait() == 1 and "does not know the cluster's format level" in newcomer.log()
+            newcomer.gaveld = run.programs / 'gaveld'
+            cluster.start()
+            assert ('installed a snapshot' in newcomer.log()) == bool(fillers)
+            newcomer.kill()
+            expect_refusal_of_the_release(newcomer)
+            cluster.start()
+            expect_one_state(cluster)
+
+
+def test_the_release_is_told_that_it_was_removed_while_the_level_rose(run: Run) -> None:
+    with Cluster(run) as cluster:
+        start(cluster, *3 * [gaveld_of(1)])
+        away = cluster.members.pop()
+        cluster.write('known', through=away)
+        away.stop()
+        for member in cluster.members:
+            member.stop()
+        start(cluster, *2 * [run.programs / 'gaveld'])
+        gavel(cluster, 'member', 'rm', away.name, '--force')
+        gavel(cluster, 'upgrade')
+        away.start()
+        assert away.wait() == 0 and 'was removed' in away.log()
+
+
+def test_a_recovered_cluster_has_the_level_of_its_state(run: Run) -> None:
+    with Cluster(run) as cluster:
+        upgrade_programs(cluster)
+        first = cluster.members[0]
+        files = [cluster.folder / 'level-1', cluster.folder / 'newest']
+        files[0].write_bytes(first.ask('GET', '/v1/backup').body)
+        gavel(cluster, 'upgrade')
+        cluster.write('after')
+        files[1].write_bytes(first.ask('GET', '/v1/backup').body)
+        cluster.stop()
+        for level, file in zip([1, NEWEST], files):
+            assert f'format_level={level}\n'.encode() in file.read_bytes()[:200]
+            member = cluster.make_member()
+            recover = [str(member.gaveld), 'recover', '-o', 'json', f'--backup={file}']
+            name = json.loads(subprocess.check_output(recover))['backup']['cluster_id']
+            subprocess.run([*recover, f'--make-cluster={member.directory}', f'--name={member.name}',
+                            f'--peer-address=127.0.0.1:{member.peer_port}', f'--accept-loss={name}'],
+                           check=True, capture_output=True)
+            member.start()
+            assert member.serves() and member.status()['format_level'] == level
+            member.stop()
+            if level == 1:
+                member.gaveld = gaveld_of(1)
+                member.start()
+                assert member.serves()
+            else:
+                expect_refusal_of_the_release(member)
+        member = cluster.make_member()
+        assert cluster.recover([first.directory], member)[0] == 0
+        member.start()
+        assert member.serves() and member.status()['format_level'] == NEWEST
+        assert member.ask('GET', '/v1/config/after').ok
+
+
+def test_recover_reads_directories_of_both_levels_together(run: Run) -> None:
+    with Cluster(run, 5) as cluster:
+        upgrade_programs(cluster)
+        first, second, *_ = cluster.members
+        second.stop()
+        older = cluster.folder / 'older'
+        subprocess.run(['cp', '-a', second.directory, older], check=True)
+        cluster.start()
+        gavel(cluster, 'upgrade')
+        cluster.write('after')
+        cluster.stop(signal.SIGKILL)
+        member = cluster.make_member()
+        assert cluster.recover([older, first.directory], member)[0] == 0
+        member.start()
+        assert member.serves() and member.status()['format_level'] == NEWEST
+        assert member.ask('GET', '/v1/config/after').ok
+
+
+def test_a_member_is_found_and_claimed_at_the_address_that_an_operator_records(run: Run) -> None:
+    with Cluster(run) as cluster:
+        cluster.start()
+        await_level(cluster, NEWEST)
+        first = cluster.members[0]
+        mistyped = cluster.make_member()
+        newcomer = cluster.make_member()
+        gavel(cluster, 'member', 'add', newcomer.name, f'--peer-address=127.0.0.1:{mistyped.peer_port}')
+        since = first.status()['applied']
+        address = f'127.0.0.1:{newcomer.peer_port}'
+
+        said = gavel(cluster, 'member', 'update', '4', f'--peer-address={address}')
+        assert f'recorded {address} for member 4' in said
+
+        told = call(first, 'GET', 'members/4')
+        assert told['peer_address'] == told['recorded_address'] == address, told
+        events = call(first, 'GET', f'watch?members=true&since={since}&wait=5s')['events']
+        assert (events[-1]['change'], events[-1]['peer_address']) == ('moved', address), events
+        newcomer.options.append(f'--join=http://127.0.0.1:{first.port}')
+        cluster.members.append(newcomer)
+        cluster.start()
+        assert newcomer.status()['member_id'] == 4
+        expect_one_state(cluster)
+
+
+def test_two_that_moved_at_once_find_each_other_by_a_recorded_address(run: Run) -> None:
+    with Cluster(run) as cluster:
+        cluster.start()
+        first, second, third = cluster.members
+        move_apart(cluster)
+        gavel(cluster, 'member', 'update', 'n2', f'--peer-address=127.0.0.1:{second.peer_port}')
+        assert third.serves()
+        listed = gavel(cluster, 'member', 'ls')
+        assert 'n3 is recorded at' in listed and 'n2 is recorded at' not in listed, listed
+        first.kill()
+        cluster.write('k', through=third)
+
+
+def test_a_removed_member_is_told_at_its_recorded_address_though_its_old_one_is_taken(run: Run) -> None:
+    with Cluster(run) as cluster, Cluster(run, 1) as strangers:
+        cluster.start()
+        use_everything(cluster, cluster.members[0])
+        cluster.stop()
+        removed = cluster.members.pop()
+        strangers.members[0].peer_port, strangers.members[0].options = removed.peer_port, []
+        strangers.start()
+        for member in *cluster.members, removed:
+            member.peer_port = cluster.make_member().peer_port
+        places = ','.join(f'{each.name}=127.0.0.1:{each.peer_port}' for each in cluster.members)
+        for member in cluster.members:
+            member.options.append(f'--peer-addresses={places}')
+        cluster.start()
+        gavel(cluster, 'member', 'update', 'n3', f'--peer-address=127.0.0.1:{removed.peer_port}')
+        gavel(cluster, 'member', 'rm', 'n3')
+        cluster.stop()
+        cluster.start()
+        removed.start()
+        removed.wait()
+        assert 'removed' in removed.log()

@@ -1,0 +1,94 @@
+"""A rise that meets crashes, full disks, a broken link or a lost majority."""
+import itertools
+import signal
+
+from e2e.upgrades.helpers import expect_refusal_of_the_release, move_apart, refusal_by, upgrade_programs
+from e2e.upgrades.usage import await_level, call, change_program, expect_one_state, gavel, let_lead, start
+from support.asking import await_that
+from support.cluster import Cluster
+from support.levels import NEWEST, gaveld_of
+from support.run import Run
+
+
+def test_a_rise_that_all_members_die_in_goes_on_by_itself(run: Run) -> None:
+    with Cluster(run) as cluster:
+        upgrade_programs(cluster)
+        first = cluster.members[0]
+        connection = first.connect()
+        connection.request('POST', '/v1/upgrade')
+        while first.status()['marked_level'] == 1:
+            assert first.runs()
+        cluster.stop(signal.SIGKILL)
+        connection.close()
+        expect_refusal_of_the_release(first)
+        cluster.start()
+        await_level(cluster, NEWEST)
+        expect_one_state(cluster)
+
+
+def test_a_member_that_dies_while_it_marks_serves_with_the_release_or_is_told_the_level(run: Run) -> None:
+    for calls in itertools.count(1):
+        with Cluster(run, seam=True) as cluster:
+            start(cluster, run.programs / 'gaveld', run.programs / 'gaveld', gaveld_of(1))
+            first, _, last = cluster.members
+            change_program(cluster, last, first.gaveld)
+            let_lead(first)
+            last.seam.arm(calls, 'kill')
+            connection = first.connect()
+            connection.request('POST', '/v1/upgrade')
+            last.wait()
+            connection.close()
+            last.seam.disarm()
+            last.seam.lose_power(run.chance)
+
+            last.gaveld = gaveld_of(1)
+            last.start()
+            if last.serves():
+                assert first.status()['format_level'] == 1
+            else:
+                assert refusal_by(1) in last.log() and 'damaged' not in last.log()
+            has_marked = first.status()['format_level'] == NEWEST
+            last.stop()
+            last.gaveld = first.gaveld
+            cluster.start()
+            gavel(cluster, 'upgrade')
+            await_level(cluster, NEWEST)
+            expect_one_state(cluster)
+        if has_marked:
+            return
+
+
+def test_a_rise_waits_for_room_and_the_cluster_serves_meanwhile(run: Run) -> None:
+    with Cluster(run, seam=True) as cluster:
+        upgrade_programs(cluster)
+        first, _, last = cluster.members
+        let_lead(first)
+        last.seam.set_full(True)
+        first.ask('POST', '/v1/upgrade')
+        cluster.write('k')
+        assert first.status()['format_level'] == 1
+        last.seam.set_full(False)
+        await_that('the level rises', lambda: first.ask('POST', '/v1/upgrade').ok)
+        await_level(cluster, NEWEST)
+        expect_one_state(cluster)
+
+
+def test_a_rise_is_done_though_the_leader_does_not_hear_one_member(run: Run) -> None:
+    with Cluster(run) as cluster:
+        upgrade_programs(cluster)
+        first, second, _ = cluster.members
+        move_apart(cluster)
+        let_lead(second)
+        assert call(first, 'POST', 'upgrade')['from_level'] == 1
+        assert second.status()['role'] == 'leader'
+
+
+def test_the_members_that_are_away_are_named_without_a_leader(run: Run) -> None:
+    with Cluster(run, options=['--request-timeout=3s']) as cluster:
+        upgrade_programs(cluster)
+        for member in cluster.members[1:]:
+            member.stop()
+        del cluster.members[1:]
+        said = gavel(cluster, 'upgrade', code=125)
+        assert 'no-leader' in said and 'member rm' not in said, said
+        assert said.count('is not heard from') == 2 and 'begun' not in said, said

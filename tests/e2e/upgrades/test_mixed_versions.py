@@ -1,0 +1,88 @@
+"""What a command does, what members send each other and what directories hold are as each release knows."""
+import signal
+from collections.abc import Iterator
+from itertools import permutations
+from pathlib import Path
+
+from e2e.upgrades.usage import (await_level, expect_one_state, let_lead, let_sessions_lapse, start,
+                                start_at_level, use_everything)
+from support.asking import await_that
+from support.cluster import Cluster
+from support.levels import RELEASES, gaveld_of
+from support.run import Run
+
+
+def both_ways(run: Run) -> Iterator[tuple[int, Path, Path]]:
+    """The level of each release, with its program and this build's in both orders."""
+    for level in RELEASES:
+        for one, other in permutations([gaveld_of(level), run.programs / 'gaveld']):
+            yield level, one, other
+
+
+def test_members_go_from_a_release_to_this_build_and_back(run: Run) -> None:
+    for level in RELEASES:
+        with Cluster(run) as cluster:
+            start_at_level(cluster, level)
+            for program in run.programs / 'gaveld', gaveld_of(level):
+                for member, end in zip(cluster.members, [signal.SIGKILL, signal.SIGTERM, signal.SIGKILL]):
+                    for each in cluster.members:
+                        use_everything(cluster, each)
+                    member.stop(end)
+                    member.gaveld = program
+                    cluster.start()
+                    expect_one_state(cluster)
+
+
+def test_either_program_leads_and_takes_every_kind_of_command(run: Run) -> None:
+    for level, leading, following in both_ways(run):
+        with Cluster(run) as cluster:
+            start(cluster, leading, leading, following)
+            await_level(cluster, level)
+            let_lead(cluster.members[0])
+            for member in cluster.members:
+                use_everything(cluster, member)
+            let_sessions_lapse(cluster.members[2])
+            expect_one_state(cluster)
+
+
+def test_a_member_joins_and_leaves_a_cluster_of_the_other_program(run: Run) -> None:
+    for level, founding, joining in both_ways(run):
+        with Cluster(run) as cluster:
+            start_at_level(cluster, level)  # Else the cluster would rise.
+            cluster.stop()
+            start(cluster, *3 * [founding])
+            first, _, leaving = cluster.members
+            use_everything(cluster, first)
+            newcomer = cluster.add()
+            start(cluster, *3 * [founding], joining)
+            await_that('the newcomer votes', lambda: newcomer.status()['role'] != 'learner')
+            let_lead(newcomer)
+            for member, teller in (leaving, newcomer), (newcomer, first):
+                use_everything(cluster, member)
+                expect_one_state(cluster)
+                teller.delete(f'/v1/members/{member.status()["member_id"]}?force=true')
+                assert member.wait() == 0
+                cluster.members.remove(member)
+            expect_one_state(cluster)
+
+
+def test_a_member_takes_a_snapshot_from_the_other_program_and_then_changes_its_own(run: Run) -> None:
+    for level, giver, taker in both_ways(run):
+        with Cluster(run, options=['--log-map-size=16MiB']) as cluster:
+            start(cluster, giver, giver, taker)
+            await_level(cluster, level)
+            first, _, late = cluster.members
+            late.stop()
+            cluster.write('after', through=first)
+            use_everything(cluster, first)
+            for _ in range(40):
+                cluster.write('filler', 500_000, first)
+            cluster.start()
+            expect_one_state(cluster)
+            assert 'installed a snapshot' in late.log()
+
+            late.kill()
+            start(cluster, giver, giver, giver)
+
+            use_everything(cluster, late)
+            expect_one_state(cluster)

@@ -1,0 +1,129 @@
+"""Three members under load are upgraded one after the other, taken back, and upgraded again. Then the
+level rises."""
+import itertools
+import random
+import threading
+import time
+from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+import pytest
+
+from e2e.upgrades.answers import listed
+from e2e.upgrades.usage import change_program, expect_one_state, finalise_upgrade, start_at_level
+from support.asking import Answer, ask, await_that
+from support.cluster import Cluster
+from support.history import Operation, flaw_in, operations_of
+from support.levels import LEVELS, RELEASES, USUALLY_BUILT, gaveld_of
+from support.run import Run
+
+CLIENTS = 3
+KEYS = 2
+LONGEST_PAUSE_S = 0.5
+
+
+class Load:
+    """Clients that know all members, and repeat a write under its idempotency key."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        self.cluster = cluster
+        self.over = threading.Event()
+        self.histories: list[list[Operation]] = [[] for _ in range(KEYS)]
+        self.made: list[str] = []
+        self.served: Counter[int] = Counter()
+        self.waits: list[float] = []
+
+    def work(self, client: int) -> None:
+        chance = random.Random(client)
+        connections = [member.connect() for member in self.cluster.members]
+        connections = connections[client:] + connections[:client]
+
+        def insist(method: str, key: str, value: bytes, headers: dict[str, str]) -> Answer:
+            asked = time.monotonic()
+            while (answer := ask(connections[0], method, f'/v1/config/{key}', value, headers)
+                   ).status in (0, 503, 504):
+                assert time.monotonic() < asked + 60, f'{method} {key}: {answer}'
+                connections.append(connections.pop(0))
+            self.waits.append(time.monotonic() - asked)
+            assert answer.ok or (method, answer.status) == ('GET', 404), f'{method} {key}: {answer}'
+            return answer
+
+        for number in itertools.count():
+            if self.over.is_set():
+                return
+            name, key = f'{client}.{number}', chance.randrange(KEYS)
+            # Every other write has a sequenced key, which is a plain key below level 8.
+            once = f'gavel-seq.{client:016}.{number}.0' if number % 2 else f'made-{name}'
+            # A write that was done twice would find its own key.
+            insist('PUT', f'made/{name}', b'v', {'If-None-Match': '*', 'Idempotency-Key': once})
+            self.made.append(f'made/{name}')
+            value, asked = name.encode() if chance.random() < 0.5 else b'', time.monotonic()
+            answer = insist('PUT' if value else 'GET', f'register/{key}', value,
+                            {'Idempotency-Key': name} if value else {})
+            self.histories[key] += operations_of(value, answer, asked)
+            self.served[client] += 1
+            if number % 20 == 19:  # Else no client would return to a member that had stopped.
+                connections.append(connections.pop(0))
+
+
+def upgrade(run: Run, order: tuple[int, ...], level: int) -> list[float]:
+    """Place 0 is the member that leads at first. Gives the longest wait of each round."""
+    with Cluster(run) as cluster, ThreadPoolExecutor(CLIENTS) as pool:
+        start_at_level(cluster, level)
+        leader = cluster.leader()
+        places = sorted(cluster.members, key=lambda each: each is not leader)
+        load = Load(cluster)
+        clients = [pool.submit(load.work, each) for each in range(CLIENTS)]
+
+        def let_all_be_served() -> None:
+            enough = {each: load.served[each] + 60 for each in range(CLIENTS)}
+            await_that('all clients are served', lambda: all(
+                clients[each].done() or load.served[each] >= enough[each] for each in enough), 120)
+
+        def change_all_to(program: Path) -> float:
+            before = len(load.waits)
+            for member in (places[each] for each in order):
+                change_program(cluster, member, program)
+                let_all_be_served()
+            return max(load.waits[before:], default=0)
+
+        try:
+            let_all_be_served()
+            new = run.programs / 'gaveld'
+            waits = [change_all_to(program) for program in (new, gaveld_of(level), new)]
+            before = len(load.waits)
+            finalise_upgrade(cluster, level)
+            let_all_be_served()
+            waits.append(max(load.waits[before:], default=0))
+        finally:
+            load.over.set()
+        for client in clients:
+            client.result()
+        for member in cluster.members:
+            kept = listed(member, 'config?prefix=made/&limit=1000', 'items')
+            assert {each['key'] for each in kept} == set(load.made), member.name
+        for history in load.histories:
+            assert not flaw_in(history), flaw_in(history)
+        expect_one_state(cluster)
+        print(f'  level {level}, order {order}: {len(load.waits):,} requests;',
+              'the longest forth, back, forth and rise:',
+              ', '.join(f'{each * 1000:.0f}' for each in waits), 'ms', flush=True)
+        return waits
+
+
+@pytest.mark.timed_campaign
+def test_no_write_is_lost_or_done_twice_in_any_order(run: Run) -> None:
+    orders = list(itertools.permutations(range(3)))
+    waits = [each for level in (RELEASES if run.long else RELEASES[:1])
+             for order in orders for each in upgrade(run, order, level)]
+    # Other tests that run meanwhile can cause a pause, so only a run by itself is held to the limit.
+    assert not run.long or max(waits) <= LONGEST_PAUSE_S, f'a request took {max(waits):.2f} s'
+
+
+@pytest.mark.campaign
+@pytest.mark.parametrize('level', [
+    pytest.param(level, marks=[] if level in USUALLY_BUILT else pytest.mark.long) for level in LEVELS[1:-1]])
+def test_no_write_is_lost_or_done_twice_from_a_level_between(run: Run, level: int) -> None:
+    for order in (0, 1, 2), (2, 1, 0):
+        upgrade(run, order, level)

@@ -1,0 +1,1 @@
+"""The linters and type checkers of scripts/lint."""

@@ -1,0 +1,1 @@
+gavel_test_binary(scenarios *.cc gavel-core)

@@ -1,0 +1,190 @@
+"""A cluster of real members, and the record of the writes that they acknowledged."""
+import json
+import os
+import shutil
+import signal
+import subprocess
+import tempfile
+from collections.abc import Sequence
+from pathlib import Path
+from typing import Any, Self
+
+from support.asking import Answer, await_that
+from support.levels import LAST_LEVEL_IN_TABLES, gaveld_of
+from support.member import Member
+from support.ports import give_back
+from support.run import Run
+
+
+class Cluster:
+    """The cluster fixture of all Python tests. Its processes, mounts and files are removed on exit.
+
+    seam         The test can make each member's disk fail, stall or lose power (seam.py).
+    volume_mib   Each member gets a file system of this size. The test needs a mount namespace.
+    level        The members run the program of this earlier format level.
+
+    Subclasses add TLS (tls.py), access control (access.py) and a host for each member (hosts.py).
+    """
+
+    def __init__(self, run: Run, size: int = 3, options: Sequence[str] = (), seam: bool = False,
+                 volume_mib: int = 0, level: int | None = None) -> None:
+        self.run, self.options, self.seam, self.volume_mib = run, options, seam, volume_mib
+        self.gaveld = gaveld_of(level) if level else run.programs / 'gaveld'
+        self.folder = self.make_folder()
+        self.made: list[Member] = []
+        self.members = [self.make_member() for _ in range(size)]
+        self.set_initial_cluster({})
+        # By key, the value that was acknowledged last and those whose outcome is not known.
+        self.written: dict[str, bytes] = {}
+        self.revisions: dict[bytes, int] = {}
+        self.unsure: dict[str, set[bytes]] = {}
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, failure: object, *_: object) -> None:
+        for member in self.made:
+            member.kill()
+        for member in self.made:
+            if failure:
+                print(f'---- {member.name} {member.seam.fired()}\n{member.log()[-2500:]}')
+            if member.volume.is_mount():
+                subprocess.run(['umount', member.volume], check=True)
+            give_back(member.reserved)
+        self.remove_folder()
+
+    def make_folder(self) -> Path:
+        return Path(tempfile.mkdtemp(prefix='gavel-members-')).resolve()
+
+    def remove_folder(self) -> None:
+        shutil.rmtree(self.folder)
+
+    def set_initial_cluster(self, addresses: dict[str, str]) -> None:
+        """`addresses` replaces the peer addresses of some members, by name, for example with a proxy's."""
+        listed = ','.join(f'{each.name}={addresses.get(each.name, each.peer_address)}'
+                          for each in self.members)
+        for member in self.members:
+            member.set_option('initial-cluster', listed)
+
+    def new_member(self, name: str) -> Member:
+        return Member(name, self.run.programs, self.folder)
+
+    def make_member(self) -> Member:
+        member = self.new_member(f'n{len(self.made) + 1}')
+        member.gaveld = self.gaveld
+        self.made.append(member)
+        member.options = [*self.options]
+        if self.seam:
+            member.environment = member.seam.environment
+        if self.volume_mib:
+            subprocess.run(['mount', '-t', 'tmpfs', '-o', f'size={self.volume_mib}m', 'none', member.volume],
+                           check=True)
+        return member
+
+    def add(self, role: str = 'voter') -> Member:
+        """A member that joins when it is started."""
+        member = self.make_member()
+        member.options += [f'--join=http://127.0.0.1:{self.members[0].port}', f'--join-as={role}']
+        self.members.append(member)
+        return member
+
+    def start(self) -> None:
+        """Starts those that do not run, and waits until all serve."""
+        is_new = not any(member.process for member in self.made)
+        for member in self.members:
+            if not member.runs():
+                member.start()
+        for member in self.members:
+            assert member.serves(), f'{member.name} ended with {member.wait()}'
+        for member in self.members:
+            if is_new and self.volume_mib and member.gaveld == self.run.programs / 'gaveld':
+                await_that('it has settled on its volume', member.has_settled)
+
+    def start_in_tables(self) -> None:
+        """An older program founds the cluster, so this one keeps the state in LMDB until a rise."""
+        for member in self.members:
+            member.gaveld = gaveld_of(LAST_LEVEL_IN_TABLES)
+        self.start()
+        self.write('founded')
+        self.stop()
+        for member in self.members:
+            member.gaveld = self.run.programs / 'gaveld'
+        self.start()
+
+    def leader(self) -> Member:
+        found: list[Member] = []
+
+        def is_found() -> bool:
+            found.extend(each for each in self.members if each.runs() and each.status()['role'] == 'leader')
+            return bool(found)
+
+        await_that('one leads', is_found)
+        return found[0]
+
+    def stop(self, number: int = signal.SIGTERM) -> None:
+        for member in self.members:
+            member.send(number)
+        for member in self.members:
+            member.wait()
+
+    def lose_power(self) -> None:
+        self.stop(signal.SIGKILL)
+        for member in self.members:
+            member.seam.lose_power(self.run.chance)
+
+    def put(self, key: str, size: int = 16, through: Member | None = None) -> Answer:
+        """One thread at a time for each key."""
+        value = os.urandom(8).hex().encode().ljust(size, b'.')
+        answer = (through or self.members[0]).ask('PUT', f'/v1/config/{key}', value)
+        if answer.ok:
+            self.written[key] = value
+            self.revisions[value[:16]] = answer.json()['revision']
+        elif answer.status in (0, 504):
+            self.unsure.setdefault(key, set()).add(value)
+        return answer
+
+    def write(self, key: str, size: int = 16, through: Member | None = None) -> None:
+        await_that(f'{key} is written', lambda: self.put(key, size, through).ok)
+
+    def await_log_of(self, member: Member) -> None:
+        """Until a start would execute all that it has executed. The others' disks may be ahead of its own."""
+        self.write('logged', through=member)  # Its record brings along how far everything is chosen.
+        enough = member.metric('gavel_commits_total') + 2  # One batch is synced while the next collects.
+        await_that('its log has it', lambda: self.put('logged', through=member).ok
+                   and member.metric('gavel_commits_total') >= enough)
+
+    def expect_whole(self) -> None:
+        """Every member runs, has every acknowledged write, and takes another one."""
+        for member in self.members:
+            assert member.serves(), f'{member.name} ended with {member.wait()}'
+            for key, value in self.written.items():
+                found = member.ask('GET', f'/v1/config/{key}')
+                if found.status in (503, 504) and member.serves():
+                    found = member.ask('GET', f'/v1/config/{key}')
+                is_right = found.body == value or (found.body in self.unsure.get(key, ())
+                                                   and int(found.etag[1:-1]) > self.revisions[value[:16]])
+                assert is_right, f'{member.name} has lost {key}: {found.status} {found.body[:200]!r}'
+            self.write('whole', through=member)
+
+    def replace(self, member: Member) -> None:
+        """What the pages advise for a member whose directory is refused."""
+        member.kill()
+        self.members.remove(member)
+        gavel = [str(self.run.programs / 'gavel'), f'--endpoint=http://127.0.0.1:{self.members[0].port}']
+        await_that(f'{member.name} is removed', lambda: subprocess.run(
+            [*gavel, 'member', 'rm', member.name], capture_output=True).returncode == 0)
+        newcomer = self.add()
+        self.start()
+        await_that('the newcomer votes', lambda: newcomer.status()['role'] != 'learner')
+
+    def recover(self, directories: Sequence[Path], into: Member | None = None) -> tuple[int, Any]:
+        """Exit code and report of `gaveld recover`. With `into` it makes that member's directory."""
+        command = [str(self.run.programs / 'gaveld'), 'recover', '-o', 'json']
+        command += [f'--data-dir={each}' for each in directories]
+        if into:
+            cluster = self.recover(directories)[1]['directories'][0]['cluster_id']
+            command += [f'--make-cluster={into.directory}', f'--peer-address=127.0.0.1:{into.peer_port}',
+                        f'--name={into.name}', f'--accept-loss={cluster}']
+        ran = subprocess.run(command, capture_output=True, timeout=60,
+                             env={**os.environ, **(into.environment if into else {})})
+        return ran.returncode, json.loads(ran.stdout or 'null')

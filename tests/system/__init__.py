@@ -1,0 +1,1 @@
+"""System tests: they need root, namespaces or third-party programs."""

@@ -1,0 +1,1 @@
+"""gavel under other users, sudo, cron, ssh and systemd."""

@@ -1,0 +1,71 @@
+"""Clients that generators make from docs/openapi.yaml compile, and work.
+
+--long adds the generators of generators/newer, which it installs from npm. They need Node 22.18."""
+import json
+import shutil
+import subprocess
+from pathlib import Path
+
+import pytest
+
+from support.checkout import ROOT
+from support.cluster import Cluster
+from support.member import Member
+from support.run import Run
+
+GENERATORS = Path(__file__).with_name('generators')
+# By the name of the program that uses what they make.
+COMMANDS = {
+    'openapi-typescript': 'openapi-typescript ./openapi.yaml --output made/client.ts',
+    'openapi-typescript-codegen': 'openapi --input ./openapi.yaml --output made --useOptions --useUnionTypes'}
+NEWER_COMMANDS = {
+    'hey-api': 'openapi-ts --input ./openapi.yaml --output made --no-log-file',
+    'orval': 'orval --input ./openapi.yaml --output made/client.ts --client fetch',
+    'swagger-typescript-api': 'swagger-typescript-api generate --path ./openapi.yaml -o made -n client.ts'}
+COMPILE = 'tsc --strict --target es2022 --module node16 --outDir compiled program.ts'
+
+
+def output_of(folder: Path, *command: str | Path) -> str:
+    ran = subprocess.run(command, cwd=folder, text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                         timeout=300)
+    assert ran.returncode == 0, f'{folder.name}: {command}\n{ran.stdout[-4000:]}'
+    return ran.stdout
+
+
+def try_generator(name: str, command: str, modules: Path, folder: Path, member: Member) -> None:
+    folder.mkdir()
+    (folder / 'node_modules').symlink_to(modules)
+    (folder / 'package.json').write_text('{"type": "commonjs"}')
+    shutil.copy(ROOT / 'docs/openapi.yaml', folder)
+    shutil.copy(GENERATORS / 'common.ts', folder)
+    shutil.copy(GENERATORS / f'{name}.ts', folder / 'program.ts')
+    for program, *words in (command.split(), COMPILE.split()):
+        output_of(folder, modules / '.bin' / program, *words)
+    said = output_of(folder, 'node', 'compiled/program.js', f'http://127.0.0.1:{member.port}', name)
+    assert said.endswith('done\n'), (name, said)
+
+    # A client that spoils a value on the way there might mend it on the way back.
+    assert member.ask('GET', f'/v1/config/{name}/bytes').body == bytes(range(256)), name
+    assert member.ask('GET', f'/v1/config/{name}/text').body == 'grün'.encode(), name
+    lock = json.loads(member.ask('GET', f'/v1/locks/{name}').body)
+    assert not lock['held'] and lock['last_release']['reason'] == 'released', (name, lock)
+    print(f'{name} works')
+
+
+def install_newer(folder: Path) -> Path:
+    shutil.copytree(GENERATORS / 'newer', folder)
+    output_of(folder, 'npm', 'ci', '--engine-strict', '--ignore-scripts', '--no-audit', '--no-fund')
+    return folder / 'node_modules'
+
+
+@pytest.mark.campaign
+def test_generated_clients_lock_put_list_and_watch(run: Run) -> None:
+    assert (GENERATORS / 'node_modules').is_dir(), 'the generators are missing: run scripts/setup'
+    with Cluster(run) as cluster:
+        installed = [(GENERATORS / 'node_modules', COMMANDS)]
+        if run.long:
+            installed.append((install_newer(cluster.folder / 'newer'), NEWER_COMMANDS))
+        cluster.start()
+        for modules, commands in installed:
+            for name, command in commands.items():
+                try_generator(name, command, modules, cluster.folder / name, cluster.members[0])

@@ -1,0 +1,1 @@
+"""Consul itself, its clients, Patroni, and imports from other services."""

@@ -1,0 +1,1 @@
+"""Partitions, address changes and DNS failures."""

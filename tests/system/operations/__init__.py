@@ -1,0 +1,1 @@
+"""Prometheus, nginx and haproxy."""

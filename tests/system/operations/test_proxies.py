@@ -1,0 +1,189 @@
+"""Debian's nginx and haproxy before three members: as docs/proxies.md sets them, and as they come."""
+import contextlib
+import http.client
+import json
+import re
+import signal
+import subprocess
+import textwrap
+import threading
+from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+
+from e2e.operations.console import DOCS, gavel, gavel_at, running
+from support.asking import Answer, ask, await_that
+from support.cluster import Cluster
+from support.ports import free_ports, give_back
+from support.run import Run
+
+# The addresses are those of the page.
+PLAIN = {
+    'nginx': '''upstream gavel { server 10.0.0.1:7400; server 10.0.0.2:7400; server 10.0.0.3:7400; }
+                server { listen 127.0.0.1:7480; location / { proxy_pass http://gavel; } }''',
+    'haproxy': '''listen gavel
+                    bind 127.0.0.1:7480
+                    option httpchk GET /readyz
+                    server n1 10.0.0.1:7400 check
+                    server n2 10.0.0.2:7400 check
+                    server n3 10.0.0.3:7400 check'''}
+HAPROXY_DEFAULTS = '''defaults
+    mode http
+    log stdout format raw local0
+    option httplog
+    option dontlog-normal
+    timeout connect 5000
+    timeout client 50000
+    timeout server 50000
+'''
+
+
+def settings_of_the_page(program: str) -> str:
+    section = (DOCS / 'proxies.md').read_text().split(f'## {program}\n')[1].split('\n## ')[0]
+    return textwrap.dedent(''.join(re.findall(r'^    .*\n', section, re.M)))
+
+
+def connect(port: int) -> http.client.HTTPConnection:
+    return http.client.HTTPConnection('127.0.0.1', port, timeout=90)
+
+
+@contextlib.contextmanager
+def proxy(cluster: Cluster, program: str, settings: str) -> Iterator[int]:
+    """Gives its port. Its complaints go to PROGRAM.log."""
+    ports, folder = free_ports(1), cluster.folder
+    settings = settings.replace('127.0.0.1:7480', f'127.0.0.1:{ports[0]}')
+    for number, member in enumerate(cluster.members, 1):
+        settings = settings.replace(f'10.0.0.{number}:7400', f'127.0.0.1:{member.port}')
+    config = folder / f'{program}.conf'
+    if program == 'nginx':
+        paths = ''.join(f'{each}_temp_path {folder}/{each};'
+                        for each in ('client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'))
+        config.write_text(f'daemon off; master_process off; pid {folder}/nginx.pid; error_log stderr warn;'
+                          f'events {{}} http {{ access_log off; gzip on; {paths} {settings} }}')
+        command = ['/usr/sbin/nginx', '-e', 'stderr', '-c', str(config)]
+    else:
+        config.write_text(f'{HAPROXY_DEFAULTS}{settings}\n')
+        command = ['/usr/sbin/haproxy', '-db', '-f', str(config)]
+    with running(command, folder / f'{program}.log'):
+        await_that(f'{program} serves', lambda: ask(connect(ports[0]), 'GET', '/readyz').ok)
+        yield ports[0]
+    give_back(ports)
+
+
+def work_once(connection: http.client.HTTPConnection, name: str) -> None:
+    """Each step fails if it, or the one before, was done twice or not at all."""
+    def expect(method: str, target: str, body: object = None, **headers: str) -> Answer:
+        answer = ask(connection, method, target, b'' if body is None else json.dumps(body).encode(),
+                     {field.replace('_', '-'): value for field, value in headers.items()})
+        assert answer.ok, f'{method} {target}: {answer}'
+        return answer
+
+    key = f'/v1/config/{name}'
+    expect('PUT', key, 1, If_Match=expect('PUT', key, 0, If_None_Match='*').etag)
+    expect('POST', '/v1/transactions', {'then': [{'put': {'key': name, 'value': 2}}]})
+    assert expect('GET', f'{key}?meta=true').json()['version'] == 3
+    expect('DELETE', key)
+    session = expect('POST', '/v1/sessions', {'ttl': '1m'}).json()['id']
+    token = expect('PUT', f'/v1/locks/{name}?wait=5s', {'session': session}).json()['token']
+    expect('POST', f'/v1/sessions/{session}/keepalive')
+    expect('DELETE', f'/v1/locks/{name}?token={token}')
+    expect('DELETE', f'/v1/sessions/{session}')
+
+
+@contextlib.contextmanager
+def load_through(port: int) -> Iterator[Callable[[], None]]:
+    """No request may fail. Gives a function that waits until some more were answered."""
+    rounds: list[int] = []
+    is_over = threading.Event()
+
+    def work(worker: int) -> None:
+        connection = connect(port)
+        while not is_over.wait(0.01):
+            work_once(connection, f'worker-{port}-{worker}')
+            rounds.append(worker)
+
+    with ThreadPoolExecutor() as pool:
+        workers = [pool.submit(work, worker) for worker in range(4)]
+
+        def goes_on() -> None:
+            enough = len(rounds) + 20
+            await_that('requests go on', lambda: len(rounds) >= enough or any(w.done() for w in workers))
+            assert len(rounds) >= enough
+
+        try:
+            yield goes_on
+        finally:
+            is_over.set()
+            for worker in workers:
+                worker.result()
+    print(f'{len(rounds) * 10} requests')
+
+
+@pytest.mark.campaign
+def test_no_request_fails_with_the_settings_of_the_page(run: Run) -> None:
+    for program in ('nginx', 'haproxy'):
+        with Cluster(run) as cluster:
+            cluster.start()
+            settings = settings_of_the_page(program)
+            with proxy(cluster, program, settings) as port, load_through(port) as goes_on:
+                for fault in [signal.SIGKILL, signal.SIGTERM] * (20 if run.long else 2):
+                    for leads in (True, False):
+                        goes_on()
+                        leader = cluster.leader()
+                        next(each for each in cluster.members if (each is leader) == leads).stop(fault)
+                        goes_on()
+                        cluster.start()
+                        # haproxy takes the member back with its next check.
+                        served = [each.metric('gavel_reads_total') for each in cluster.members]
+                        await_that('all get requests', lambda: all(
+                            each.metric('gavel_reads_total') > before + 5
+                            for each, before in zip(cluster.members, served)))
+                assert ask(connect(port), 'PUT', '/v1/config/large', bytes(1 << 20)).ok
+
+
+def test_haproxy_with_its_default_check_does_not_notice_a_stop_that_drains(run: Run) -> None:
+    with Cluster(run, options=['--drain-time=8s']) as cluster:
+        cluster.start()
+        with proxy(cluster, 'haproxy', PLAIN['haproxy']) as port, load_through(port) as goes_on:
+            goes_on()
+            assert cluster.leader().stop() == 0
+            goes_on()
+
+
+def test_waits_longer_than_the_patience_of_a_proxy(run: Run) -> None:
+    """`gavel` waits through proxies as they come, and other clients through those of the page."""
+    with Cluster(run, options=['--hosts=gavel']) as cluster, Cluster(run) as other, \
+            contextlib.ExitStack() as stack:
+        cluster.start()
+        other.start()
+        tokens = [each.members[0].ask('PUT', '/v1/locks/deploy?ttl=10m').json()['token']
+                  for each in (cluster, other)]
+        waiters: list[subprocess.Popen[bytes]] = []
+        plain_waits = []
+        for program in PLAIN:
+            port = stack.enter_context(proxy(cluster, program, PLAIN[program]))
+            assert gavel(cluster, 'backup', str(cluster.folder / 'backup'), ports=[port]).code == 0
+            for words in (['lock', 'deploy', 'true'], ['watch', 'go', '--count=1'], ['wait', 'key', 'go']):
+                command = [*gavel_at(cluster, [port]), *words]
+                waiters.append(stack.enter_context(running(command, cluster.folder / 'waiters.log')))
+            patient = connect(stack.enter_context(proxy(other, program, settings_of_the_page(program))))
+            patient.request('PUT', '/v1/locks/deploy?ttl=1s&wait=2m')
+            plain_waits.append(patient)
+
+        # This request starts last, so its timeout shows that the others have waited longer than nginx does.
+        control = stack.enter_context(Cluster(run, options=['--hosts=gavel']))
+        control.start()
+        assert control.members[0].ask('PUT', '/v1/locks/deploy?ttl=10m').ok
+        without_retries = PLAIN['nginx'].replace('gavel; }', 'gavel; proxy_next_upstream off; }')
+        with proxy(control, 'nginx', without_retries) as port:
+            assert ask(connect(port), 'PUT', '/v1/locks/deploy?ttl=1s&wait=2m').status == 504
+        assert all(waiter.poll() is None for waiter in waiters)
+        for each, token in zip((cluster, other), tokens):
+            assert each.members[0].ask('DELETE', f'/v1/locks/deploy?token={token}').ok
+        cluster.write('go')
+        assert [waiter.wait(30) for waiter in waiters] == [0] * len(waiters)
+        grants = [each.getresponse().read() for each in plain_waits]
+        assert all(b'"held":true' in grant for grant in grants), grants
+        assert 'upstream' not in (cluster.folder / 'nginx.log').read_text()
+        assert not re.search(r' 50\d | sH| sD|DOWN', (cluster.folder / 'haproxy.log').read_text())

@@ -1,0 +1,1 @@
+"""The installed files, the Debian packages and the container image."""

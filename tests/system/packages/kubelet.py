@@ -1,0 +1,112 @@
+"""What a kubelet and the cluster's name server do with a StatefulSet and its Services, as far as
+containers/kubernetes.yaml needs it. Probes are asked at each turn, not by their periods."""
+import os
+import re
+import shutil
+import signal
+import time
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+from support.asking import await_that
+from system.packages.engine import Container, Engine
+
+
+class Kubelet:
+    def __init__(self, engine: Engine, documents: list[Any], secrets: dict[str, Path]) -> None:
+        self.engine, self.secrets = engine, secrets
+        self.services = [each for each in documents if each['kind'] == 'Service']
+        [self.set] = [each for each in documents if each['kind'] == 'StatefulSet']
+        assert self.set['spec']['podManagementPolicy'] == 'Parallel'
+        self.pod = self.set['spec']['template']['spec']
+        [self.container] = self.pod['containers']
+        self.replicas = self.set['spec']['replicas']
+        self.pods: dict[str, Container] = {}
+        self.ready: set[str] = set()
+        self.started_at: dict[str, float] = {}
+
+    def names(self) -> list[str]:
+        return [f'{self.set["metadata"]["name"]}-{number}' for number in range(self.replicas)]
+
+    def claim(self, name: str) -> Path:
+        return self.engine.folder / f'claim-{name}'
+
+    def environment(self, name: str) -> dict[str, str]:
+        found: dict[str, str] = {}
+        for each in self.container['env']:
+            if 'valueFrom' in each:
+                assert each['valueFrom'] == {'fieldRef': {'fieldPath': 'metadata.name'}}
+            found[each['name']] = re.sub(r'\$\((\w+)\)', lambda it: found[it[1]], each.get('value', name))
+        return found
+
+    def volume(self, name: str, volume: str) -> Path:
+        """Root owns each, and fsGroup lets the pod in."""
+        group = self.pod['securityContext']['fsGroup']
+        claims = self.set['spec']['volumeClaimTemplates']
+        is_claim = any(each['metadata']['name'] == volume for each in claims)
+        folder = self.claim(name) if is_claim else self.engine.folder / f'{volume}-{name}'
+        if not is_claim:
+            shutil.rmtree(folder, ignore_errors=True)
+        (folder / 'lost+found' if is_claim else folder).mkdir(parents=True, exist_ok=True)
+        os.chown(folder, 0, group)
+        folder.chmod(0o2775 if is_claim else 0o3777)
+        for secret in (each['secret'] for each in self.pod['volumes']
+                       if each['name'] == volume and 'secret' in each):
+            for file in self.secrets[secret['secretName']].iterdir():
+                Path(shutil.copy(file, folder)).chmod(secret['defaultMode'])
+        return folder
+
+    def start(self, name: str) -> None:
+        of_pod, of_container = self.pod['securityContext'], self.container['securityContext']
+        assert of_container['readOnlyRootFilesystem'] and not of_container['allowPrivilegeEscalation']
+        self.started_at[name] = time.monotonic()
+        self.pods[name] = self.engine.start(
+            name, f'--user={of_pod["runAsUser"]}:{of_pod["runAsGroup"]}', f'--group-add={of_pod["fsGroup"]}',
+            '--read-only', '--read-only-tmpfs=false', '--security-opt=no-new-privileges',
+            *(f'--cap-drop={each}' for each in of_container['capabilities']['drop']),
+            *(f'--env={key}={value}' for key, value in self.environment(name).items()),
+            *(f'--volume={self.volume(name, each["name"])}:{each["mountPath"]}:'
+              f'{"ro" if each.get("readOnly") else "rw"}' for each in self.container['volumeMounts']),
+            self.container['image'])
+
+    def delete(self, name: str, number: int = signal.SIGTERM) -> int:
+        self.ready.discard(name)
+        return self.pods.pop(name).end(number)
+
+    def passes(self, name: str, probe: str) -> bool:
+        request = self.container[probe]['httpGet']
+        ports = {each['name']: each['containerPort'] for each in self.container['ports']}
+        return self.pods[name].answers(ports[request['port']], request['path'])
+
+    def publish(self) -> None:
+        """A Service's own address is left out: its name leads to the pods that it would choose from."""
+        names = {}
+        for service in self.services:
+            shown = {name: pod.host.address for name, pod in self.pods.items()
+                     if name in self.ready or service['spec'].get('publishNotReadyAddresses')}
+            names[service['metadata']['name']] = list(shown.values())
+            if service['metadata']['name'] == self.set['spec']['serviceName']:
+                names.update({f'{name}.{service["metadata"]["name"]}': [at] for name, at in shown.items()})
+        self.engine.network.name_server.names = names
+
+    def turn(self) -> None:
+        for name, pod in list(self.pods.items()):
+            if name not in self.names() or not pod.runs():
+                self.delete(name)
+        for name in self.names():
+            if name not in self.pods and time.monotonic() - self.started_at.get(name, 0) > 3:
+                self.start(name)
+        self.ready = {name for name in self.pods if all(
+            self.passes(name, probe) for probe in ('startupProbe', 'livenessProbe', 'readinessProbe'))}
+        self.publish()
+
+    def run_until(self, what: str, holds: Callable[[], object]) -> None:
+        def turns_and_holds() -> object:
+            self.turn()
+            return holds()
+
+        await_that(what, turns_and_holds, 120)
+
+    def await_all_ready(self) -> None:
+        self.run_until('all pods are ready', lambda: self.ready == set(self.names()))

@@ -1,0 +1,44 @@
+"""docs/containers.md, "Compose". podman runs the services as docker-compose has read them."""
+import importlib
+import subprocess
+
+import pytest
+
+from support.asking import await_that
+from support.checkout import ROOT
+from support.namespaces import CONTAINERS
+from support.run import Run
+from system.packages.engine import Container, Engine
+
+pytestmark = [pytest.mark.namespace(CONTAINERS), pytest.mark.unsanitized('packages')]
+
+
+def test_three_members_become_healthy_and_keep_their_data(run: Run) -> None:
+    read = subprocess.run(['/usr/bin/docker-compose', '--file', ROOT / 'containers/compose.yaml', 'config'],
+                          stdout=subprocess.PIPE, check=True)
+    services = importlib.import_module('yaml').safe_load(read.stdout)['services']
+    assert len(services) == 3
+    assert all(port.startswith('127.0.0.1:') for each in services.values() for port in each['ports'])
+
+    with Engine(run) as engine:
+        def up() -> list[Container]:
+            started = []
+            for name, each in services.items():
+                assert each['read_only']
+                started.append(engine.start(
+                    each['hostname'], '--read-only', '--read-only-tmpfs=false',
+                    *(f'--{option}={value}' for option, field in (
+                        ('tmpfs', 'tmpfs'), ('cap-drop', 'cap_drop'), ('security-opt', 'security_opt'),
+                        ('volume', 'volumes')) for value in each[field]),
+                    *(f'--env={key}={value}' for key, value in each['environment'].items()), each['image']))
+                engine.network.name_server.names[name] = [started[-1].host.address]
+            for container, each in zip(started, services.values()):
+                form, *command = each['healthcheck']['test']
+                assert form == 'CMD'
+                await_that('it is healthy', lambda: container.execute(*command).returncode == 0)
+            return started
+
+        containers = up()
+        assert containers[0].execute('gavel', 'put', 'app/motd', 'hello').returncode == 0
+        assert [each.end() for each in containers] == [0, 0, 0]
+        assert up()[2].execute('gavel', 'get', 'app/motd').stdout.strip() == 'hello'

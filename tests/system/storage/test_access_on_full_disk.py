@@ -1,0 +1,27 @@
+"""A full disk lets nobody in, and does not keep an operator from shutting somebody out."""
+import pytest
+
+from e2e.access.operations import expect_all_refused, guarded_operations
+from support.access import ALL_KEYS, AccessCluster
+from support.asking import await_that
+from support.namespaces import MOUNTS
+from support.run import Run
+
+pytestmark = pytest.mark.namespace(MOUNTS)
+
+
+def test_every_route_refuses_while_the_volumes_are_full(run: Run) -> None:
+    with AccessCluster(run, volume_mib=128) as cluster:
+        cluster.close()
+        nobody, app = cluster.enrol('nobody'), cluster.enrol('app', ALL_KEYS)
+        operations = guarded_operations(cluster.root, cluster.root.open_session())
+        numbers = iter(range(2_000))
+        await_that('room is refused',
+                   lambda: app.ask('PUT', f'config/grown/{next(numbers)}', 500_000 * 'x').status == 507, 300)
+        cluster.revoke(app)
+        for member in cluster.members:
+            assert cluster.root.at(member).ask('GET', 'access').ok  # So it knows of the revocation.
+            member.fill_volume()
+        for member in cluster.members:
+            expect_all_refused(operations, nobody.at(member), 403)
+            expect_all_refused(operations, app.at(member), 401)

@@ -1,0 +1,288 @@
+"""Members under memory limits raise an alarm, reject growth and recover. None of them is killed."""
+import contextlib
+import json
+import shlex
+import signal
+import subprocess
+import sys
+import tempfile
+from collections.abc import Iterator, Sequence
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+import pytest
+
+from support.asking import Answer, await_that
+from support.cluster import Cluster
+from support.levels import RELEASES, gaveld_of, released_file
+from support.member import MIB, Member
+from support.run import SANITIZED, Run
+from system.storage.cgroups import Cgroup, scratch_cgroup
+
+STATE_ALARM = 'the memory for the state'
+REJECTION_ALARM = 'has no room for a larger state'
+
+
+def launch_with(member: Member, launcher: Sequence[str]) -> None:
+    if SANITIZED:
+        pytest.skip('sanitizers multiply the memory of a member')
+    script = member.volume / 'launch'
+    script.write_text(f'#!/bin/sh\nexec {shlex.join([*launcher, str(member.gaveld)])} "$@"\n')
+    script.chmod(0o700)
+    member.gaveld = script
+
+
+@contextlib.contextmanager
+def in_cgroups(run: Run, limit: int, *options: str,
+               size: int = 3) -> Iterator[tuple[Cluster, dict[Member, Cgroup]]]:
+    """Running members. Each limit is on the parent of the member's cgroup, as for a pod."""
+    if subprocess.check_output(['stat', '-fc%T', tempfile.gettempdir()]).strip() == b'tmpfs':
+        pytest.skip('data directories in tmpfs would count as memory')
+    with scratch_cgroup() as top, Cluster(run, size, options) as cluster:
+        cgroups = {member: top.child(member.name) for member in cluster.members}
+        for member, cgroup in cgroups.items():
+            cgroup.limit(limit)
+            launch_with(member, cgroup.child('gaveld').launcher())
+        cluster.start()
+        yield cluster, cgroups
+
+
+@contextlib.contextmanager
+def neighbour(cgroup: Cgroup, size: int) -> Iterator[None]:
+    """Another process that holds this much memory. It exits when its input is closed."""
+    program = f'import sys; held = b"x" * {size}; sys.stdin.read()'
+    with subprocess.Popen([*cgroup.launcher(), sys.executable, '-c', program], stdin=subprocess.PIPE):
+        yield
+
+
+def is_rejected(answer: Answer) -> bool:
+    if answer.status != 507:
+        return False
+    assert answer.json()['code'] == 'storage-full' and 'memory' in answer.json()['detail']
+    return True
+
+
+def fill(cluster: Cluster) -> None:
+    has_warned = False
+    for number in range(200):
+        has_warned = has_warned or cluster.members[0].has_alarm(STATE_ALARM)
+        if is_rejected(cluster.put(f'large/{number}', MIB)):
+            assert has_warned, 'no alarm came before the rejection'
+            return
+        assert all(member.runs() for member in cluster.members)
+    raise AssertionError('no write is rejected')
+
+
+def is_still_full(cluster: Cluster) -> bool:
+    """The estimate counts the watch history only once that is committed. A value or two may have left it."""
+    for member in cluster.members:
+        member.await_state_written()
+    return any(is_rejected(cluster.put(f'large/more/{number}', MIB)) for number in range(4))
+
+
+def await_rejection(cluster: Cluster) -> None:
+    await_that('a session is rejected',
+               lambda: is_rejected(cluster.members[0].ask('POST', '/v1/sessions', b'{"ttl":"5m"}')))
+
+
+def delete(cluster: Cluster, folder: str) -> None:
+    cluster.members[0].delete(f'/v1/config/{folder}?recursive=true')
+    cluster.written = {key: value for key, value in cluster.written.items()
+                       if not key.startswith(f'{folder}/')}
+
+
+def put_many(member: Member, folder: str, count: int, value: str) -> Answer:
+    puts = [{'put': {'key': f'{folder}/{number}', 'value': value}} for number in range(count)]
+    return member.ask('POST', '/v1/transactions', json.dumps({'then': puts}).encode())
+
+
+def await_no_alarms(cluster: Cluster) -> None:
+    await_that('the alarms end', lambda: not any(
+        member.has_alarm('memory') or member.has_alarm(REJECTION_ALARM) for member in cluster.members))
+
+
+def test_full_members_serve_restart_catch_up_and_recover_after_deletes(run: Run) -> None:
+    with in_cgroups(run, 256 * MIB, '--log-map-size=32MiB') as (cluster, _):
+        first, _second, last = cluster.members
+        cluster.write('whole')
+        session = first.ask('POST', '/v1/sessions', b'{"ttl":"10m"}').json()['id']
+        assert first.ask('PUT', '/v1/locks/held', json.dumps({'session': session}).encode()).ok
+        for batch in range(8):
+            assert put_many(first, f'small/{batch}', 125, 'v').ok
+        assert first.metric('gavel_memory_limit_bytes') == 256 * MIB
+        assert first.process
+        assert 'THP_enabled:\t1' not in Path(f'/proc/{first.process.pid}/status').read_text()
+
+        fill(cluster)
+
+        assert first.metric('gavel_state_memory_bytes') >= first.metric('gavel_state_memory_bytes_max') * 0.95
+        assert first.ask('DELETE', f'/v1/locks/held?session={session}').ok
+        cluster.stop(signal.SIGKILL)
+        cluster.start()
+        cluster.expect_whole()
+        assert is_still_full(cluster)
+
+        last.stop()
+        for number in range(40):  # The log no longer reaches back to the stopped member.
+            cluster.write(f'large/{number % 8}', MIB)
+        cluster.start()
+        cluster.expect_whole()
+        assert last.metric('gavel_snapshots_installed_total') >= 1
+
+        # The history of the small keys is older, and takes many commands to remove.
+        delete(cluster, 'small')
+        delete(cluster, 'large')
+        await_no_alarms(cluster)
+        assert cluster.put('again', MIB).ok
+        cluster.expect_whole()
+
+
+def test_overwrites_cost_the_oldest_key_history_but_no_rejection(run: Run) -> None:
+    with in_cgroups(run, 256 * MIB) as (cluster, _):
+        leader = cluster.leader()
+        for number in range(1600):  # 100 MiB, with a share of 80 MiB.
+            assert cluster.put(f'key/{number % 50}', MIB // 16, leader).ok
+
+        assert 16 * MIB < leader.metric('gavel_version_bytes') < 64 * MIB
+        await_no_alarms(cluster)
+
+
+def test_concurrent_transactions_do_not_outrun_the_removal_of_key_history(run: Run) -> None:
+    with in_cgroups(run, 256 * MIB) as (cluster, _):
+        leader = cluster.leader()
+
+        def overwrite(writer: int) -> None:
+            for turn in range(160):  # All writers together replace 128,000 values, or 100 MiB.
+                assert put_many(leader, f'key/{writer}/{turn % 2}', 100, f'{turn:256}').ok
+                assert turn % 8 or leader.ask('PUT', f'/v1/locks/{writer}/{turn}?ttl=5s').ok
+
+        with ThreadPoolExecutor(8) as pool:
+            list(pool.map(overwrite, range(8)))
+
+        assert 16 * MIB < leader.metric('gavel_version_bytes') < 64 * MIB
+
+
+def test_plain_idempotency_keys_leave_memory_for_locks_and_other_writes(run: Run) -> None:
+    with Cluster(run, 1) as cluster:
+        member = cluster.members[0]
+        launch_with(member, ['prlimit', f'--stack={8 * MIB}', f'--data={448 * MIB}'])
+        cluster.start()
+        # This leaves 25 MiB, or some 130,000 keys, below seven eighths of the share.
+        keys_max = member.metric('gavel_state_memory_bytes_max') // 8 * 7 - 25 * MIB
+        for number in range(keys_max // 5 * 4 // MIB):
+            cluster.write(f'large/{number}', MIB)
+
+        def run_program(program: Path, command: str, *words: str) -> bytes:
+            return subprocess.check_output([program, command, f'--endpoint=127.0.0.1:{member.port}', *words])
+
+        def load_is_limited() -> bool:
+            options = '--json', '--keys=1', '--clients=128', '--idempotency=plain', '--duration=2s'
+            result = json.loads(run_program(run.programs / 'gavel-bench', 'put', *options))[0]
+            assert 'storage-full' not in result['error_codes']
+            return 'limit-reached' in result['error_codes'] | result['retries']
+
+        await_that('plain keys are refused', load_is_limited, 180)
+
+        assert member.has_alarm(STATE_ALARM) and not member.has_alarm(REJECTION_ALARM)
+        assert member.ask('PUT', '/v1/locks/free?ttl=1m', headers={'Idempotency-Key': 'lock'}).ok
+        run_program(run.programs / 'gavel', 'put', 'new', 'value')
+        for level in RELEASES:
+            for command in 'lock job -- true', 'session new', f'rm large/{level}':
+                run_program(released_file(level, 'gavel'), *command.split())
+
+
+def test_the_limit_of_one_follower_stops_concurrent_writers_until_it_is_raised(run: Run) -> None:
+    with in_cgroups(run, 1024 * MIB) as (cluster, cgroups):
+        leader = cluster.leader()
+        follower = next(member for member in cluster.members if member is not leader)
+        cgroups[follower].limit(256 * MIB)
+        await_that('it reads its limit', lambda: follower.metric('gavel_state_memory_bytes_max') == 80 * MIB)
+
+        with ThreadPoolExecutor(16) as pool:
+            answers = list(pool.map(lambda number: cluster.put(f'large/{number}', MIB, leader), range(120)))
+
+        assert any(map(is_rejected, answers)) and follower.serves()
+        cgroups[follower].limit(1024 * MIB)
+        await_no_alarms(cluster)
+        assert cluster.put('again', MIB).ok
+        cluster.expect_whole()
+
+
+@contextlib.contextmanager
+def exhausted(member: Member, cgroup: Cgroup) -> Iterator[None]:
+    """Another process takes nearly all of a limit of 512 MiB."""
+    # A process cannot run in a cgroup v2 that has children.
+    with neighbour(cgroup.child('neighbour'), 476 * MIB - member.metric('gavel_memory_used_bytes')):
+        await_that('it raises an alarm', lambda: member.has_alarm('almost out of memory'))
+        yield
+
+
+def test_other_processes_stop_growth_only_when_they_exhaust_a_majority(run: Run) -> None:
+    with in_cgroups(run, 512 * MIB) as (cluster, cgroups):
+        _first, second, third = cluster.members
+        for number in range(24):
+            cluster.write(f'large/{number}', MIB)
+        for member in cluster.members:
+            member.await_state_written()
+
+        with exhausted(second, cgroups[second]):
+            cluster.write('new')
+            with exhausted(third, cgroups[third]):
+                await_rejection(cluster)
+
+        await_no_alarms(cluster)
+        assert cluster.put('again').ok
+
+
+def test_other_processes_cost_a_small_state_neither_writes_nor_history(run: Run) -> None:
+    with in_cgroups(run, 512 * MIB, size=1) as (cluster, cgroups):
+        member = cluster.members[0]
+        for _ in range(5):
+            cluster.write('edited')
+
+        with exhausted(member, cgroups[member]):
+            cluster.write('new')
+            cluster.write('newer')
+
+        assert member.metric('gavel_versions') == 4
+
+
+def test_the_pages_of_lmdb_do_not_count_as_memory_before_or_during_the_upgrade(run: Run) -> None:
+    with scratch_cgroup() as cgroup, Cluster(run, 1) as cluster:
+        member = cluster.members[0]
+        member.gaveld = gaveld_of(1)
+        cluster.start()
+        for _ in range(5):
+            cluster.write('edited')
+        for batch in range(140):  # Each value takes a page of its own, which is twice its size.
+            assert put_many(member, f'key/{batch}', 100, 'v' * 2100).ok
+        cluster.stop()
+
+        cgroup.limit(256 * MIB)
+        member.gaveld = run.programs / 'gaveld'
+        launch_with(member, cgroup.launcher())
+        cluster.start()
+        cluster.write('before')
+        subprocess.check_output([run.programs / 'gavel', 'upgrade', f'--endpoint=127.0.0.1:{member.port}'])
+        await_that('the state moves to files', member.has_settled)
+        cluster.write('after')
+
+        assert member.metric('gavel_versions') == 4
+
+
+def test_a_member_under_a_resource_limit_rejects_growth_and_restarts(run: Run) -> None:
+    for limit in f'--data={384 * MIB}', f'--as={704 * MIB}':
+        with Cluster(run, 1, ['--log-map-size=64MiB', '--state-map-size=192MiB']) as cluster:
+            launch_with(cluster.members[0], ['prlimit', f'--stack={8 * MIB}', limit])
+            cluster.start()
+            cluster.write('whole')
+            fill(cluster)
+
+            cluster.stop(signal.SIGKILL)
+            cluster.start()
+
+            cluster.expect_whole()
+            assert is_still_full(cluster)
+            delete(cluster, 'large')
+            await_no_alarms(cluster)
+            fill(cluster)

@@ -1,0 +1,249 @@
+"""A running member finds a file of rows damaged, and writes its state anew from memory."""
+import contextlib
+import os
+import subprocess
+from pathlib import Path
+
+import pytest
+
+from e2e.storage.helpers import (await_files, commit, delete_what_has_grown, fail_each_call, gives_a_backup,
+                                 outlive)
+from support.asking import await_that
+from support.cluster import Cluster
+from support.member import MIB, Member
+from support.namespaces import MOUNTS
+from support.run import Run
+
+pytestmark = pytest.mark.namespace(MOUNTS)
+
+
+def damage_the_front(path: Path) -> None:
+    with open(path, 'r+b') as file:
+        file.write(b'\xff')
+
+
+def damage_the_largest_file(member: Member) -> None:
+    largest = max(member.row_files(), key=lambda each: each.stat().st_size)
+    with open(largest, 'r+b') as file:
+        file.seek(largest.stat().st_size // 2)
+        file.write(b'\xff' * 16)
+
+
+def merge_all(cluster: Cluster, member: Member) -> None:
+    """Leaves all rows in the first file."""
+    first = member.row_files()[0]
+    await_that('all files are merged', lambda: cluster.put('hot', MIB).ok
+               and member.ask('DELETE', '/v1/history?key=hot').ok and not first.exists())
+
+
+def start_without_room_for_a_mend(cluster: Cluster) -> Path:
+    """Returns the newest file from before that start, which commits a small one at once."""
+    member, = cluster.members
+    cluster.start()
+    for number in range(4):
+        cluster.write(f'k{number}', MIB)
+    assert member.stop_with_state_written() == 0
+    newest = member.row_files()[-1]
+    member.leave_room(2 * MIB)
+    cluster.start()
+    return newest
+
+
+def test_a_damaged_file_spoils_no_backup_and_is_written_anew(run: Run) -> None:
+    for finder in 'a backup', 'a merge':
+        with Cluster(run, seam=True) as cluster:
+            member = cluster.members[0]
+            cluster.start()
+            await_files(member)
+            cluster.write('k', 1_000)
+            merge_all(cluster, member)
+            damage_the_front(member.row_files()[0])  # No start could go back before that one.
+
+            if finder == 'a backup':
+                assert member.ask('GET', '/v1/backup').status == 503
+            else:
+                merge_all(cluster, member)
+
+            await_that('it is mended', lambda: 'written anew from memory: look' in member.log())
+            assert '.rows is damaged' in member.log() and not member.has_alarm('is damaged')
+            assert gives_a_backup(run, member)
+            cluster.lose_power()
+            cluster.start()
+            cluster.expect_whole()
+
+
+@pytest.mark.campaign
+def test_each_call_of_the_mend_fails(run: Run) -> None:
+    def life(_: Run, call: int, how: str) -> bool:
+        with Cluster(run, 1, seam=True) as cluster:
+            member, = cluster.members
+            cluster.start()
+            await_files(member)
+            for number in range(4):
+                cluster.write(f'k{number}', MIB)
+            commit(member)
+            newest = member.row_files()[-1]  # A start can go back before that one.
+            damage_the_front(newest)
+            damage_the_front(member.seam.kept(newest, '.synced'))
+            member.seam.arm(call, how, ':root%data%state')
+
+            assert not member.ask('GET', '/v1/backup').ok
+
+            await_that('it is mended or has ended',
+                       lambda: 'written anew from memory: look' in member.log() or not member.runs())
+            return outlive(cluster, member, how)
+
+    fail_each_call(run, life, 4)
+
+
+def test_a_stop_without_room_for_the_mend_tells_of_the_damage(run: Run) -> None:
+    with Cluster(run, 1, volume_mib=160) as cluster:
+        member, = cluster.members
+        damage_the_front(start_without_room_for_a_mend(cluster))
+        assert not member.ask('GET', '/v1/backup').ok
+
+        for command in 'member can-stop', 'restart -- false', 'restart --rescue -- false':
+            asked = subprocess.run([run.programs / 'gavel', f'--endpoint=http://127.0.0.1:{member.port}',
+                                    *command.split()], capture_output=True, text=True, timeout=60)
+            assert asked.returncode == 1 and 'has a damaged file' in asked.stdout + asked.stderr, asked
+        assert member.stop() == 0 and 'the stored state stays damaged' in member.log()
+
+
+def test_a_rescue_restarts_a_damaged_member_that_has_died_and_none_that_is_silent(run: Run) -> None:
+    for signal, is_restarted in ('STOP', False), ('KILL', True):
+        with Cluster(run, 1, volume_mib=160) as cluster:
+            member, = cluster.members
+            damage_the_front(start_without_room_for_a_mend(cluster))
+            assert member.process and not member.ask('GET', '/v1/backup').ok
+            (member.directory / 'log/journal').unlink()
+            await_that('it is not ready', lambda: not member.ask('GET', '/readyz').ok)
+            gavel = [str(run.programs / 'gavel'), f'--endpoint=127.0.0.1:{member.port}']
+            check = f'--check=kill -{signal} {member.process.pid}'
+
+            asked = subprocess.run([*gavel, 'restart', '--rescue', '--ready-within=5s', check, '--', 'true'],
+                                   capture_output=True, text=True, timeout=60)
+
+            assert ('restarting n1' if is_restarted else 'has a damaged file') in asked.stderr, asked
+
+
+def test_a_member_with_a_damaged_file_answers_while_its_reserve_stalls(run: Run) -> None:
+    with Cluster(run, 1, seam=True, volume_mib=160) as cluster:
+        member, = cluster.members
+        damage_the_front(start_without_room_for_a_mend(cluster))
+        assert not member.ask('GET', '/v1/backup').ok
+        member.seam.arm(1, 'stall-alone', 'reserve:root%data%state%reserve')
+
+        filler = member.volume / 'filler'
+        os.truncate(filler, filler.stat().st_size - 4 * MIB)
+
+        await_that('the reserve stalls', member.seam.fired)
+        assert all(member.ask('GET', '/v1/config/k0').ok for _ in range(100))  # For many ticks.
+
+
+def test_a_damaged_file_raises_an_alarm_until_there_is_room_to_write_it_anew(run: Run) -> None:
+    with Cluster(run, 1, volume_mib=160) as cluster:
+        member, = cluster.members
+        start_without_room_for_a_mend(cluster)
+        for number in range(40):
+            assert member.ask('DELETE', '/v1/config/none').status == 404
+            commit(member)
+            if number == 1:  # A small file, whose merge would fit.
+                damage_the_front(member.row_files()[-1])
+
+        assert member.has_alarm('.rows is damaged') and len(member.row_files()) < 25
+        member.free_volume()
+        await_that('it is mended', lambda: not member.has_alarm('is damaged'))
+        member.kill()
+        cluster.start()
+        cluster.expect_whole()
+
+
+def test_a_member_gets_its_snapshot_from_one_whose_file_is_damaged(run: Run) -> None:
+    with Cluster(run, options=['--log-map-size=16MiB']) as cluster:
+        source, other, away = cluster.members
+        cluster.start()
+        await_files(away)
+        away.stop()
+        for number in range(24):  # More than the log holds.
+            cluster.write(f'k{number}', MIB)
+        commit(source)
+        other.stop()
+        await_that('no merge runs', lambda: not any(source.directory.glob('state/*.new')))
+        damage_the_largest_file(source)
+
+        away.start()
+
+        await_that('it is installed', lambda: 'installed a snapshot' in away.log())
+        assert 'written anew from memory: look' in source.log()
+        cluster.start()
+        cluster.expect_whole()
+
+
+def start_with_known_damage(member: Member, free_bytes: int) -> None:
+    member.leave_room(free_bytes)
+    member.start()
+    assert member.comes_to('/livez')
+
+    def merges() -> bool:
+        return any(member.directory.glob('state/*.rows.*'))
+
+    def has_found_damage() -> bool:
+        await_that('no merge runs', lambda: not merges())
+        files = set(member.row_files())
+        with contextlib.suppress(FileNotFoundError):
+            damage_the_largest_file(member)
+        member.ask('GET', '/v1/backup?consistency=stale')
+        is_found = member.has_alarm('.rows is damaged')
+        assert is_found or merges() or files - set(member.row_files()), 'only a merge takes damage away'
+        return is_found
+    await_that('it finds the damage', has_found_damage)
+
+
+def test_a_member_with_a_damaged_file_mends_it_before_it_tries_a_snapshot_that_does_not_fit(run: Run) -> None:
+    with Cluster(run, options=['--log-map-size=16MiB'], volume_mib=400) as cluster:
+        *others, away = cluster.members
+        cluster.start()
+        await_files(away)
+        for number in range(4):
+            cluster.write(f'before{number}', MIB, away)
+        assert away.stop() == 0
+        for number in range(24):  # More than the log holds.
+            cluster.write(f'k{number}', MIB)
+        cluster.stop()
+        start_with_known_damage(away, 3 * MIB)
+
+        for member in others:
+            member.start()
+        await_that('it has fetched', lambda: away.has_alarm('snapshot waits'))
+
+        assert away.ask('GET', '/v1/config/before0?consistency=stale').ok
+        filler = away.volume / 'filler'
+        os.truncate(filler, filler.stat().st_size - 16 * MIB)  # Enough only for its own state.
+        await_that('it tries', lambda: 'installing a snapshot' in away.log())
+        away.free_volume()
+        cluster.expect_whole()
+        assert 'installing a snapshot' in away.log().partition('written anew from memory: look')[2]
+
+
+def test_a_snapshot_that_fits_takes_the_place_of_damaged_files_whose_mend_does_not(run: Run) -> None:
+    with Cluster(run, options=['--log-map-size=16MiB'], volume_mib=400) as cluster:
+        first, second, away = cluster.members
+        cluster.start()
+        for number in range(24):
+            cluster.write(f'grown/{number}', MIB, away)
+        assert away.stop_with_state_written() == 0
+        delete_what_has_grown(cluster)
+        for number in range(24):  # More than the log holds.
+            cluster.write('hot', MIB)
+            for key in 'hot', f'grown/{number}':
+                first.delete(f'/v1/history?key={key}')
+        cluster.stop()
+        start_with_known_damage(away, 16 * MIB)
+
+        first.start()
+        second.start()
+
+        await_that('it is installed', lambda: 'installed a snapshot' in away.log())
+        assert not away.has_alarm('is damaged') and 'written anew from memory: look' not in away.log()
+        away.free_volume()
+        cluster.expect_whole()

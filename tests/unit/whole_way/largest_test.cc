@@ -1,0 +1,127 @@
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "proto/codec.h"
+#include "statemachine/limits.h"
+#include "statemachine/sharing.h"
+#include "tests/unit/api/desk.h"
+#include "tests/unit/whole_way/way.h"
+
+namespace gavel {
+namespace {
+
+using api::testing::Desk;
+using statemachine::Machine;
+
+constexpr statemachine::Limits limits{};
+
+// The most that one request changes goes where everything else goes.
+class LargestChange : public testing::Test {
+protected:
+    LargestChange() {
+        desk.gateway.on_applied = [this](const auto& entry, const auto& applied) {
+            way.take(entry, applied);
+        };
+    }
+
+    void store() {
+        desk.gateway.read({.stale = true},
+                          [this](const Machine* state, const std::optional<api::Failure>&) {
+                              way.store(*state);
+                          });
+    }
+
+    const std::string label = std::string(statemachine::label_bytes_max, 'x');
+    Way way;
+    Desk desk;
+};
+
+TEST_F(LargestChange, TakesALockFromAllWhoShareItAndHandsItToAsManyOthers) {
+    const std::string lock(statemachine::name_bytes_max, 'l');
+    for (std::size_t i = 0; i < limits.holders_per_lock + limits.grants_per_command; ++i) {
+        desk.gateway.run(statemachine::AcquireLock{.name = lock,
+                                                   .session = desk.gateway.open_session(),
+                                                   .details = {"{}"},
+                                                   .wait = 600'000,
+                                                   .mode = statemachine::LockMode::shared});
+    }
+
+    const auto taken =
+        desk.remove("/v1/locks/" + lock + "?force=true&reason=" + label + "&author=" + label);
+
+    ASSERT_EQ(taken->status(), 200U) << taken->answer->body;
+    EXPECT_EQ(desk.get("/v1/locks/" + lock)->json()["holder_count"], limits.holders_per_lock);
+    store();
+}
+
+TEST_F(LargestChange, TakesALockFromTheLargerCrowdOfLevel8AndStaysInTheHistory) {
+    constexpr std::size_t holders = statemachine::holders_max(limits, statemachine::sequence_level);
+    static_assert(holders >= 10'000);
+    desk.change_access(statemachine::EnableAccess{});
+    const auto admin =
+        desk.enrol(std::string(statemachine::access_name_bytes_max, 'a'), {.is_operator = true});
+    const std::string lock(statemachine::name_bytes_max, 'l');
+    for (std::size_t i = 0; i < holders + limits.grants_per_command; ++i) {
+        desk.gateway.run(statemachine::AcquireLock{.name = lock,
+                                                   .details = {"{}"},
+                                                   .wait = 600'000,
+                                                   .mode = statemachine::LockMode::shared,
+                                                   .ttl = 15'000});
+    }
+    ASSERT_EQ(desk.get("/v1/locks/" + lock)->json()["holder_count"], holders);
+
+    const auto taken = desk.remove(
+        "/v1/locks/" + lock + "?force=true&reason=" + label + "&author=" + label, {admin});
+
+    ASSERT_EQ(taken->status(), 200U) << taken->answer->body;
+    EXPECT_EQ(desk.get("/v1/locks/" + lock)->json()["holder_count"], limits.grants_per_command);
+    desk.gateway.read({.stale = true},
+                      [](const Machine* state, const std::optional<api::Failure>&) {
+                          EXPECT_LT(state->globals().history_floor, state->applied());
+                      });
+    store();
+}
+
+TEST_F(LargestChange, DeletesAsManyKeysAsItMayAndPutsTheLargestValue) {
+    for (std::size_t i = 0; i < limits.deleted_at_once; ++i) {
+        std::string key = "k/" + std::to_string(i) + '-';
+        key.resize(statemachine::name_bytes_max, 'k');
+        desk.gateway.put(key, "");
+    }
+    const std::string value(statemachine::value_bytes_max, 'v');
+
+    const auto done = desk.post(
+        "/v1/transactions",
+        R"({"then":[{"delete":{"key":"k","recursive":true}},{"put":{"key":"v","value":")" + value +
+            R"("}}]})",
+        {{"gavel-author", label}, {"gavel-reason", label}});
+
+    ASSERT_EQ(done->status(), 200U) << done->answer->body;
+    EXPECT_EQ(done->json()["results"][0]["delete"]["deleted"], limits.deleted_at_once);
+    store();
+}
+
+// Of how much time sessions have left.
+TEST_F(LargestChange, IsFollowedByQuestionsThatTheLeaderCanRead) {
+    const std::string lock = "l";
+    for (std::size_t i = 0; i <= statemachine::leases_max; ++i) {
+        desk.gateway.run(statemachine::AcquireLock{.name = lock,
+                                                   .session = desk.gateway.open_session(),
+                                                   .details = {"{}"},
+                                                   .mode = statemachine::LockMode::shared});
+    }
+
+    ASSERT_EQ(desk.get("/v1/sessions?limit=1000")->status(), 200U);
+    ASSERT_EQ(desk.get("/v1/locks/" + lock)->status(), 200U);
+
+    ASSERT_EQ(desk.gateway.leases_asked.size(), 2U);
+    for (const auto& sessions : desk.gateway.leases_asked) {
+        const proto::PeerMessage ask(proto::LeasesAsk{.number = 1, .sessions = sessions});
+        EXPECT_EQ(sessions.size(), statemachine::leases_max);
+        EXPECT_TRUE(*proto::decode_peer_message(proto::encode(ask)) == ask);
+    }
+}
+
+}  // namespace
+}  // namespace gavel
