@@ -139,9 +139,16 @@ Problem too_long(ProblemCode code, const char* what, std::size_t most) {
     return {code, std::string(what) + " is longer than " + std::to_string(most) + " bytes"};
 }
 
+// Newer versions of Beast deliver trailer fields to this function, and older ones do not declare
+// it.
+class ParserWithoutTrailers : public http::basic_parser<true> {
+    [[maybe_unused]] void on_trailer_field_impl(http::field, beast::string_view, beast::string_view,
+                                                error_code&) {}
+};
+
 }  // namespace
 
-class RequestParser::Impl final : public http::basic_parser<true> {
+class RequestParser::Impl final : public ParserWithoutTrailers {
 public:
     Impl(std::size_t header_bytes_max, std::size_t body_bytes_max,
          std::span<const std::string_view> ignored_fields)
