@@ -8,6 +8,18 @@
 #include "statemachine/row_hash.h"
 
 namespace gavel::statemachine {
+namespace {
+
+// btree_map::at() calls into Abseil's shared library, which would tie the package to one Debian
+// release.
+template <class Map>
+const auto& existing_record(const Map& records, Revision revision) {
+    const auto found = records.find(revision);
+    invariant(found != records.end(), "the write record exists");
+    return *found->second;
+}
+
+}  // namespace
 
 static_assert(is_last_enumerator<KeyPool::administration>);
 
@@ -31,11 +43,11 @@ WriteRecord WriteRecords::Stored::unpack(Revision revision) const {
 std::optional<WriteRecord> WriteRecords::find(const WriteName& name) const {
     const auto found = by_name_.find(name);
     if (found == by_name_.end()) return std::nullopt;
-    return by_revision_.at(found->second)->unpack(found->second);
+    return existing_record(by_revision_, found->second).unpack(found->second);
 }
 
 WriteRecords::Summary WriteRecords::summary(Revision revision) const {
-    const Stored& stored = *by_revision_.at(revision);
+    const Stored& stored = existing_record(by_revision_, revision);
     return {stored.name, revision, stored.at};
 }
 
