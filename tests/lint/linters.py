@@ -68,7 +68,9 @@ def module_of(name: str) -> str:
 def unit_of(name: str) -> str:
     if module_of(name) != 'tests':
         return module_of(name)
-    return 'tests' if name.startswith(SUITES) and '/preload/' not in name else os.path.dirname(name)
+    if '/preload/' in name:
+        return name  # These redefine functions of the C library, so they cannot share a unit.
+    return 'tests' if name.startswith(SUITES) else os.path.dirname(name)
 
 
 def included_by(name: str, texts: Texts) -> set[str]:

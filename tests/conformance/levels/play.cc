@@ -155,7 +155,8 @@ int main(int count, char** words) {
         return 0;
     }
     if (count != 1) {
-        std::cerr << "usage: gavel-play <SCRIPT    executes a script (tests/conformance/levels/README.md)\n"
+        std::cerr << "usage: gavel-play <SCRIPT    executes a script "
+                     "(tests/conformance/levels/README.md)\n"
                      "       gavel-play --kinds    counts commands, outcomes and tables\n";
         return 2;
     }

@@ -1,5 +1,5 @@
 # For `promtool test rules`: each case names all alerts that fire in it.
-rule_files: [../../docs/monitoring/alerts.yml]
+rule_files: [../../../docs/monitoring/alerts.yml]
 evaluation_interval: 1m
 tests:
   - name: one member of two is down

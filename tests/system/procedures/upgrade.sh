@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # operating.md: Upgrade. It begins with the released program, unless that cannot be had.
-released=$("$(dirname "${BASH_SOURCE[0]}")/../releases/prepare" --print 1)
+released=$("$(dirname "${BASH_SOURCE[0]}")/../../e2e/upgrades/prepare" --print 1)
 
 boot 1 2 3
 for number in 1 2 3; do

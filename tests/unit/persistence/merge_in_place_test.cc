@@ -1,4 +1,5 @@
-// No volume is short here, so the tests take the steps. tests/system/storage/test_merge_in_place.py has the rest.
+// No volume is short here, so the tests take the steps.
+// tests/system/storage/test_merge_in_place.py has the rest.
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

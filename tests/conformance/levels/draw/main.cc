@@ -16,7 +16,8 @@ std::optional<std::uint64_t> number_in(std::string_view word) {
 }
 
 int tell_usage() {
-    std::cerr << "usage: gavel-draw LEVEL (written | SEED)...    (tests/conformance/levels/README.md)\n";
+    std::cerr
+        << "usage: gavel-draw LEVEL (written | SEED)...    (tests/conformance/levels/README.md)\n";
     return 2;
 }
 
