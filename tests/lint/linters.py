@@ -105,8 +105,10 @@ def cpp_jobs(files: list[str], texts: Texts, build: Path, is_deep: bool) -> Iter
         checks = '' if is_deep and module_of(unit) != 'tests' else '-clang-analyzer-*'
         options = [f'--checks={checks}', '--', '-std=c++20', f'-I{ROOT}', f'-isystem{build}/generated',
                    *sorted(defines)]
+        # The analyzer follows calls into the other files of the unit.
+        shared = {'.clang-tidy'}.union(*(included_by(name, texts) for name in group if not checks))
         yield Job(f'{options} {version_of("clang-tidy")}', group, functools.partial(clang_tidy, options),
-                  lambda name: {'.clang-tidy', *included_by(name, texts)})
+                  lambda name, shared=shared: shared | included_by(name, texts))
     yield command_job(['clang-format', '--dry-run', '-Werror'], files, ['.clang-format'])
 
 
@@ -146,5 +148,6 @@ def jobs_for(chosen: list[str], texts: Texts, build: Path, is_deep: bool) -> Ite
         yield command_job([f'{MODULES}/.bin/eslint', '--config', settings[0]], files['js'], settings)
         typings = [name for name in source(texts) if name.endswith(('.ts', 'package.json'))]
         yield Job('tsc', source(files['js']), tsc, lambda _: [*settings, *typings, *source(every['js'])])
+    go_modules = [name for name in texts if name.endswith('go.mod')]
     for group in grouped(files.get('go', []), os.path.dirname).values():
-        yield Job(version_of('go'), group, gofmt_and_vet, lambda _: every['go'])
+        yield Job(version_of('go'), group, gofmt_and_vet, lambda _: [*every['go'], *go_modules])

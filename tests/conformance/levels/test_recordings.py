@@ -9,6 +9,7 @@ from support.levels import COMMITS, LEVELS
 from support.run import Run
 
 
+@pytest.mark.smoke
 @pytest.mark.parametrize('level', LEVELS)
 def test_commands_have_the_recorded_outcomes_rows_and_hashes(run: Run, level: int) -> None:
     recording = recorded(level)

@@ -3,7 +3,7 @@ import subprocess
 
 from support.access import AccessCluster
 from support.asking import ask, await_that
-from support.levels import gaveld_of, release_of
+from support.levels import gaveld_of, released_file
 from support.run import Run
 
 
@@ -26,9 +26,12 @@ def test_it_is_switched_on_only_when_no_old_member_is_left(run: Run) -> None:
         await_that('it rises', lambda: cluster.root.ask('POST', 'upgrade').ok)
         cluster.gavel('sudo access enable')
         cluster.expect_whole()
-        if not (release_of(1) / 'gavel').exists():
-            return
-        lock = [str(release_of(1) / 'gavel'), 'lock', 'a', '--', 'true']
+
+
+def test_the_released_cli_works_until_anonymous_loses_its_rights(run: Run) -> None:
+    lock = [str(released_file(1, 'gavel')), 'lock', 'a', '--', 'true']
+    with AccessCluster(run) as cluster:
+        cluster.switch_on()
         subprocess.run(lock, env=cluster.environment(), check=True, timeout=60)
         cluster.narrow()
         assert subprocess.run(lock, env=cluster.environment(), capture_output=True, timeout=60).returncode

@@ -201,9 +201,8 @@ def test_the_playground_leaves_nothing_behind_when_nobody_reads_it(run: Run) -> 
         assert not list(desk.folder.glob('gavel-playground-*'))
 
 
+@pytest.mark.unsanitized('a sanitizer reserves terabytes of address space')
 def test_a_lock_is_given_back_when_no_thread_can_be_started(run: Run) -> None:
-    if 'GAVEL_SANITIZED' in os.environ:
-        return print('left out: a sanitizer does not start under a limit on addresses')
     with Desk(run) as desk:
         # The stack of each thread takes 1 GB of addresses: the first or the second finds no room.
         for kilobytes in 800_000, 1_700_000:

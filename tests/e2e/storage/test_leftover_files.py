@@ -3,10 +3,12 @@ import os
 import shutil
 import subprocess
 
+import pytest
+
 from e2e.storage.helpers import await_files
 from support.cluster import Cluster
 from support.member import Member
-from support.run import SANITIZED, Run
+from support.run import Run
 
 
 def stopped_with_a_key(cluster: Cluster) -> Member:
@@ -60,9 +62,8 @@ def test_an_empty_state_before_the_damage_is_no_recovery(run: Run) -> None:
         assert cluster.recover([member.directory])[0] == 1
 
 
+@pytest.mark.unsanitized('a sanitizer reserves terabytes of address space')
 def test_a_cluster_is_made_under_a_limit_on_address_space(run: Run) -> None:
-    if SANITIZED:  # A sanitizer reserves terabytes.
-        return
     with Cluster(run, 1) as cluster:
         member, fresh = stopped_with_a_key(cluster), cluster.make_member()
         shutil.rmtree(member.directory / 'log')

@@ -16,16 +16,16 @@ from support.asking import Answer, await_that
 from support.cluster import Cluster
 from support.levels import RELEASES, gaveld_of, released_file
 from support.member import MIB, Member
-from support.run import SANITIZED, Run
+from support.run import Run
 from system.storage.cgroups import Cgroup, scratch_cgroup
+
+pytestmark = pytest.mark.unsanitized('sanitizers multiply the memory of a member')
 
 STATE_ALARM = 'the memory for the state'
 REJECTION_ALARM = 'has no room for a larger state'
 
 
 def launch_with(member: Member, launcher: Sequence[str]) -> None:
-    if SANITIZED:
-        pytest.skip('sanitizers multiply the memory of a member')
     script = member.volume / 'launch'
     script.write_text(f'#!/bin/sh\nexec {shlex.join([*launcher, str(member.gaveld)])} "$@"\n')
     script.chmod(0o700)
