@@ -21,7 +21,7 @@ public:
     };
 
     void push(std::uint64_t weight, Item item) {
-        Lane& lane = lanes_[std::bit_width(weight)];
+        Lane& lane = lane_of(weight);
         if (lane.items.empty()) lane.start = std::max(lane.start, clock_);
         lane.items.push_back({weight, std::move(item)});
         lane.weight += weight;
@@ -54,7 +54,7 @@ public:
 
     // An item that was taken with that weight has cost so much: its lane waits for the difference.
     void charge(std::uint64_t weight, std::uint64_t cost) {
-        if (cost > weight) lanes_[std::bit_width(weight)].start += cost - weight;
+        if (cost > weight) lane_of(weight).start += cost - weight;
     }
 
     template <class Goes>
@@ -91,6 +91,10 @@ private:
         lane.weight -= weight;
         weight_ -= weight;
         --size_;
+    }
+
+    Lane& lane_of(std::uint64_t weight) {
+        return lanes_[static_cast<std::uint64_t>(std::bit_width(weight))];
     }
 
     std::map<std::uint64_t, Lane> lanes_;  // By the number of bits in a weight.

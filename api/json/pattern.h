@@ -41,7 +41,10 @@ private:
         std::vector<std::pair<char32_t, char32_t>> ranges{};  // In order and apart.
         bool negated{};
         bool has(char32_t c) const;
-        std::size_t looks() const { return std::bit_width(ranges.size()); }  // That has() takes.
+        // The number of comparisons that has() takes.
+        std::size_t looks() const {
+            return static_cast<std::size_t>(std::bit_width(ranges.size()));
+        }
     };
     struct Step {
         enum class Kind : std::uint8_t { take, split, begin, end, edge, no_edge, found };
