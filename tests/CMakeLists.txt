@@ -12,8 +12,12 @@ include(GoogleTest)
 
 # Each tier of scripts/test builds only what it runs.
 add_custom_target(default-tier DEPENDS gavel gaveld gavel-sim gavel-play gavel-draw disk-seam wall-clock)
-add_custom_target(full-tier DEPENDS gavel-stripped gaveld-stripped manual gavel-sim gavel-play gavel-bench
-  gavel-bound disk-seam wall-clock large-pages)
+set(programs gavel-stripped gaveld-stripped manual gavel-sim gavel-play gavel-bench gavel-bound
+  disk-seam wall-clock large-pages)
+add_custom_target(full-tier DEPENDS ${programs})
+# The thread sanitizer can find nothing in the other suites, which have one thread.
+add_custom_target(threaded-tests DEPENDS ${programs}
+  cluster unit-api unit-bench unit-cli unit-daemon unit-persistence)
 
 # gavel_test_binary(NAME GLOB LINKS... [OPTIMISED] [WITH SOURCES...] [FULL FILTERS...])
 # The cases that match a GoogleTest filter after FULL get the label "full", and run in that tier.

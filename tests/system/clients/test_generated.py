@@ -1,6 +1,6 @@
 """Clients that generators make from docs/openapi.yaml compile, and work.
 
---long adds the generators of generators/newer, which it installs from npm. They need Node 22.18."""
+--long adds the generators of generators/newer, which it installs from npm. They need Node.js 22.19."""
 import json
 import shutil
 import subprocess
@@ -58,14 +58,22 @@ def install_newer(folder: Path) -> Path:
     return folder / 'node_modules'
 
 
-@pytest.mark.campaign
+def try_generators(run: Run, modules: Path, commands: dict[str, str]) -> None:
+    with Cluster(run) as cluster:
+        cluster.start()
+        for name, command in commands.items():
+            try_generator(name, command, modules, cluster.folder / name, cluster.members[0])
+
+
 def test_generated_clients_lock_put_list_and_watch(run: Run) -> None:
     assert (GENERATORS / 'node_modules').is_dir(), 'the generators are missing: run scripts/setup'
-    with Cluster(run) as cluster:
-        installed = [(GENERATORS / 'node_modules', COMMANDS)]
-        if run.long:
-            installed.append((install_newer(cluster.folder / 'newer'), NEWER_COMMANDS))
-        cluster.start()
-        for modules, commands in installed:
-            for name, command in commands.items():
-                try_generator(name, command, modules, cluster.folder / name, cluster.members[0])
+    try_generators(run, GENERATORS / 'node_modules', COMMANDS)
+
+
+@pytest.mark.long
+@pytest.mark.campaign
+def test_clients_of_newer_generators_lock_put_list_and_watch(run: Run, tmp_path: Path) -> None:
+    version = output_of(tmp_path, 'node', '--version').strip().removeprefix('v')
+    if tuple(map(int, version.split('.')[:2])) < (22, 19):
+        pytest.skip(f'needs Node.js 22.19, not {version}')
+    try_generators(run, install_newer(tmp_path / 'newer'), NEWER_COMMANDS)

@@ -115,8 +115,8 @@ class Soak:
         return sizes
 
 
-@pytest.mark.campaign
-def test_the_history_is_linearizable_and_memory_and_disk_stay_flat(run: Run) -> None:
+def soak_and_check_history(run: Run):
+    """Returns the use of memory and disk in each span."""
     with Cluster(run, seam=True, volume_mib=512) as cluster, ThreadPoolExecutor(CLIENTS + 1) as pool:
         cluster.start()
         cluster.expect_whole()
@@ -135,8 +135,21 @@ def test_the_history_is_linearizable_and_memory_and_disk_stay_flat(run: Run) -> 
         assert set(soak.statuses) <= {0, 200, 201, 404, 503, 504, 507}
         for history in soak.histories:
             assert not flaw_in(history), flaw_in(history)
-        if run.seconds / SPANS >= WARM_S:
-            assert all(last <= warm * 1.25 for warm, last in zip(sizes[1], sizes[-1])), sizes
+        return sizes
+
+
+@pytest.mark.campaign
+def test_the_history_is_linearizable(run: Run) -> None:
+    soak_and_check_history(run)
+
+
+@pytest.mark.long
+@pytest.mark.campaign
+def test_memory_and_disk_stay_flat(run: Run) -> None:
+    if run.seconds < SPANS * WARM_S:
+        pytest.skip(f'needs a load of {SPANS * WARM_S} seconds')
+    sizes = soak_and_check_history(run)
+    assert all(last <= warm * 1.25 for warm, last in zip(sizes[1], sizes[-1])), sizes
 
 
 def test_the_judge_refuses_wrong_histories() -> None:
