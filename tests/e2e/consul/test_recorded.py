@@ -13,6 +13,7 @@ EXAMPLES = ROOT.parent / 'shared/examples/consul'
 DEPARTURES = {262: 'indexes begin high, so 99999999 is not ahead of them'}
 
 
+@pytest.mark.serial  # The replay allows some blocking queries only 10 ms of deviation.
 def test_the_answers_are_those_that_were_recorded(run: Run) -> None:
     if not EXAMPLES.exists():
         pytest.skip(f'there is no {EXAMPLES}')
