@@ -19,7 +19,7 @@ protected:
     }
 
     Driver& driver() { return driver_; }
-    const KeyValue& key(const std::string& name) { return *driver_.machine().key(name); }
+    KeyValue key(const std::string& name) { return *driver_.machine().key(name); }
     SessionId open(bool deletes_keys = false, DurationMs delay = 0) {
         return driver_
             .run(OpenSession{.lock_delay = delay,
