@@ -142,6 +142,18 @@ def test_no_request_fails_with_the_settings_of_the_page(run: Run) -> None:
                 assert ask(connect(port), 'PUT', '/v1/config/large', bytes(1 << 20)).ok
 
 
+def test_haproxy_passes_a_request_on_while_no_member_is_ready(run: Run) -> None:
+    with Cluster(run) as cluster:
+        cluster.start()
+        with proxy(cluster, 'haproxy', settings_of_the_page('haproxy')) as port:
+            log = cluster.folder / 'haproxy.log'
+            for member in cluster.members[1:]:
+                member.kill()
+            reports = [f'gavel/{each.name} is DOWN' for each in cluster.members]
+            await_that('all checks fail', lambda: all(each in log.read_text() for each in reports))
+            assert ask(connect(port), 'GET', '/livez').ok
+
+
 def test_haproxy_with_its_default_check_does_not_notice_a_stop_that_drains(run: Run) -> None:
     with Cluster(run, options=['--drain-time=8s']) as cluster:
         cluster.start()
